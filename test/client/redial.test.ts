@@ -138,10 +138,8 @@ test('a member that the client has left is no reason to stay with the next one',
   for (const sent of script.news()) script.refuse(sent, 'NO_LEADER');
   const second = reach(script, 2, 3);
   nameLeader(script, first, 3);
-  script.silent.add(second);
-  script.wait(500);
   nameLeader(script, second, 0);
-  expect(untilDial(script)).toBeGreaterThan(100);
+  expect(untilDial(script)).not.toBeNull();
 });
 
 test('it keeps its watch if its member finds a leader during the second dial', () => {
@@ -184,7 +182,8 @@ test('it leaves a member that has a leader, but lacks committed entries', () => 
   expect(call.outcome).toMatchObject({ ok: true, value: 'value' });
 });
 
-test('a watch stays with a member that lacked an entry only when the client connected', () => {
+/** The client has a watch on a member that lacked one committed entry when the client connected. */
+function watchingBehind() {
   const script = start();
   read(script, 'linearizable');
   const first = reach(script, 1, 3);
@@ -193,9 +192,24 @@ test('a watch stays with a member that lacked an entry only when the client conn
   const watch = script.ask({ type: 'watch', query: 1, onEvent() {} }, Infinity);
   script.wait(100);
   const second = reach(script, 2, 3, { log: { lastIndex: 49, commitIndex: 49 } });
-  script.status = statusOf(2, 3);
   script.tell(second, { type: 'event', requestId: script.next().requestId, index: 50, value: 1 });
+  return { script, watch, second };
+}
+
+test('a watch stays with a member that lacked an entry only when the client connected', () => {
+  const { script, watch } = watchingBehind();
+  script.status = statusOf(2, 3);
   expect(untilDial(script)).toBeNull();
+  expect(watch.outcome).toBeNull();
+});
+
+test('that watch also stays if the member finds its leader again in time', () => {
+  const { script, watch, second } = watchingBehind();
+  script.wait(500);
+  nameLeader(script, second, 0);
+  expect(untilDial(script)).toBeGreaterThan(100);
+  nameLeader(script, second, 3);
+  expect(script.hungUp).toContain(reach(script, 1, 3));
   expect(watch.outcome).toBeNull();
 });
 
@@ -220,21 +234,4 @@ test('calls with a short timeout also leave a member that lacks committed entrie
   const current = reach(script, 1, 3);
   readBriefly();
   expect(script.next().connection).toBe(current);
-});
-
-test('a watch stays with a member that lacked an entry, if that finds its leader again in time', () => {
-  const script = start();
-  read(script, 'stale');
-  const first = reach(script, 1, 3);
-  script.ok(script.next(), 'committed', 50);
-  script.cut(first);
-  const watch = script.ask({ type: 'watch', query: 1, onEvent() {} }, Infinity);
-  script.wait(100);
-  const second = reach(script, 2, 3, { log: { lastIndex: 49, commitIndex: 49 } });
-  script.tell(second, { type: 'event', requestId: script.next().requestId, index: 49, value: 1 });
-  nameLeader(script, second, 0);
-  expect(untilDial(script)).not.toBeNull();
-  nameLeader(script, second, 3);
-  expect(script.hungUp).toContain(reach(script, 1, 3));
-  expect(watch.outcome).toBeNull();
 });

@@ -301,10 +301,10 @@ export class Links {
   silent(at: number, connection: Connection): void {
     this.#book.forget(connection.address);
     if (connection !== this.current) return;
-    // Only much data can fill an uplink. Other clients are better off searching: a follower can
-    // serve their reads, and a leader with a slow processor is spared their writes.
-    const isCause = connection.isSilent && connection.isLoaded;
-    if (isCause && !this.isSearching) this.#silentMember = connection;
+    // Only a client with large requests returns early. Others are better off searching: a follower
+    // can serve their reads, and a leader with a slow processor is spared their writes.
+    const mayReturn = connection.isSilent && connection.isLoaded && !this.isSearching;
+    if (mayReturn) this.#silentMember = connection;
     this.#switchMember(at);
   }
 
