@@ -270,7 +270,10 @@ test('a migration that would fail is found on a backup, and keeps a member from 
   await until('the problem', () =>
     halted.status().problems.some(({ code }) => code === 'MIGRATION_FAILS'),
   );
-  expect((await seedraft('status')).stdout).toMatch(/^users +1,500 +[\d,]+ +600 of 1,500 rows$/m);
+  // The leader raises the problem while it evaluates an entry, before that entry is applied.
+  await expect
+    .poll(async () => (await seedraft('status')).stdout)
+    .toMatch(/^users +1,500 +[\d,]+ +600 of 1,500 rows$/m);
   expect(await seedraft('rows', 'export', 'users')).toMatchObject({
     code: 64,
     stdout: '',
