@@ -142,6 +142,21 @@ test('a member that the client has left is no reason to stay with the next one',
   expect(untilDial(script)).not.toBeNull();
 });
 
+test('it does not return to a silent leader once it has moved to a follower', () => {
+  const script = start();
+  script.command('x'.repeat(100_000));
+  const leader = reach(script, 1, 1);
+  script.ok(script.next(), 7);
+  script.silent.add(leader);
+  script.wait(400);
+  const follower = reach(script, 2, 1);
+  const keepAlive = script.news().at(-1);
+  nameLeader(script, leader, 1);
+  script.ok(keepAlive, []);
+  script.command('next');
+  expect(script.sent.at(-1)).toMatchObject({ connection: follower, request: { command: 'next' } });
+});
+
 test('it keeps its watch if its member finds a leader during the second dial', () => {
   const script = start();
   const watch = script.ask({ type: 'watch', query: 1, onEvent() {} }, Infinity);
@@ -207,7 +222,8 @@ test('that watch also stays if the member finds its leader again in time', () =>
   const { script, watch, second } = watchingBehind();
   script.wait(500);
   nameLeader(script, second, 0);
-  expect(untilDial(script)).toBeGreaterThan(100);
+  expect(script.dialed.size).toBe(2);
+  expect(untilDial(script)).toBe(150);
   nameLeader(script, second, 3);
   expect(script.hungUp).toContain(reach(script, 1, 3));
   expect(watch.outcome).toBeNull();

@@ -84,6 +84,67 @@ test('the client stays with a member that has served it meanwhile', () => {
   expect(sentTo(s)).toEqual([[other, 'c']]);
 });
 
+test('the client returns at once, even if another member has made it back off', () => {
+  const { s, leader, keepAlive } = searching();
+  s.refuse(keepAlive, 'OVERLOADED');
+  s.tell(leader, news(1));
+  expect(s.news()).toMatchObject([{ connection: leader, request: { commands: ['a', 'b'] } }]);
+});
+
+test('after the return, a late refusal by another member delays no write', () => {
+  const s = new Script({ timeouts });
+  const leader = s.withSession();
+  s.silent.add(leader);
+  for (const command of ['small', VALUE]) s.command(command);
+  s.wait(600);
+  s.news();
+  s.welcome();
+  const copy = s.next();
+  s.tell(leader, news(1));
+  s.refuse(copy, 'OVERLOADED');
+  s.command('c');
+  expect(sentTo(s)).toEqual([[leader, 'c']]);
+});
+
+test('a client with a large write leaves a member whose status names no leader', () => {
+  const s = new Script({ timeouts });
+  const first = s.withSession();
+  s.ask({ type: 'watch', query: 1, needsLeader: true, onEvent() {} }, Infinity);
+  s.tell(first, { type: 'event', requestId: s.next().requestId, index: 9, value: null });
+  s.command(VALUE);
+  s.news();
+  s.status = { leader: 0 };
+  s.wait(300);
+  s.command('c');
+  expect([s.news(), s.isDialing]).toEqual([[], true]);
+});
+
+test('the client does not return to the leader of a log that was rolled back', () => {
+  const s = new Script({ timeouts });
+  const members = [1, 2].map((id) => ({ id, incarnation: `i${id}`, clientAddress: '' }));
+  const common = { role: 'leader', term: 1, commitIndex: 1, configuration: { members } };
+  s.status = { ...common, id: 1, incarnation: 'i1', leader: 1, lastIndex: 9, uptime: 1e6 };
+  const old = s.withSession();
+  s.silent.add(old);
+  s.command(VALUE);
+  const { requestId } = s.next();
+  s.wait(600);
+  s.command('held');
+  const restored = [...s.dialed.keys()].at(-1);
+  s.silent.add(restored);
+  const probes = [];
+  s.onProbe = (probe) => probes.push(probe);
+  s.welcome({ id: 2, address: '' });
+
+  // The old leader's reply and the restored member's status arrive in the same turn.
+  const reply = { type: 'Ok', index: 9, value: null };
+  s.engine.received(s.now, old, { type: 'reply', requestId, reply, reason: '', leaderAddress: '' });
+  s.status = { ...common, id: 2, incarnation: 'i2', leader: 2, lastIndex: 1, uptime: 0 };
+  s.silent.delete(restored);
+  s.ok(probes[0], s.status, 1);
+  expect(s.news()).toMatchObject([{ connection: restored, request: { type: 'OpenSession' } }]);
+});
+
 test('a leader that was too busy before it fell silent does not get all retries at once', () => {
   const s = new Script({ timeouts, endpoints: ['a:1'] });
   const leader = s.withSession();
@@ -122,6 +183,12 @@ test('a large write is not uploaded again to a leader that responds, and then ha
   expect(s.news()).toEqual([]);
   const other = s.welcome();
   expect(s.next().connection).toBe(other);
+});
+
+test('the client also returns if the response is the result of its large write', () => {
+  const { s, leader, sent } = distant();
+  s.ok(sent, 'stored');
+  expect(sentTo(s)).toEqual([[leader, 'held']]);
 });
 
 test.each(['OVERLOADED', 'NOT_LEADER'])('the search goes on if the response is %s', (code) => {

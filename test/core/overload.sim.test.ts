@@ -211,7 +211,19 @@ describe('a leader hands over', () => {
     const leader = new Leader();
     leader.write(500_000);
     const took = leader.run(60_000, leader.every(2500, 500_000));
-    expect([took < 3500, leader.refused]).toEqual([true, 1]);
+    expect(took).toBeLessThan(3500);
+    expect(leader.refused).toBe(1);
+  });
+
+  test('as soon, if only the admitted and the refused writes together exceed its links', () => {
+    const leader = new Leader();
+    leader.write(500_000);
+    const took = leader.run(60_000, (elapsed) => {
+      if (elapsed === 1500) for (let i = 0; i < 5; i += 1) leader.write(50_000);
+      leader.write(elapsed === 2000 ? 200_000 : 100);
+    });
+    expect(took).toBeLessThan(3500);
+    expect(leader.refused).toBe(1);
   });
 
   test.each([
@@ -288,7 +300,7 @@ test.each([
   (bytes, from) => {
     const leader = new Leader();
     leader.write(10_000);
-    leader.run(STEP);
+    leader.run(3 * STEP);
     let left = 3;
     const retry = (elapsed) => {
       while (left > (elapsed < from ? 1 : 0) && leader.write(bytes)) left -= 1;
