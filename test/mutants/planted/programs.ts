@@ -450,12 +450,12 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     id: 'OPERATOR-OVERRULED',
     title: "an operator's change of an address is reverted",
     file: 'packages/node/src/health/monitor.ts',
-    find: 'if (raft.commitIndex >= this.#configurationAt) peers.recorded();',
-    replace: 'if (raft.commitIndex < 0 * this.#configurationAt) peers.recorded();',
+    find: 'if (isAppended) peers.recorded(this.#inForce.configuration);',
+    replace: 'if (isAppended && next.index < 0) peers.recorded(this.#inForce.configuration);',
     rule: 'what an operator changes in the list of members stays',
     test: {
-      file: 'test/server/recipes.system.test.ts',
-      name: 'moves all members to new addresses',
+      file: 'test/node/moved-members.system.test.ts',
+      name: 'an update right after a move stays',
     },
   },
   {

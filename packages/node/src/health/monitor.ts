@@ -3,7 +3,7 @@
  * addresses.
  */
 
-import { type Event, type MemberId, memberOf } from 'seedraft/core';
+import { type Configuration, type Event, type MemberId, memberOf } from 'seedraft/core';
 import type { ClientReply, ClientRequest, Replica } from 'seedraft/replica';
 import { doubtfulAddresses, newSoleAddress } from '../join/advertised-addresses.ts';
 import { type Observation, startCorrections } from '../join/moved-members.ts';
@@ -37,6 +37,11 @@ const CHECKPOINT_INTERVAL_MS = 1000;
 const WATCHES_REFUSED =
   'This member ends and refuses watches and live queries, because it lags in applying committed entries. Clients switch to other members. Check its disk, and its link to the leader.';
 
+interface InForce {
+  readonly index: number;
+  readonly configuration: Configuration;
+}
+
 export interface MonitorContext {
   readonly environment: NodeEnvironment;
   readonly replica: Replica;
@@ -53,8 +58,8 @@ export class Monitor {
   #cancelCheckpoint: Cancel | null = null;
   /** The new address of a cluster's only member, which no peer can discover, or '' if unchanged. */
   readonly #soleAddress: string;
-  /** The index of the configuration in force. */
-  #configurationAt = 0;
+  /** The configuration in force, as of the last event. */
+  #inForce: InForce;
   /** Describes the committed entries that were dropped since this start, if any. */
   #dropped: string | null = null;
 
@@ -63,6 +68,7 @@ export class Monitor {
     const { problems, clock, runningClock, settings, options, peerAddress } = environment;
     const { raft } = replica;
     this.#context = context;
+    this.#inForce = { index: raft.configurationIndex, configuration: raft.configuration };
     this.#soleAddress = newSoleAddress(options, peerAddress, raft.configuration);
     this.#commits = new CommitMemory(options.directory, incarnation, raft.log.lastIndex);
 
@@ -127,10 +133,21 @@ export class Monitor {
   }
 
   onRaftEvent(event: Event): void {
-    if (event.type === 'ConfigurationInForce') this.#configurationAt = event.index;
+    if (event.type === 'ConfigurationInForce') this.#onConfiguration(event);
     if (event.type !== 'Truncated') return;
     const last = this.#commits.drop(event.fromIndex);
     if (last !== 0) this.#dropped = describeDropped(event.fromIndex, last);
+  }
+
+  /**
+   * A leader appends a configuration only once the previous one is committed. That one may have been
+   * in force between two checkpoints only. A snapshot or a truncation shows nothing about it.
+   */
+  #onConfiguration(next: InForce): void {
+    const { raft, peers } = this.#context.replica;
+    const isAppended = next.index > this.#inForce.index && next.index >= raft.log.firstIndex;
+    if (isAppended) peers.recorded(this.#inForce.configuration);
+    this.#inForce = next;
   }
 
   stop(): void {
@@ -154,7 +171,7 @@ export class Monitor {
   #checkpoint(): void {
     const { raft, peers } = this.#context.replica;
     this.#commits.note(raft.commitIndex);
-    if (raft.commitIndex >= this.#configurationAt) peers.recorded();
+    if (raft.commitIndex >= this.#inForce.index) peers.recorded();
   }
 
   #clusterView(): Parameters<Leaderless['check']>[0] {

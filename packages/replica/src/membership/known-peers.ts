@@ -3,7 +3,7 @@
  * addresses. Raft does not use this; status, address corrections and the feature level do.
  */
 
-import { type Configuration, isVoterIn, type MemberId, memberOf } from 'seedraft/core';
+import { type Configuration, isVoterIn, type Member, type MemberId, memberOf } from 'seedraft/core';
 import type { About, ProcessFacts, StateLimit, TableFacts } from '../contract/messages.ts';
 
 const NO_FACTS: ProcessFacts = {
@@ -116,16 +116,13 @@ export class KnownPeers {
     this.#connected.add(about.from);
   }
 
-  /**
-   * Forgets announced facts that the log now holds. Call it only while the configuration is
-   * committed.
-   */
-  recorded(): void {
-    this.#facts = this.#withoutLogged(this.#id, this.#facts);
+  /** Forgets the announced facts that a configuration holds. It must be a committed one. */
+  recorded(configuration: Configuration = this.#configuration()): void {
+    this.#facts = withoutLogged(this.#facts, memberOf(configuration, this.#id));
     for (const [id, announcements] of this.#announcements) {
       this.#announcements.set(id, {
         ...announcements,
-        about: this.#withoutLogged(id, announcements.about),
+        about: withoutLogged(announcements.about, memberOf(configuration, id)),
       });
     }
   }
@@ -144,22 +141,21 @@ export class KnownPeers {
     this.#announcements.delete(id);
   }
 
-  /**
-   * Blanks the facts that the log already contains. If the log changes later, that was deliberate
-   * and must not be undone.
-   */
-  #withoutLogged<F extends ProcessFacts>(id: MemberId, facts: F): F {
-    const logged = memberOf(this.#configuration(), id);
-    return {
-      ...facts,
-      name: facts.name === logged?.name ? '' : facts.name,
-      clientAddress: facts.clientAddress === logged?.clientAddress ? '' : facts.clientAddress,
-    };
-  }
-
   /** False if the configuration binds this id to another data directory. */
   isBound(id: MemberId, incarnation: string): boolean {
     const bound = memberOf(this.#configuration(), id)?.incarnation ?? '';
     return bound === '' || bound === incarnation;
   }
+}
+
+/**
+ * Blanks the facts that the log already contains. If the log changes later, that was deliberate and
+ * must not be undone.
+ */
+function withoutLogged<F extends ProcessFacts>(facts: F, logged: Member | undefined): F {
+  return {
+    ...facts,
+    name: facts.name === logged?.name ? '' : facts.name,
+    clientAddress: facts.clientAddress === logged?.clientAddress ? '' : facts.clientAddress,
+  };
 }
