@@ -229,6 +229,16 @@ test('that watch also stays if the member finds its leader again in time', () =>
   expect(watch.outcome).toBeNull();
 });
 
+test('that watch also stays if the member has caught up since a read timed out', () => {
+  const { script, watch } = watchingBehind();
+  script.ask({ type: 'query', mode: 'linearizable', query: 1 }, 20);
+  script.wait(30);
+  script.status = statusOf(2, 3);
+  expect(untilDial(script)).not.toBeNull();
+  expect(script.hungUp).toContain(reach(script, 1, 3));
+  expect(watch.outcome).toBeNull();
+});
+
 test('calls with a short timeout also leave a member that lacks committed entries', () => {
   const script = start();
   read(script, 'stale');

@@ -89,7 +89,9 @@ export class Engine {
     this.#options = { ...options, timeouts };
     this.#book = new AddressBook(endpoints, Math.floor(random() * endpoints.length));
     this.#links = new Links(port, this.#book, this.#options);
-    this.#redial = new Redial(this.#links, this.#options);
+    this.#redial = new Redial(this.#links, this.#options, (at, one) =>
+      this.#outbox.identify(at, one),
+    );
     this.#sessions = new SessionKeeper(sessionTimeout, 3 * timeouts.silence, window);
     this.#survey = new Survey(endpoints);
     this.#outbox = new Outbox(

@@ -14,9 +14,13 @@ import type { LinkOptions, Links } from './links.ts';
 const FIRST_DELAY = 0.5;
 const MAX_DELAY = 2;
 
+/** Requests the status of a connection's member. */
+type Identify = (at: number, connection: Connection) => void;
+
 export class Redial {
   readonly #links: Links;
   readonly #options: LinkOptions;
+  readonly #identify: Identify;
   /** The second connection, until its member is judged. */
   #second: Connection | null = null;
   /** An operator's call that a follower has refused. */
@@ -30,9 +34,10 @@ export class Redial {
    */
   #needsLeader = false;
 
-  constructor(links: Links, options: LinkOptions) {
+  constructor(links: Links, options: LinkOptions, identify: Identify) {
     this.#links = links;
     this.#options = options;
+    this.#identify = identify;
   }
 
   get deadline(): number {
@@ -55,8 +60,11 @@ export class Redial {
       this.#attempts = 0;
       this.#needsLeader = false;
     } else if (this.#nextAt === Infinity) this.#backOff(at);
-    else if (this.#isWanted && at >= this.#nextAt)
+    else if (this.#isWanted && at >= this.#nextAt) {
+      // A member may have caught up since the last request for the leader timed out.
+      for (const one of stuck) if (one.standing === 'behind') this.#identify(at, one);
       this.#second = this.#links.dial(at, stuck[this.#attempts++ % stuck.length]!.address);
+    }
     return undefined;
   }
 
