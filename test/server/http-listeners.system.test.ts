@@ -112,8 +112,9 @@ test('the query and the absolute form of a proxy change nothing', async () => {
 test('a member reports a crash of the thread of its metrics port, and can still stop', async () => {
   const started = once(process, 'worker');
   const warnings = [];
-  const warn = (message) => warnings.push(message);
-  const second = await openHttpListener(LOOPBACK, new MonitoredMember(), { warn });
+  const member = new MonitoredMember();
+  member.warn = (message) => warnings.push(message);
+  const second = await openHttpListener(LOOPBACK, member);
   const [thread] = await started;
   // The thread throws, since it expects an object.
   thread.postMessage(null);

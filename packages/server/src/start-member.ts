@@ -117,7 +117,13 @@ async function openMonitoring(options: MemberOptions): Promise<Probes | Refusal 
   const { openProbes } = await import('./serve/probes.ts');
   try {
     const metrics = () => backups?.metrics ?? null;
-    const probes = await openProbes(httpListen, credentials, metrics, nameRetry(options));
+    const probes = await openProbes(
+      httpListen,
+      credentials,
+      metrics,
+      nameRetry(options),
+      portWarning(options),
+    );
     const { address } = probes;
     logger?.info(
       { address },
@@ -142,9 +148,7 @@ async function openApiPorts(
   const { openApis } = await import('./serve/apis.ts');
   try {
     const ports = { apis, origins, isTlsOnly, hasTesting, credentials, machine };
-    const warn = (sentence: string): void =>
-      logger ? logger.warn(sentence) : options.log({ type: 'ApiWarning', level: 'warn', sentence });
-    const opened = await openApis(node, ports, warn, nameRetry(options));
+    const opened = await openApis(node, ports, portWarning(options), nameRetry(options));
     for (const [protocol, address] of Object.entries(opened.addresses)) {
       logger?.info({ protocol, address }, `serves ${protocol} at ${address}`);
     }
@@ -154,6 +158,11 @@ async function openApiPorts(
     return { ok: false, step: 'apis', code, sentence: message };
   }
 }
+
+const portWarning =
+  ({ logger, log }: MemberOptions) =>
+  (sentence: string): void =>
+    logger ? logger.warn(sentence) : log({ type: 'ApiWarning', level: 'warn', sentence });
 
 /** These ports wait for a host name as those of the node do. */
 const nameRetry = ({ signal, log }: MemberOptions): NameRetry => ({

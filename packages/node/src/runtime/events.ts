@@ -23,7 +23,7 @@ type EventBody =
    * operator must.
    */
   | { readonly type: 'StorageWarning'; readonly sentence: string }
-  /** About a request to a port for another protocol. */
+  /** About a port for another protocol or for monitoring, or about a request to it. */
   | { readonly type: 'ApiWarning'; readonly sentence: string }
   /** With tables: a dry run has passed, the switch, or a migration begins or ends. */
   | { readonly type: 'Migration'; readonly sentence: string; readonly isWarning?: true }

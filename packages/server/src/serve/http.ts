@@ -34,7 +34,7 @@ export async function openHttpListener(
   retry: NameRetry = { warn: () => {} },
 ): Promise<HttpListener> {
   try {
-    return await retryUnresolved(address.host, () => startThread(address, member, retry), retry);
+    return await retryUnresolved(address.host, () => startThread(address, member), retry);
   } catch (thrown) {
     const error = thrown as NodeJS.ErrnoException;
     throw Object.assign(error, {
@@ -43,11 +43,7 @@ export async function openHttpListener(
   }
 }
 
-async function startThread(
-  address: Address,
-  member: MonitoredMember,
-  { warn }: NameRetry,
-): Promise<HttpListener> {
+async function startThread(address: Address, member: MonitoredMember): Promise<HttpListener> {
   const thread = new Worker(new URL('./http-thread.js', import.meta.url), {
     workerData: address,
     // Some flags of a user's program, such as --input-type, would keep the thread from starting.
@@ -78,7 +74,7 @@ async function startThread(
 
   const bound = formatAddress({ host: address.host, port });
   thread.on('error', ({ message }: Error) =>
-    warn(
+    member.warn(
       `the monitoring port ${bound} is closed, because its thread has crashed: ${message}. Restart this member to open it again.`,
     ),
   );

@@ -19,6 +19,8 @@ export class MonitoredMember {
   starting = 'starting: opening its data directory';
   /** This is called with true when a turn is stuck, and with false if it ends after all. */
   onStuck: (isStuck: boolean) => void = () => {};
+  /** This is called with a sentence for the member's log if the port fails. */
+  warn: (sentence: string) => void = () => {};
   readonly #credentials: Credentials;
   readonly #backups: () => BackupMetrics | null;
   readonly #history = new History();

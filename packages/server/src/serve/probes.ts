@@ -19,8 +19,10 @@ export async function openProbes(
   credentials: Credentials,
   backups: () => BackupMetrics | null,
   retry: NameRetry,
+  warn: (sentence: string) => void,
 ): Promise<Probes> {
   const member = new MonitoredMember(credentials, backups);
+  member.warn = warn;
   const listener = await openHttpListener(address, member, retry);
   let closing: Promise<void> | null = null;
   return {
