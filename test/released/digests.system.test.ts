@@ -77,6 +77,8 @@ withReleases.each([
   }
 
   const released = await startMember({ ...place, ...KINDS[kind].options(old) }, old.createNode);
+  // In 0.1.0, a proposal fails unless a leader is known.
+  await until('a leader', () => released.isLeader);
   await KINDS[kind].fill(released);
   await expectSoundBackup();
   await released.stop();
