@@ -24,6 +24,20 @@ test('a preferred member that cannot win causes few elections, and leads once it
   expect(world.until(() => world.leader()?.id === 5, 120_000)).toBe(true);
 });
 
+test('all members count a handover once, whoever began it', () => {
+  const world = led(0, 0, 1);
+  expect(world.until(() => world.leader()?.id === 3)).toBe(true);
+  world.run(world.now + 50);
+  const waits = [1, 2].map((id) =>
+    world
+      .node(id)
+      .raft.state()
+      .offers.map(({ length }) => length),
+  );
+  const first = [2 * world.config.electionTimeoutMax];
+  expect(waits).toEqual([first, first]);
+});
+
 test('a preferred member that declines does not keep the next one from leading', () => {
   const world = led(0, 1, 2);
   world.step(world.node(3), { type: 'PersistFailed', at: world.now, seq: 1, code: 'NO_SPACE' });

@@ -3,15 +3,15 @@
  * that fails may cost an election, so attempts that do not last become rare.
  */
 import type { MemberId } from './configuration.ts';
-import type { Index, Term } from './message.ts';
+import type { Index, RequestVote, Term } from './message.ts';
 import type { Progress } from './progress.ts';
 import type { RaftState } from './state.ts';
 import { configurationIndexInForce } from './tracker.ts';
 import { beginTransfer, checkTarget, priorityOf } from './transfer.ts';
 
 /**
- * The latest handover to a preferred member. It outlasts the term, since an election is just what a
- * failed handover causes.
+ * The latest handover to a preferred member, by this member or another. It outlasts the term, since
+ * an election is just what a failed handover causes.
  */
 export interface Offer {
   readonly to: MemberId;
@@ -46,8 +46,18 @@ export function considerPreferredLeader(raft: RaftState): void {
   if (higher.length === 0 || preferred !== null)
     raft.nextPreferenceAt = raft.now + raft.config.electionTimeoutMax;
   if (preferred === null) return;
-  noteOffer(raft, preferred.id);
+  noteOffer(raft, preferred.id, raft.currentTerm);
   beginTransfer(raft, null, preferred.id);
+}
+
+/**
+ * A voter learns of another leader's offer from the election that follows it. Otherwise each member
+ * that leads in turn would begin with the shortest wait.
+ */
+export function noteHandover(raft: RaftState, { from, term }: RequestVote): void {
+  if (priorityOf(raft, from) <= priorityOf(raft, raft.id)) return;
+  const isKnown = raft.offers.some((offer) => offer.to === from && offer.term === term - 1);
+  if (!isKnown) noteOffer(raft, from, term - 1);
 }
 
 /**
@@ -76,8 +86,8 @@ function isWaiting(raft: RaftState, id: MemberId): boolean {
 }
 
 /** Each offer doubles the wait, and doubles it again if there was an election since the last. */
-function noteOffer(raft: RaftState, to: MemberId): void {
-  const { currentTerm: term, now, config } = raft;
+function noteOffer(raft: RaftState, to: MemberId, term: Term): void {
+  const { now, config } = raft;
   const offers = rememberedOffers(raft);
   const last = offers.find((offer) => offer.to === to);
   const length =

@@ -31,6 +31,7 @@ import type {
 import { type Limits, type RaftOptions, validateConfig } from './options.ts';
 import { beginStep, reply, takeEffects } from './outbox.ts';
 import { digestState, forkState, plainState, restoreState } from './plain.ts';
+import { noteHandover } from './preference.ts';
 import * as proposal from './proposal.ts';
 import * as read from './read.ts';
 import { handleArriving, handleReceipt } from './receipts.ts';
@@ -336,6 +337,7 @@ function receiveCurrent(raft: RaftState, rpc: PeerMessage): void {
       snapshot.handleInstallSnapshot(raft, rpc);
       break;
     case 'RequestVote':
+      if (rpc.transfer) noteHandover(raft, rpc);
       election.handleRequestVote(raft, rpc);
       break;
     case 'RequestVoteReply':

@@ -231,6 +231,11 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: 'raft.aboveHighWater = false;',
     replace: 'raft.aboveHighWater = false; raft.offers = [];',
   },
+  'preferred-member-that-cannot-stay': {
+    file: 'packages/core/src/preference.ts',
+    find: 'if (!isKnown) noteOffer(',
+    replace: 'if (!isKnown && term < 0) noteOffer(',
+  },
   'joint-change-behind-a-compaction': {
     file: 'packages/core/src/membership.ts',
     find: '(raft.log.termAt(index) ?? term) !== term',
