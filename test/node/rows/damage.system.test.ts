@@ -116,7 +116,10 @@ test('a leader of three continues as a follower that fetches its state', async (
   await client.kv().append('name', ' no more');
   expect(await client.kv().get('name')).toMatchObject({ value: 'a value that is damaged no more' });
   await until('one state', () => agree(client));
-  await expect.poll(() => lines.join('\n')).toMatch(/row "[^"]+" fails its checksum/);
+  // The check of all rows that follows a start may find the damage before the read does.
+  await expect
+    .poll(() => lines.join('\n'))
+    .toMatch(/row "[^"]+" fails its checksum|a row in .+ is damaged/);
   expect(exits).toEqual([]);
   await client.close();
 });
