@@ -38,6 +38,24 @@ test('all members count a handover once, whoever began it', () => {
   expect(waits).toEqual([first, first]);
 });
 
+test('a repeated request for votes counts as one handover', () => {
+  const world = led(0, 0, 1);
+  world.knobs = { ...world.knobs, duplicate: 1 };
+  expect(world.until(() => world.leader()?.id === 3)).toBe(true);
+  world.run(world.now + 50);
+  const { offers } = world.node(2).raft.state();
+  expect(offers).toMatchObject([{ length: 2 * world.config.electionTimeoutMax }]);
+});
+
+test('an ordinary election of a preferred member does not count as a handover', () => {
+  const world = new World(17);
+  const members = [member(1, 'voter', 1), member(2), member(3)];
+  for (const { id } of members) world.add(id, firstConfiguration(members));
+  world.step(world.node(1), { type: 'Campaign', at: 0 });
+  expect(world.until(() => world.leader()?.id === 1)).toBe(true);
+  expect(world.node(2).raft.state().offers).toEqual([]);
+});
+
 test('a preferred member that declines does not keep the next one from leading', () => {
   const world = led(0, 1, 2);
   world.step(world.node(3), { type: 'PersistFailed', at: world.now, seq: 1, code: 'NO_SPACE' });
