@@ -11,7 +11,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Apis, openApis } from '../../packages/server/src/serve/apis.ts';
 import { type HttpListener, openHttpListener } from '../../packages/server/src/serve/http.ts';
 import { MonitoredMember } from '../../packages/server/src/serve/monitored-member.ts';
-import { NodeCluster } from '../tools/members.ts';
+import { freeAddress, NodeCluster, startMember } from '../tools/members.ts';
 
 const HTTP_PROTOCOLS = ['distraft', 'uring', 'raftify'] as const;
 const LOOPBACK = { host: '127.0.0.1', port: 0 };
@@ -121,4 +121,17 @@ test('a member reports a crash of the thread of its metrics port, and can still 
   await new Promise((resolve) => thread.once('exit', resolve));
   expect(warnings).toEqual([expect.stringContaining(`port ${second.address} is closed`)]);
   await expect(second.close()).resolves.toBeUndefined();
+});
+
+test('that crash is an ApiWarning in the log of a member', async () => {
+  const httpAddress = await freeAddress();
+  const started = once(process, 'worker');
+  const events = [];
+  await startMember({ id: 1, httpAddress, log: (event) => events.push(event) });
+  const [thread] = await started;
+  thread.postMessage(null);
+  await new Promise((resolve) => thread.once('exit', resolve));
+  expect(events.filter(({ type }) => type === 'ApiWarning')).toMatchObject([
+    { level: 'warn', sentence: expect.stringContaining(`port ${httpAddress} is closed`) },
+  ]);
 });
