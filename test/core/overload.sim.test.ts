@@ -133,13 +133,13 @@ describe('the queue', () => {
 });
 
 describe('refused clients', () => {
-  /** The second member is silent, so that this leader stays. */
+  /** The second member is silent, so that this leader stays. `bytes` fills its queue. */
   function overloaded(bytes) {
     const leader = new Leader({ rates: [RATE, 0] });
     leader.run(2500);
     leader.write(10_000);
     leader.run(STEP);
-    while (leader.write(bytes, 1));
+    if (bytes !== undefined) while (leader.write(bytes, 1));
     return leader;
   }
 
@@ -156,28 +156,33 @@ describe('refused clients', () => {
     expect(leader.raft.status().uncommittedBytes).toBeLessThan(211_000 + 3 * bytes);
   });
 
-  test('get equal shares, although each retries only when a write of its own is committed', () => {
-    const leader = overloaded(20_000);
-    const { log } = leader.raft;
-    const owners = new Map();
-    const write = (client) => leader.write(20_000, client) && owners.set(log.lastIndex, client);
-    const committed = [];
-    leader.run(20_000, () => {
+  test.each([20_000, 30_000, 46_000])(
+    'get equal shares at %i bytes, although each retries only when its own write is committed',
+    (bytes) => {
+      const leader = overloaded();
+      const { log } = leader.raft;
+      const owners = new Map();
+      const write = (client) => leader.write(bytes, client) && owners.set(log.lastIndex, client);
+      while (write(1));
+      const committed = [];
+      leader.run((100 * bytes) / RATE, (elapsed) => {
+        for (const [index, client] of [...owners]) {
+          if (index > leader.raft.commitIndex) break;
+          owners.delete(index);
+          committed.push(client);
+          write(client);
+          write(client);
+        }
+        // A client without a queued write retries after its backoff.
+        for (const client of [1, 2])
+          if (elapsed % 300 === 0 && ![...owners.values()].includes(client)) write(client);
+      });
+      const late = committed.slice(-48);
+      expect(late).toHaveLength(48);
       for (const client of [1, 2])
-        if (![...owners.values()].includes(client)) while (write(client));
-      for (const [index, client] of [...owners]) {
-        if (index > leader.raft.commitIndex) break;
-        owners.delete(index);
-        committed.push(client);
-        write(client);
-        write(client);
-      }
-    });
-    const late = committed.slice(-48);
-    expect(late).toHaveLength(48);
-    for (const client of [1, 2])
-      expect(late.filter((one) => one === client).length).toBeGreaterThanOrEqual(18);
-  });
+        expect(late.filter((one) => one === client).length).toBeGreaterThanOrEqual(18);
+    },
+  );
 
   test('that write little leave the rest of the queue to one that writes much', () => {
     const leader = overloaded(20_000);

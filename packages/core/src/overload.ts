@@ -73,6 +73,8 @@ interface Admission {
   readonly client: number;
   readonly size: number;
   readonly index: Index;
+  /** Whether its client had been refused. Such a client may have more writes that wait. */
+  readonly hasWaited: boolean;
 }
 
 /** A refused client's place in line. It lapses unless the client keeps retrying. */
@@ -191,9 +193,10 @@ export function admit(raft: RaftState, size: number, client: number): boolean {
   const held = bytesOf.get(client) ?? 0;
   const clients = new Set([...line, ...admitted].map((one) => one.client)).add(client).size;
   // A needless refusal could cause a handover. So shares apply only while a client with fewer
-  // queued bytes waits.
+  // queued bytes waits. One whose retry has just got in is out of the line, but counts too.
+  const waiting = [...line, ...admitted.filter(({ hasWaited }) => hasWaited)];
   const isWithinShare =
-    !line.some((one) => (bytesOf.get(one.client) ?? 0) < held) ||
+    !waiting.some((one) => (bytesOf.get(one.client) ?? 0) < held) ||
     queued <= UNSHARED_PART * queueLimit(raft) ||
     clients * (held + size) <= queueLimit(raft) + size + margin;
   // The links do not go idle for a client that may never return.
@@ -206,7 +209,8 @@ export function admit(raft: RaftState, size: number, client: number): boolean {
     const turn = { client, size, until, wasOvertaken: own?.wasOvertaken ?? false };
     next = [...ahead, turn, ...next.slice(ahead.length)].slice(0, MAX_TURNS);
   } else if (!hasTurn) next[0] = { ...next[0]!, wasOvertaken: true };
-  if (isAdmitted) admitted.push({ client, size, index: raft.log.lastIndex + 1 });
+  if (isAdmitted)
+    admitted.push({ client, size, index: raft.log.lastIndex + 1, hasWaited: own !== undefined });
   const isCounted = !isAdmitted && overload.refusedAfter < 0 && isLate(raft, overload);
   raft.overload = {
     ...overload,
