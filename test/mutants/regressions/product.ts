@@ -236,6 +236,11 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: 'if (!isKnown) noteOffer(',
     replace: 'if (!isKnown && term < 0) noteOffer(',
   },
+  'late-answer-to-a-snapshot': {
+    file: 'packages/replica/src/snapshots/sender.ts',
+    find: 'if (isWanted && stored < snapshot.size)',
+    replace: 'if (isWanted || stored <= snapshot.size)',
+  },
   'joint-change-behind-a-compaction': {
     file: 'packages/core/src/membership.ts',
     find: '(raft.log.termAt(index) ?? term) !== term',

@@ -100,7 +100,7 @@ export class SnapshotSender {
     if (transfer?.snapshot.id !== snapshot.id) {
       transfer = { snapshot, fetchedAt, offset: 0, stored: 0, movedAt: 0, writtenThen: 0 };
       this.#transfers.set(to, transfer);
-      this.#noteMoved(transfer);
+      this.#noteMoved(to, transfer);
     }
     transfer.fetchedAt = fetchedAt;
     if (fetchedAt !== null) this.noteStored(to, snapshot.id, offset);
@@ -121,21 +121,26 @@ export class SnapshotSender {
     transfer.offset = bytes;
     if (bytes <= transfer.stored) return;
     transfer.stored = bytes;
-    this.#noteMoved(transfer);
+    this.#noteMoved(receiver, transfer);
   }
 
   /** Called when a receiver reports a part of a message. On a slow link one chunk takes long. */
   noteArriving(receiver: MemberId): void {
     const transfer = this.#transfers.get(receiver);
     if (transfer === undefined || transfer.offset < transfer.stored) return;
-    if (transfer.stored < transfer.snapshot.size) this.#noteMoved(transfer);
+    if (transfer.stored < transfer.snapshot.size) this.#noteMoved(receiver, transfer);
   }
 
-  #noteMoved(transfer: Transfer): void {
-    const { now, state } = this.#member;
+  #noteMoved(receiver: MemberId, transfer: Transfer): void {
+    const { now, state, raft } = this.#member;
     transfer.movedAt = now;
     transfer.writtenThen = state.disk?.batchedBytes ?? 0;
-    this.#own.noteSent(transfer.snapshot.id, now);
+    // A late answer does not renew the hold if nothing more will be sent.
+    const { snapshot, stored, fetchedAt } = transfer;
+    const isWanted =
+      fetchedAt !== null ||
+      raft.status().followers.some((one) => one.id === receiver && one.state === 'snapshot');
+    if (isWanted && stored < snapshot.size) this.#own.noteSent(snapshot.id, now);
   }
 
   /**
