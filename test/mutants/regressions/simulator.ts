@@ -57,6 +57,11 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: 'priority !== 0',
     replace: 'priority > 0',
   },
+  'drill-after-an-overload': {
+    file: 'sim/src/raft/drill/drill.ts',
+    find: 'member.clock() < backoff.until',
+    replace: 'member.clock() < 0 * backoff.until',
+  },
   'drill-after-an-unanswered-change': {
     file: 'sim/src/raft/operators.ts',
     find: 'if (world.faultEpoch !== faultEpoch) return;',

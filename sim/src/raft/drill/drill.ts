@@ -401,7 +401,9 @@ export class Drill {
     }
 
     const [preferred] = this.#otherVoters(yield* this.#sameLeader());
-    if (preferred !== undefined && cluster.hasSlack && this.#draw.chance('priority', 300_000)) {
+    const isDrawn =
+      preferred !== undefined && cluster.hasSlack && this.#draw.chance('priority', 300_000);
+    if (isDrawn && !isBackingOff(preferred)) {
       this.#cluster.isStable = false;
       yield* this.#update(preferred, { priority: 1 });
       const failing = msg`is not led by ${preferred}, which has the highest priority,`;
@@ -448,4 +450,10 @@ export class Drill {
     const needed = 2 * (2 + entries) * members.length;
     return isIdle && world.network.counts.sent - sent <= BOUNDS.workFactor * needed;
   }
+}
+
+/** After a handover for overloaded links, a member must not lead because of its priority (S26). */
+function isBackingOff(member: SimMember): boolean {
+  const { backoff } = member.raft!.state() as { backoff: { until: number } | null };
+  return backoff !== null && member.clock() < backoff.until;
 }
