@@ -3,8 +3,14 @@ import { expect, test } from 'vitest';
 import { runInProcess } from '../tools/in-process.ts';
 import { temporaryFolder } from '../tools/members.ts';
 
-test('a value that tables rightly refuse as too large is no wrong result', async () => {
-  const words = 'fuzz members fast-links --root release-0.9.0 --seeds 430..430 --workers 1';
+test.each([
+  [
+    'a value that tables rightly refuse as too large',
+    'fast-links --root release-0.9.0 --seeds 430..430',
+  ],
+  ['a first client that cannot connect amid the faults', 'cuts --root end-0.9.0 --seeds 267..267'],
+])('%s raises no alarm', async (_, seed) => {
+  const words = `fuzz members ${seed} --workers 1`;
   const { code, stdout } = await runInProcess({ cwd: temporaryFolder() }, ...words.split(' '));
   expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining('PASS') });
 });

@@ -172,6 +172,8 @@ async function observe(client: Client): Promise<void> {
  * local copies that `mirror` keeps must match these revisions.
  */
 export async function exposeWatched(): Promise<void> {
+  // The faults of a short run may have outlasted the only attempt to connect.
+  if (client === null) start(join, WATCHERS + 1);
   const page = await client
     ?.kv(WATCHED)
     .scan('')
