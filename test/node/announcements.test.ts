@@ -60,6 +60,14 @@ test('a checkpoint forgets an address that is committed', () => {
   expect(announced()).toBe('');
 });
 
+test('an address is kept if the log had it before, and has yet to learn that it was left', () => {
+  const { announce, record, announced } = monitored(2);
+  record(ANNOUNCED);
+  announce();
+  record('left:1');
+  expect(announced()).toBe(ANNOUNCED);
+});
+
 test('an address is kept if the entry that records it is overwritten', () => {
   const { world, announce, record, checkpoint, logged, announced } = monitored(1);
   record('old:1');

@@ -20,6 +20,13 @@ export function aboutOldMember(from: MemberId, to: MemberId, peerAddress: string
   return { type: 'About', from, to, term: 0, level: 1, isBefore090: true, ...facts };
 }
 
+interface Announcement {
+  readonly incarnation: string;
+  readonly about: About;
+  /** What this member's log said of the sender when the announcement arrived. */
+  readonly logged: Member | undefined;
+}
+
 export class KnownPeers {
   readonly #id: MemberId;
   /** The highest feature level of this build. */
@@ -27,10 +34,7 @@ export class KnownPeers {
   #facts: ProcessFacts;
   #tableFacts: (() => TableFacts) | undefined;
   readonly #configuration: () => Configuration;
-  readonly #announcements = new Map<
-    MemberId,
-    { readonly incarnation: string; readonly about: About }
-  >();
+  readonly #announcements = new Map<MemberId, Announcement>();
   readonly #connected = new Set<MemberId>();
 
   constructor(
@@ -112,18 +116,25 @@ export class KnownPeers {
   /** Records an announcement. `incarnation` was proven by the connection. */
   note(incarnation: string, about: About): void {
     if (!this.isBound(about.from, incarnation)) return;
-    this.#announcements.set(about.from, { incarnation, about });
+    const logged = memberOf(this.#configuration(), about.from);
+    this.#announcements.set(about.from, { incarnation, about, logged });
     this.#connected.add(about.from);
   }
 
-  /** Forgets the announced facts that a configuration holds. It must be a committed one. */
-  recorded(configuration: Configuration = this.#configuration()): void {
+  /**
+   * Forgets the announced facts that the log holds. Call it only while the configuration is
+   * committed, or with the `earlier` one that a new entry has replaced.
+   */
+  recorded(earlier?: Configuration): void {
+    const configuration = earlier ?? this.#configuration();
     this.#facts = withoutLogged(this.#facts, memberOf(configuration, this.#id));
-    for (const [id, announcements] of this.#announcements) {
-      this.#announcements.set(id, {
-        ...announcements,
-        about: withoutLogged(announcements.about, memberOf(configuration, id)),
-      });
+    for (const [id, announcement] of this.#announcements) {
+      const { about, logged: then } = announcement;
+      const logged = memberOf(configuration, id);
+      // A log that is catching up may still have the address to which a member has moved back.
+      const isAsThen = logged?.name === then?.name && logged?.clientAddress === then?.clientAddress;
+      if (earlier !== undefined && isAsThen) continue;
+      this.#announcements.set(id, { ...announcement, about: withoutLogged(about, logged) });
     }
   }
 
