@@ -112,12 +112,18 @@ async function main(): Promise<number> {
     },
   });
   const leader = await cluster.leader();
-  const client = await connect({
-    endpoints: cluster.endpoints,
-    timeouts: timeoutsFor(flags.short),
-    token: 'good',
-    name: 'good',
-  });
+  const open = (): Promise<Client> =>
+    connect({
+      endpoints: cluster.endpoints,
+      timeouts: timeoutsFor(flags.short),
+      token: 'good',
+      name: 'good',
+    });
+  // A session's id is a log index, and the frames name the first three. This client uses them up.
+  const first = await open();
+  await first.kv('good').put('first', 0);
+  await first.close();
+  const client = await open();
   const good = new GoodClient(client);
   const before = await leader.stats();
   const target = {

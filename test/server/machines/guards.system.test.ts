@@ -144,6 +144,8 @@ test('corrected code stops a member that was killed, and both remedies work', as
   expect(message).toMatch(/REPLAY_DIFFERS\): entry \d+ has another result/);
   expect(message).toContain(`snapshot --at ${member.client}\``);
   await started([member]);
+  // A new leader applies its log only once its own first entry is stored. A query waits for that.
+  expect(await member.total()).toBe(10);
   expect((await member.seedraft('snapshot', '--at', member.client)).code).toBe(0);
   await member.process.end('SIGKILL');
   await started([member], '', { FEE: '1' });
