@@ -56,6 +56,24 @@ test('an ordinary election of a preferred member does not count as a handover', 
   expect(world.node(2).raft.state().offers).toEqual([]);
 });
 
+test("an operator's transfers to and from a preferred member do not delay its return", () => {
+  const world = led(0, 0, 1);
+  const { electionTimeoutMax } = world.config;
+  const transfer = (target) => {
+    const leader = world.leader();
+    world.step(leader, {
+      type: 'TransferLeadership',
+      at: world.now,
+      id: world.nextId(leader),
+      target,
+    });
+    expect(world.until(() => world.leader()?.id === target)).toBe(true);
+    world.run(world.now + 20);
+  };
+  for (const target of [3, 2, 3, 2, 3, 2, 3, 1, 3, 1]) transfer(target);
+  expect(world.until(() => world.leader()?.id === 3, 3 * electionTimeoutMax)).toBe(true);
+});
+
 test('a preferred member that declines does not keep the next one from leading', () => {
   const world = led(0, 1, 2);
   world.step(world.node(3), { type: 'PersistFailed', at: world.now, seq: 1, code: 'NO_SPACE' });

@@ -3,7 +3,7 @@
  * that fails may cost an election, so attempts that do not last become rare.
  */
 import type { MemberId } from './configuration.ts';
-import type { Index, RequestVote, Term } from './message.ts';
+import type { Index, Term } from './message.ts';
 import type { Progress } from './progress.ts';
 import type { RaftState } from './state.ts';
 import { configurationIndexInForce } from './tracker.ts';
@@ -17,6 +17,8 @@ export interface Offer {
   readonly to: MemberId;
   readonly term: Term;
   readonly configurationIndex: Index;
+  /** Whether another member made the offer. The latest own offer is remembered beside it. */
+  readonly isLearned: boolean;
   /** The next offer waits for `length` ms, which end at `until`. */
   readonly length: number;
   readonly until: number;
@@ -46,18 +48,20 @@ export function considerPreferredLeader(raft: RaftState): void {
   if (higher.length === 0 || preferred !== null)
     raft.nextPreferenceAt = raft.now + raft.config.electionTimeoutMax;
   if (preferred === null) return;
-  noteOffer(raft, preferred.id, raft.currentTerm);
+  noteOffer(raft, preferred.id, raft.currentTerm, false);
   beginTransfer(raft, null, preferred.id);
 }
 
 /**
- * A voter learns of another leader's offer from the election that follows it. Otherwise each member
- * that leads in turn would begin with the shortest wait.
+ * Notes that the leader of `term` hands over to `to`. So a voter learns of another leader's offer.
+ * Otherwise each member that leads in turn would begin with the shortest wait. It forgets that offer
+ * if the preferred member hands over in its turn, since an operator may have asked for that.
  */
-export function noteHandover(raft: RaftState, { from, term }: RequestVote): void {
-  if (priorityOf(raft, from) <= priorityOf(raft, raft.id)) return;
-  const isKnown = raft.offers.some((offer) => offer.to === from && offer.term === term - 1);
-  if (!isKnown) noteOffer(raft, from, term - 1);
+export function noteHandover(raft: RaftState, to: MemberId, term: Term): void {
+  raft.offers = raft.offers.filter((offer) => !(offer.isLearned && offer.term === term - 1));
+  if (priorityOf(raft, to) <= priorityOf(raft, raft.id)) return;
+  const isKnown = raft.offers.some((offer) => offer.to === to && offer.term === term);
+  if (!isKnown) noteOffer(raft, to, term, true);
 }
 
 /**
@@ -86,15 +90,15 @@ function isWaiting(raft: RaftState, id: MemberId): boolean {
 }
 
 /** Each offer doubles the wait, and doubles it again if there was an election since the last. */
-function noteOffer(raft: RaftState, to: MemberId, term: Term): void {
+function noteOffer(raft: RaftState, to: MemberId, term: Term, isLearned: boolean): void {
   const { now, config } = raft;
   const offers = rememberedOffers(raft);
-  const last = offers.find((offer) => offer.to === to);
+  const last = offers.findLast((offer) => offer.to === to);
   const length =
     last === undefined
       ? FIRST_WAIT * config.electionTimeoutMax
       : Math.min((last.term === term ? 2 : 4) * last.length, MAX_WAIT * config.electionTimeoutMax);
   const configurationIndex = configurationIndexInForce(raft);
-  raft.offers = offers.filter((offer) => offer !== last);
-  raft.offers.push({ to, term, configurationIndex, length, until: now + length });
+  raft.offers = offers.filter((offer) => offer.to !== to || (isLearned && !offer.isLearned));
+  raft.offers.push({ to, term, configurationIndex, isLearned, length, until: now + length });
 }

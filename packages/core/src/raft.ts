@@ -337,7 +337,7 @@ function receiveCurrent(raft: RaftState, rpc: PeerMessage): void {
       snapshot.handleInstallSnapshot(raft, rpc);
       break;
     case 'RequestVote':
-      if (rpc.transfer) noteHandover(raft, rpc);
+      if (rpc.transfer) noteHandover(raft, rpc.from, rpc.term - 1);
       election.handleRequestVote(raft, rpc);
       break;
     case 'RequestVoteReply':
@@ -350,6 +350,7 @@ function receiveCurrent(raft: RaftState, rpc: PeerMessage): void {
       election.handlePreVoteReply(raft, rpc);
       break;
     case 'TimeoutNow':
+      noteHandover(raft, raft.id, rpc.term);
       transfer.handleTimeoutNow(raft, rpc);
       break;
     case 'TimeoutNowReply':
