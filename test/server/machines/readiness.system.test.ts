@@ -145,10 +145,13 @@ test('status fails while duplicates stop the rebuild of an index', async () => {
   await first.stop();
   await start(uniqueBy((row) => row.toLowerCase()));
   await expect.poll(() => get('readyz')).toContain('The migration of rows fails');
-  expect(await seedraft('status')).toMatchObject({
-    code: 1,
-    stdout: expect.stringContaining('Operations that need the index rows.name'),
-  });
+  // The leader raises the problem before the entry that begins the rebuild is applied.
+  await expect
+    .poll(() => seedraft('status'))
+    .toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining('Operations that need the index rows.name'),
+    });
 });
 
 test('rows drop refuses while a member accepts connections but does not answer', async () => {
