@@ -198,12 +198,16 @@ export function handleAppendEntriesReply(
   if (rpc.matchIndex > raft.log.lastIndex || rpc.rejectedIndex > raft.log.lastIndex) return;
   progress.lastIndex = rpc.lastIndex;
   const isLost = noteLoss(raft, progress, rpc);
-  if (rpc.success) acceptAcknowledgement(raft, progress, rpc.matchIndex);
+  if (rpc.success) acceptAcknowledgement(raft, progress, rpc);
   else acceptRefusal(raft, progress, rpc, isLost);
 }
 
 /** F2 RS.L.3a. matchIndex only grows, since acknowledgements can be reordered. */
-function acceptAcknowledgement(raft: RaftState, progress: Progress, matchIndex: Index): void {
+function acceptAcknowledgement(
+  raft: RaftState,
+  progress: Progress,
+  { matchIndex, round }: AppendEntriesReply,
+): void {
   const isNews = matchIndex > progress.matchIndex;
   if (isNews) {
     progress.matchIndex = matchIndex;
@@ -214,6 +218,8 @@ function acceptAcknowledgement(raft: RaftState, progress: Progress, matchIndex: 
   }
 
   if (progress.state === 'probe') {
+    // A late acknowledgement must not end the probe, or each late refusal would begin another.
+    if (!isNews && round < progress.refusedRound) return;
     if (!isNews && progress.paused && raft.log.isStored(progress.nextIndex)) return;
     // The reply may be to a heartbeat, with the probe's entries still in transit. On a slow link,
     // avoid sending them again.
