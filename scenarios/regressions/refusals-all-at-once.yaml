@@ -3,7 +3,7 @@
 # older messages.
 name: refusals all at once
 story: A member wakes up and refuses many old messages together. The leader sends what it lacks once.
-seeds: [6]
+seeds: [1, 2, 4]
 cluster: { voters: 3, raft: { heartbeatInterval: 50, electionTimeout: [2000, 4000] } }
 network: { latency: 2ms }
 workload: { kind: kv, clients: 8, rate: 100, for: 8s }

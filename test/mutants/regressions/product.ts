@@ -161,11 +161,18 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: 'named.some((one) => one.lastIncludedIndex === rows.lastIncludedIndex)',
     replace: 'named.some((one) => one.id === rows.id)',
   },
-  'refusals-all-at-once': {
-    file: 'packages/core/src/replication.ts',
-    find: 'rpc.round < progress.refusedRound ||',
-    replace: '',
-  },
+  'refusals-all-at-once': [
+    {
+      file: 'packages/core/src/replication.ts',
+      find: 'rpc.round < progress.refusedRound ||',
+      replace: '',
+    },
+    {
+      file: 'packages/core/src/replication.ts',
+      find: 'if (!isNews && round < progress.refusedRound) return;',
+      replace: 'if (!isNews && round < 0) return;',
+    },
+  ],
   'repair-behind-a-compaction': {
     file: 'packages/core/src/replication.ts',
     find: ' || rpc.rejectedIndex === asked',
