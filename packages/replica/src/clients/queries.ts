@@ -167,7 +167,8 @@ export class Queries {
     const code = result.outcome === 'rejected' ? result.code : null;
     for (const read of reads) {
       if (result.outcome === 'committed') {
-        read.readIndex = result.index;
+        // The tick may be older than a read that has joined it.
+        read.readIndex = Math.max(read.readIndex, result.index);
         this.#reads.wait(read);
       } else if (code !== null && NO_ROOM.includes(code)) this.#reads.wait(read);
       else this.#answer(read.requestId, refusal(this.#member, code ?? 'NOT_READY'));
