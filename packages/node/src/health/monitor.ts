@@ -140,8 +140,9 @@ export class Monitor {
   }
 
   /**
-   * A leader appends a configuration only once the previous one is committed. That one may have been
-   * in force between two checkpoints only. A snapshot or a truncation shows nothing about it.
+   * Forgets the announcements that the previous configuration holds, since a checkpoint may never
+   * see it. It is committed if the next one was appended to it, but not necessarily if a snapshot or
+   * a truncation has replaced it.
    */
   #onConfiguration(next: InForce): void {
     const { raft, peers } = this.#context.replica;

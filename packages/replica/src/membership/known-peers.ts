@@ -129,11 +129,12 @@ export class KnownPeers {
     const configuration = earlier ?? this.#configuration();
     this.#facts = withoutLogged(this.#facts, memberOf(configuration, this.#id));
     for (const [id, announcement] of this.#announcements) {
-      const { about, logged: then } = announcement;
+      const { about, logged: atArrival } = announcement;
       const logged = memberOf(configuration, id);
       // A log that is catching up may still have the address to which a member has moved back.
-      const isAsThen = logged?.name === then?.name && logged?.clientAddress === then?.clientAddress;
-      if (earlier !== undefined && isAsThen) continue;
+      const isUnchanged =
+        logged?.name === atArrival?.name && logged?.clientAddress === atArrival?.clientAddress;
+      if (earlier !== undefined && isUnchanged) continue;
       this.#announcements.set(id, { ...announcement, about: withoutLogged(about, logged) });
     }
   }
