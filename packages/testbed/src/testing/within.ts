@@ -1,5 +1,5 @@
 /** Limits the running time of user code when there is no watchdog thread. */
-import { withHandlerLogs, withoutAmbient, withSubstitutes } from '#simulator';
+import { withAmbient, withHandlerLogs, withoutAmbient, withSubstitutes } from '#simulator';
 import { timeLimit } from '#support/time-limit';
 
 /** The longest timeout to pass to Node's `vm`. */
@@ -14,9 +14,13 @@ export function within<T>(timeout: number, action: () => T, onStop?: () => void)
   const { inTime } = timeLimit(Math.min(Math.ceil(timeout), MAX_TIMEOUT));
   let result: T | null = null;
   const run = (): void => {
-    const isInTime = inTime(() => {
-      result = action();
-    });
+    // The time limit opens files and writes output. A library may have replaced those functions with
+    // ones that read the clock, as graceful-fs does.
+    const isInTime = withAmbient(() =>
+      inTime(() => {
+        result = withoutAmbient(action);
+      }),
+    );
     if (isInTime) return;
     result = null;
     onStop?.();
