@@ -19,6 +19,7 @@ import { SIMULATOR_FLAGS } from '../packages/support/src/simulator-flags.ts';
 import { flagsFor } from '../packages/support/src/v8-flags.ts';
 import { RECORDED, readCosts } from '../scripts/costs.mjs';
 import { CostReporter } from './vitest.costs.ts';
+import { FailureReporter } from './vitest.failures.ts';
 import { replaceableForks } from './vitest.pool.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -146,7 +147,7 @@ export default defineConfig({
       compiledTier('system', ['test/**/*.system.test.ts'], ['**/*.alone.system.test.ts']),
       afterAllOthers(compiledTier('alone', ['test/**/*.alone.system.test.ts'])),
     ],
-    reporters: ['default', new CostReporter({ keepsCosts: !usesBuild })],
+    reporters: ['default', new CostReporter({ keepsCosts: !usesBuild }), new FailureReporter()],
     sequence: { sequencer: LongestFirst },
     // More workers than cores: files wait for processes, elections and disks a third of the time.
     maxWorkers: Math.ceil(1.5 * availableParallelism()),
