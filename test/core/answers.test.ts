@@ -240,6 +240,48 @@ it('a removed member that campaigns deposes no leader, even without PreVote and 
   expect(subject.raft.currentTerm).toBe(9);
 });
 
+describe('a member that receives a snapshot', () => {
+  const snapshot = snapshotAt(9, 3, { size: 1000 });
+  const chunk = (offset: number) => {
+    const data = new Uint8Array(10);
+    return { type: 'InstallSnapshot', snapshot, offset, length: 10, data, round: 1 } as const;
+  };
+  const receiving = () => {
+    const subject = new Subject({ term: 3 });
+    subject.hear(chunk(0));
+    return subject;
+  };
+  const termAfter = (subject, changes = {}) => {
+    subject.ask({ ...candidacy, lastLogIndex: 8, lastLogTerm: 2, ...changes });
+    return subject.raft.currentTerm;
+  };
+  /** Lets the leader send a chunk every 50 ms, for longer than any election timeout. */
+  const sendChunks = (subject, offsetOf) => {
+    for (let i = 1; i <= 20; i += 1) {
+      subject.now += 50;
+      subject.hear(chunk(offsetOf(i)));
+    }
+  };
+
+  it('ignores a candidate that may have been removed, however long the transfer takes', () => {
+    const subject = receiving();
+    sendChunks(subject, (i) => 10 * i);
+    expect(termAfter(subject)).toBe(3);
+  });
+
+  it("follows a candidate that has an entry of its leader's term, and a transfer", () => {
+    expect(termAfter(receiving(), { lastLogTerm: 3 })).toBe(9);
+    expect(termAfter(receiving(), { transfer: true })).toBe(9);
+  });
+
+  it('follows any candidate once its leader is silent, or only repeats a chunk', () => {
+    const [deserted, stuck] = [receiving(), receiving()];
+    deserted.now += 100;
+    sendChunks(stuck, () => 0);
+    expect([termAfter(deserted), termAfter(stuck)]).toEqual([9, 9]);
+  });
+});
+
 it('members without a leader accept the term of a removed member, so that a viable candidate does not stay in old terms', () => {
   const subject = new Subject({ configuration: { ...voters(1, 2), highestId: 3 }, log: [1, 1] });
   subject.hear(append([2, 1], [], { term: 1 }));

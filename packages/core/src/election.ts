@@ -214,9 +214,21 @@ export function isFromRemoved(
   { from, lastLogIndex, lastLogTerm }: RequestVote,
 ): boolean {
   if (!isBoundToALeader(raft)) return false;
+  // A member that needs a snapshot may not know of the removal, and each new leader would begin the
+  // transfer again. So it suspects every candidate that its leader has sent no entry. That delays
+  // no commit, since a candidate that needs this member's vote also needs its log.
+  if (isReceivingSnapshot(raft) && lastLogTerm < raft.currentTerm) return true;
   const configuration = configurationInForce(raft);
   if (from > configuration.highestId || memberOf(configuration, from) !== undefined) return false;
   return !isUpToDate(raft, lastLogIndex, lastLogTerm);
+}
+
+/**
+ * Repeated chunks do not count, because the leader may be unable to hear the answers. The period
+ * is long enough for a lost chunk to be sent again.
+ */
+function isReceivingSnapshot({ incoming, now, config }: RaftState): boolean {
+  return incoming !== null && now < incoming.receivedAt + 2 * config.electionTimeoutMax;
 }
 
 function isBoundToALeader(raft: RaftState): boolean {

@@ -241,13 +241,14 @@ function acceptChunk(raft: RaftState, rpc: InstallSnapshot): void {
       sendOffset(raft, snapshot.id, 0);
       return;
     }
-    raft.incoming = { snapshot, handedOut: 0, stored: 0 };
+    raft.incoming = { snapshot, handedOut: 0, stored: 0, receivedAt: raft.now };
   }
 
   const incoming = raft.incoming!;
   const restarts = offset === 0 && incoming.handedOut === 0;
   if (offset === incoming.handedOut && (restarts || offset < snapshot.size)) {
-    raft.incoming = { snapshot, handedOut: offset + rpc.length, stored: incoming.stored };
+    const handedOut = offset + rpc.length;
+    raft.incoming = { snapshot, handedOut, stored: incoming.stored, receivedAt: raft.now };
     raft.outChunk = { snapshot, offset, data: data! };
     return;
   }

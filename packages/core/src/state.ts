@@ -102,6 +102,8 @@ export interface IncomingSnapshot {
   readonly snapshot: SnapshotMetadata;
   readonly handedOut: number;
   readonly stored: number;
+  /** When the last new chunk arrived. */
+  readonly receivedAt: number;
 }
 
 /** A leadership transfer, from its beginning until the leader of a later term is known. */

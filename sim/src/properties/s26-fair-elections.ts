@@ -37,6 +37,8 @@ interface Elector {
   /** When its leader last contacted it, and whether that leader was reported down since. */
   lastContactAt: number;
   isAlarmed: boolean;
+  /** When its leader last sent it a chunk of a snapshot. */
+  lastChunkAt: number;
   /** Whether any of its configurations gave another voter a higher priority. */
   isOutranked: boolean;
   /** The configuration that `isOutranked` has seen last. */
@@ -81,6 +83,7 @@ export class FairElections extends Rule implements Hooks {
       now,
       lastContactAt: -Infinity,
       isAlarmed: false,
+      lastChunkAt: -Infinity,
       isOutranked: false,
       ranked: null,
       granted: [],
@@ -138,7 +141,9 @@ export class FairElections extends Rule implements Hooks {
   #received(step: CoreStep, elector: Elector, rpc: PeerMessage): void {
     const { role, term } = step.shadow;
     if (rpc.type === 'AppendEntries' || rpc.type === 'InstallSnapshot') {
-      if (rpc.term === step.term && rpc.from === step.raft.leader) this.#checkTimer(step, elector);
+      if (rpc.term !== step.term || rpc.from !== step.raft.leader) return;
+      if (rpc.type === 'InstallSnapshot') elector.lastChunkAt = elector.now;
+      this.#checkTimer(step, elector);
     } else if (rpc.type === 'RequestVote' || rpc.type === 'PreVote') {
       this.#checkRequest(step, elector, rpc);
     } else if (rpc.type === 'RequestVoteReply' || rpc.type === 'PreVoteReply') {
@@ -270,8 +275,22 @@ export class FairElections extends Rule implements Hooks {
 
     // A member whose disk has failed answers nobody.
     if (isBound || member.diskFaults === 'hindered' || !mayGrant(step, rpc)) return;
+    if (hearsLeader && protectsSnapshot(step, elector, rpc)) return;
     throw violated('S26.delay', msg`${shadow} refuses ${what()} without a reason`);
   }
+}
+
+/**
+ * Whether the member may finish a snapshot first. A candidate without an entry of the leader's term
+ * may have been removed, and would then interrupt every transfer (dissertation 4.2.3).
+ */
+function protectsSnapshot(
+  { shadow }: CoreStep,
+  { now, lastChunkAt, config }: Elector,
+  rpc: RequestVote | PreVote,
+): boolean {
+  if (rpc.type === 'PreVote' || rpc.transfer || rpc.lastLogTerm >= shadow.term) return false;
+  return now < lastChunkAt + 2 * config.electionTimeoutMax;
 }
 
 function hasQuorum({ shadow, raft }: CoreStep, { granted }: Elector): boolean {

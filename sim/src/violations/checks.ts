@@ -236,7 +236,7 @@ const DEFINITIONS = {
   'S25.client-idle': efficiency('A client closes all but one of its idle connections.'),
 
   'S26.delay': efficiency(
-    `Nothing delays an election: a follower waits one election timeout (at most ${BOUNDS.outrankedTimeouts} if others have priority), voters grant what they may, a quorum takes effect at once, and so does a handover. A leadership transfer ends by its timeout.`,
+    `Nothing delays an election: a follower waits one election timeout (at most ${BOUNDS.outrankedTimeouts} if others have priority), voters grant what they may, a quorum takes effect at once, and so does a handover. A leadership transfer ends by its timeout. While a member receives a snapshot, it may ignore a candidate that has no entry of the leader's term.`,
   ),
   'S26.link': efficiency(
     'On links that have low bandwidth or high latency but no faults, no election begins, unless several writes at once overload the leader.',
