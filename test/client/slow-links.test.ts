@@ -181,7 +181,8 @@ describe('after the client process was paused', () => {
   });
 });
 
-test('a client moves from a follower to the leader only once the leader has accepted it', () => {
+/** The client's member has handed over to the one at b:1, and forwards writes. */
+function afterHandover() {
   const s = new Script({ timeouts });
   const follower = s.withSession();
   s.tell(follower, { type: 'cluster', leader: 2, leaderAddress: 'b:1', addresses: [] });
@@ -191,9 +192,25 @@ test('a client moves from a follower to the leader only once the leader has acce
     s.ok(sent, null);
     return sent.connection;
   };
-  write();
-  s.wait(10_000);
+  return { s, follower, write };
+}
+
+test('a client follows a handover with its next write, once the new leader has accepted it', () => {
+  const { s, follower, write } = afterHandover();
+  s.wait(100);
+  expect(s.dialed.size).toBe(1);
   expect([write(), write(), s.dialed.size]).toEqual([follower, follower, 2]);
+  const leader = s.welcome();
+  expect(write()).toBe(leader);
+});
+
+test('a client that cannot reach the new leader stays with the follower, and tries again later', () => {
+  const { s, follower, write } = afterHandover();
+  write();
+  s.cut([...s.dialed.keys()].at(-1));
+  expect([write(), write(), s.dialed.size]).toEqual([follower, follower, 2]);
+  s.wait(10_000);
+  expect([write(), write(), s.dialed.size]).toEqual([follower, follower, 3]);
   const leader = s.welcome();
   expect(write()).toBe(leader);
 });

@@ -274,6 +274,16 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
     replace:
       'const { id, size } = message.snapshot;\n    this.#own.noteSent(id, this.#member.now);',
   },
+  'removed-before-a-snapshot': {
+    file: 'packages/core/src/election.ts',
+    find: 'isReceivingSnapshot(raft) && lastLogTerm < raft.currentTerm',
+    replace: 'false',
+  },
+  'writes-through-a-former-leader': {
+    file: 'packages/client/src/engine/links.ts',
+    find: 'this.#followHandover(at);',
+    replace: '',
+  },
   'restart-in-an-idle-cluster': {
     file: 'packages/replica/src/sessions/tick-entries.ts',
     find: 'this.#connectedAt = this.#time.stamp(at);\n    this.#catchingUp.add(id);',

@@ -58,6 +58,8 @@ export class Links {
   /** When the client began to use a follower, and how long after that it tries the leader again. */
   #atFollowerSince = Infinity;
   #returnAfter = RETURN_MS;
+  /** The member that last served the client as the leader, until it names another. */
+  #lastLeader: Connection | null = null;
   /** The connection that was opened in order to return to the leader. */
   #wayBack: Connection | null = null;
   /** The member whose silence began the search, until it responds or another serves the client. */
@@ -109,7 +111,20 @@ export class Links {
     if (this.current === null && !this.isBlocked(at)) {
       this.current = this.#next(at);
     }
+    this.#followHandover(at);
     return this.current;
+  }
+
+  /**
+   * A former leader would go on forwarding requests, perhaps over the very links that made it hand
+   * over. Only a client with requests follows, so that idle ones do not all dial at once.
+   */
+  #followHandover(at: number): void {
+    const former = this.#lastLeader;
+    if (former === null || former !== this.current) return;
+    if (former.leader === former.member || former.leaderAddress === '') return;
+    this.#lastLeader = null;
+    this.#tryLeader(at, former.leaderAddress);
   }
 
   /**
@@ -253,16 +268,22 @@ export class Links {
     this.#silentMember = null;
     const { member, leader, leaderAddress } = connection;
     if (leader === member) {
+      this.#lastLeader = connection;
       this.#atFollowerSince = Infinity;
       this.#returnAfter = RETURN_MS;
     } else if (at < this.#atFollowerSince) this.#atFollowerSince = at;
     else if (at - this.#atFollowerSince >= this.#returnAfter) {
       this.#atFollowerSince = at;
       this.#returnAfter = Math.min(2 * this.#returnAfter, MAX_RETURN_MS);
-      if (parseAddress(leaderAddress) === null) return;
-      this.#wayBack = this.to(at, leaderAddress);
-      if (this.#wayBack.fitness === 2) this.#returnTo(at, this.#wayBack);
+      this.#tryLeader(at, leaderAddress);
     }
+  }
+
+  /** The client stays with its member until the leader has answered. */
+  #tryLeader(at: number, address: string): void {
+    if (parseAddress(address) === null) return;
+    this.#wayBack = this.to(at, address);
+    if (this.#wayBack.fitness === 2) this.#returnTo(at, this.#wayBack);
   }
 
   #returnTo(at: number, connection: Connection): void {
