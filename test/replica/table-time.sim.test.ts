@@ -5,6 +5,7 @@
 import { defineMachine, table } from 'seedraft';
 import { MIN_JUMP } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';
+import { encodeRequest } from '#machine';
 import { anything, handlers } from '../machine/tables/alone.ts';
 import { CONFIG } from './cluster.ts';
 import { command, intervals, NO_SESSION, TableCluster } from './table-cluster.ts';
@@ -272,4 +273,35 @@ describe('a live query', () => {
     cluster.command('stamp');
     expect(results).toEqual([0, 'lost']);
   });
+});
+
+test('a read that joins an older tick keeps its own, higher index', () => {
+  const indexes = [];
+  const tracer = () => ({ onRead: (_id, _mode, readIndex) => indexes.push(readIndex) });
+  const cluster = new TableCluster(alarms(), { tracer });
+  const read = () =>
+    cluster.ask(2, {
+      type: 'Query',
+      mode: 'linearizable',
+      query: encodeRequest('date', undefined),
+    });
+  let tick = 0;
+  cluster.passes = ({ type, outcome }) => {
+    const isConfirmation = type === 'ForwardProposalReply';
+    if (isConfirmation) tick = outcome.index;
+    cluster.delay = () => (isConfirmation ? 300 : 1);
+    return true;
+  };
+
+  cluster.run(200);
+  const first = read();
+  cluster.until(() => tick > 0);
+  cluster.command('stamp');
+  // The time of that command has to be too old for the second read.
+  cluster.run(150);
+  const second = read();
+  cluster.run(50);
+  expect(cluster.answers([first, second])).toEqual([undefined, undefined]);
+  cluster.until(() => cluster.replies.has(second));
+  expect(indexes).toEqual([tick, tick + 1]);
 });

@@ -47,6 +47,8 @@ export const BOUNDS = {
    * priority to become leader.
    */
   backoffTimeouts: 30,
+  /** The longest that such a member may let others lead, in the same unit. */
+  longestBackoffTimeouts: 480,
   /** The ms for which a member with tables may put off work that could run, to do it in steps. */
   wakeUpDelay: 20,
   /** The ms for which a member may serve reads before it handles its other work. */

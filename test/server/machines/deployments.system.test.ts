@@ -273,14 +273,17 @@ test.each([
   await rows.close();
 
   start(member);
-  const own = await connect({
-    endpoints: [member.clients],
-    machine: payments,
-    timeouts: { connect: PATIENCE, call: PATIENCE },
-  });
-  // A member that has dropped its rows answers a stale query without them.
-  expect(await own.queries.total('mark', { mode: 'stale' })).not.toBe('mark 0');
-  await own.close({ within: 0 });
+  // While the member is loading, its client asks another one, and the row stays unread.
+  while (!member.process.output.includes('STATE_DAMAGED')) {
+    const own = await connect({
+      endpoints: [member.clients],
+      machine: payments,
+      timeouts: { connect: PATIENCE, call: PATIENCE },
+    });
+    // A member that has dropped its rows answers a stale query without them.
+    expect(await own.queries.total('mark', { mode: 'stale' })).not.toBe('mark 0');
+    await own.close({ within: 0 });
+  }
   await member.process.said(
     /STATE_DAMAGED[\s\S]*restarting, so that the other members can replace/,
   );

@@ -452,8 +452,18 @@ export class Drill {
   }
 }
 
-/** After a handover for overloaded links, a member must not lead because of its priority (S26). */
+/**
+ * After a handover for overloaded links, a member must not lead because of its priority (S26). A
+ * backoff that is longer than the manual promises is no excuse.
+ */
 function isBackingOff(member: SimMember): boolean {
-  const { backoff } = member.raft!.state() as { backoff: { until: number } | null };
-  return backoff !== null && member.clock() < backoff.until;
+  const { backoff, config, now } = member.raft!.state() as unknown as BackoffState;
+  if (backoff === null || member.clock() >= backoff.until) return false;
+  return backoff.until - now <= BOUNDS.longestBackoffTimeouts * config.electionTimeoutMax;
+}
+
+interface BackoffState {
+  readonly backoff: { readonly until: number } | null;
+  readonly config: { readonly electionTimeoutMax: number };
+  readonly now: number;
 }
