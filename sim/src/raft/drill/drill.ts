@@ -436,7 +436,7 @@ export class Drill {
 
   /**
    * Whether members send little but heartbeats for two intervals, and their disks are then idle.
-   * Timers of the machine may still add entries.
+   * Timers of the machine may still add entries, and so may a key that has yet to expire.
    */
   *#isQuiet(): Phase<boolean> {
     const { members, heartbeat, world } = this.#cluster;
@@ -446,9 +446,20 @@ export class Drill {
     yield* this.#cluster.wait(2 * heartbeat);
     const entries = lastIndex() - before;
     const isIdle =
-      entries > 0 ? world.plan.workload.kind === 'own' : members.every(({ disk }) => disk!.isIdle);
+      entries > 0 ? this.#mayAppend(entries) : members.every(({ disk }) => disk!.isIdle);
     const needed = 2 * (2 + entries) * members.length;
     return isIdle && world.network.counts.sent - sent <= BOUNDS.workFactor * needed;
+  }
+
+  /**
+   * While a key has a deadline, the leader records the time every second. With long heartbeats, no
+   * two intervals pass without such an entry.
+   */
+  #mayAppend(entries: number): boolean {
+    if (this.#world.plan.workload.kind === 'own') return true;
+    const { members, heartbeat } = this.#cluster;
+    const hasDeadline = members.some(({ machine }) => Number.isFinite(machine!.nextDeadline?.()));
+    return hasDeadline && entries <= Math.round((2 * heartbeat) / 1_000_000);
   }
 }
 
