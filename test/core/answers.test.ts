@@ -240,6 +240,15 @@ it('a removed member that campaigns deposes no leader, even without PreVote and 
   expect(subject.raft.currentTerm).toBe(9);
 });
 
+it('a member whose addition was overwritten deposes no leader, but one that is newer than the log may', () => {
+  const subject = new Subject({ log: [1, 2], term: 2 });
+  subject.hear(append([2, 2], [], { term: 2 }));
+  subject.ask({ ...candidacy, from: 4, lastLogIndex: 2 });
+  expect(subject.raft.currentTerm).toBe(2);
+  subject.ask({ ...candidacy, from: 4, lastLogIndex: 3, lastLogTerm: 2 });
+  expect(subject.raft.currentTerm).toBe(9);
+});
+
 describe('a member that receives a snapshot', () => {
   const snapshot = snapshotAt(9, 3, { size: 1000 });
   const chunk = (offset: number) => {

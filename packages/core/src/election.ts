@@ -207,7 +207,8 @@ export function isSticky(raft: RaftState): boolean {
  * removes it, so it starts elections forever (dissertation 4.2.3). Its log lacks that entry and
  * cannot win this member's vote, but without PreVote and CheckQuorum its terms would still depose
  * one leader after another. While there is no leader its terms do count: members that do not know
- * of the removal have adopted them, and refuse candidates of older terms.
+ * of the removal have adopted them, and refuse candidates of older terms. All of this also holds
+ * for a member whose addition was overwritten.
  */
 export function isFromRemoved(
   raft: RaftState,
@@ -218,8 +219,7 @@ export function isFromRemoved(
   // transfer again. So it suspects every candidate that its leader has sent no entry. That delays
   // no commit, since a candidate that needs this member's vote also needs its log.
   if (isReceivingSnapshot(raft) && lastLogTerm < raft.currentTerm) return true;
-  const configuration = configurationInForce(raft);
-  if (from > configuration.highestId || memberOf(configuration, from) !== undefined) return false;
+  if (memberOf(configurationInForce(raft), from) !== undefined) return false;
   return !isUpToDate(raft, lastLogIndex, lastLogTerm);
 }
 

@@ -279,6 +279,12 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: 'isReceivingSnapshot(raft) && lastLogTerm < raft.currentTerm',
     replace: 'false',
   },
+  'added-and-overwritten': {
+    file: 'packages/core/src/election.ts',
+    find: 'if (isReceivingSnapshot(raft) &&',
+    replace:
+      'if (from > configurationInForce(raft).highestId) return false;\n  if (isReceivingSnapshot(raft) &&',
+  },
   'writes-through-a-former-leader': {
     file: 'packages/client/src/engine/links.ts',
     find: 'this.#followHandover(at);',

@@ -154,8 +154,8 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
   },
   'removed-and-not-told': {
     file: 'sim/src/raft/liveness.ts',
-    find: 'yield* this.#holds(demanded)',
-    replace: 'yield* demanded()',
+    find: 'this.#stopRemoved())',
+    replace: 'false)',
   },
   'repair-kept-by-a-crash': {
     file: 'sim/src/properties/durable-state.ts',
@@ -223,6 +223,11 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     file: 'sim/src/properties/s12-up-to-date-log.ts',
     find: 'truncateFrom > 0 || snapshot !== null',
     replace: 'false',
+  },
+  'key-that-outlives-the-drill': {
+    file: 'sim/src/raft/drill/drill.ts',
+    find: 'return hasDeadline && ',
+    replace: 'return false && ',
   },
   'unread-at-the-end': {
     file: 'sim/src/raft/nemesis.ts',
