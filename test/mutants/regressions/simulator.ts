@@ -229,6 +229,11 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: 'return hasDeadline && ',
     replace: 'return false && ',
   },
+  'light-load-beyond-capacity': {
+    file: 'sim/src/raft/drill/load.ts',
+    find: 'if (this.#isOverloaded())',
+    replace: 'if (false)',
+  },
   'unread-at-the-end': {
     file: 'sim/src/raft/nemesis.ts',
     find: 'for (const member of this.#world.members) member.forgetOrders();',

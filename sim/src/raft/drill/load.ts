@@ -29,6 +29,12 @@ export const EMPTY_WRITE = {
  * round trip can keep up with it.
  */
 const LIGHT = 16;
+/**
+ * Tight limits and frequent snapshots of a large state can make even a light load too much. It is
+ * halved, up to MAX_STRETCH, while the leader has more uncommitted entries than this.
+ */
+const MAX_BACKLOG = 16;
+const MAX_STRETCH = 8;
 /** Limits the cost of a heavy load on a very fast network. */
 const WRITES_PER_HEARTBEAT = 20;
 /** The client skips some of the operations that it draws, so it may need several draws. */
@@ -43,6 +49,7 @@ export class Load {
   readonly #caller: PacedCaller;
   /** The time between two writes, or 0 for none. */
   #pause: Micros = 0;
+  #stretch = 1;
   #generation = 0;
   #ticks = 0;
 
@@ -82,13 +89,19 @@ export class Load {
     const { world, faults } = this.#cluster;
     world.defer(delay, EventKind.Later, 0, () => {
       if (generation !== this.#generation) return;
-      this.#schedule(this.#pause, generation);
+      if (this.#isOverloaded()) this.#stretch = Math.min(2 * this.#stretch, MAX_STRETCH);
+      this.#schedule(this.#stretch * this.#pause, generation);
       this.#ticks += 1;
       if (this.#ticks % 2 === 0) this.#caller.next();
       const leader = faults.leader();
       if (leader !== null) submit(world.member(leader.id), EMPTY_WRITE);
       if (this.reads !== null) submit(this.reads.member, this.reads.request);
     });
+  }
+
+  #isOverloaded(): boolean {
+    const raft = this.hasCapacity ? null : this.#cluster.faults.leader()?.raft;
+    return !!raft && raft.log.lastIndex - raft.commitIndex > MAX_BACKLOG;
   }
 }
 
