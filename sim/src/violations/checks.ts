@@ -143,7 +143,7 @@ const DEFINITIONS = {
     `A state on disk releases views that nobody reads, starts to delete dropped rows within ${BOUNDS.writesUntilDeleted} writes, and leaves none behind. At rest its values take at most ${BOUNDS.contentsFactor} times their size and the spare space.`,
   ),
   'S22.old-snapshots': efficiency(
-    `Beside its newest snapshot, a member keeps only one that it is writing or still needs to receive, and those that it sent within ${BOUNDS.snapshotTimeouts} election timeouts before the newest, to a member that had answered within the ${BOUNDS.snapshotTimeouts} before. It keeps none that its rows have replaced.`,
+    `Beside its newest snapshot, a member keeps only one that it is writing or still needs to receive, and those that it was sending within ${BOUNDS.snapshotTimeouts} election timeouts before the newest, to a member that had answered within the ${BOUNDS.snapshotTimeouts} before. It keeps none that its rows have replaced.`,
   ),
   'S22.records': efficiency(
     `The store deletes every record that nothing needs within ${BOUNDS.writesUntilDeleted} writes, whichever boot wrote it.`,

@@ -234,6 +234,11 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: 'if (this.#isOverloaded())',
     replace: 'if (false)',
   },
+  'chunks-long-on-their-way': {
+    file: 'sim/src/raft/checkers/member-checks.ts',
+    find: "if (message.type === 'Receive') this.#snapshotAudit",
+    replace: 'if (false) this.#snapshotAudit',
+  },
   'unread-at-the-end': {
     file: 'sim/src/raft/nemesis.ts',
     find: 'for (const member of this.#world.members) member.forgetOrders();',

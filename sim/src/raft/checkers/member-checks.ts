@@ -186,6 +186,7 @@ export class MemberChecks {
       this.#member.rows?.wanted();
       this.#snapshotAudit!.onSendToFollower(sent);
     }
+    if (message.type === 'Receive') this.#snapshotAudit!.onReceive(message.rpc);
     this.#snapshotAudit?.onStep(effects);
     this.#wakeUps?.onStep(message, effects);
     this.#watchAge?.onStep(message);

@@ -3,7 +3,14 @@
  * the store then deletes what the member drops is checked in disk/record-audit.ts.
  */
 
-import type { Effects, InstallSnapshot, SnapshotMetadata } from 'seedraft/core';
+import type {
+  Effects,
+  InstallSnapshot,
+  MemberId,
+  PeerMessage,
+  SnapshotMetadata,
+  Status,
+} from 'seedraft/core';
 import type { Plan } from '../../plan/plan.ts';
 import { longestTimeout } from '../../plan/settings.ts';
 import { BOUNDS } from '../../violations/checks.ts';
@@ -21,6 +28,8 @@ export class SnapshotAudit {
   #installing: { readonly seq: number; readonly id: string } | null = null;
   #incoming: SnapshotMetadata | null = null;
   readonly #sentAt = new Map<string, number>();
+  /** The snapshot that each follower was sent last. */
+  readonly #sentTo = new Map<MemberId, SnapshotMetadata>();
   /** A snapshot that cannot be read stays on the disk for a manual repair. */
   readonly #unreadable = new Set<string>();
 
@@ -46,8 +55,20 @@ export class SnapshotAudit {
 
   /** The core repeats chunks for as long as a follower is down, and those need no snapshot. */
   onSendToFollower({ to, snapshot }: InstallSnapshot): void {
-    const follower = this.#member.raft?.status().followers.find(({ id }) => id === to);
-    if ((follower?.silentFor ?? 0) <= this.#retained) this.onSend(snapshot);
+    this.#sentTo.set(to, snapshot);
+    if ((this.#follower(to)?.silentFor ?? 0) <= this.#retained) this.onSend(snapshot);
+  }
+
+  /** On a slow link, chunks arrive long after they were sent, and lost ones are sent again. */
+  onReceive(rpc: PeerMessage): void {
+    if (rpc.type !== 'Receipt' && rpc.type !== 'InstallSnapshotReply') return;
+    const snapshot = this.#sentTo.get(rpc.from);
+    if (snapshot === undefined || this.#follower(rpc.from)?.state !== 'snapshot') return;
+    if (rpc.type === 'Receipt' || rpc.offset < snapshot.size) this.onSend(snapshot);
+  }
+
+  #follower(id: MemberId): Status['followers'][number] | undefined {
+    return this.#member.raft?.status().followers.find((one) => one.id === id);
   }
 
   onFailed(id: string, code: string): void {
