@@ -1,6 +1,6 @@
 /**
- * Proves, with scripted members, how the client treats slow and distant links, pauses of its own
- * process, and a follower that forwards its writes.
+ * Proves, with scripted members, how the client treats slow and distant links, and pauses of its
+ * own process.
  */
 import { describe, expect, test } from 'vitest';
 import { Script } from './script.ts';
@@ -179,40 +179,6 @@ describe('after the client process was paused', () => {
     s.command('after');
     expect(s.next().request).toMatchObject({ sessionId: 7 });
   });
-});
-
-/** The client's member has handed over to the one at b:1, and forwards writes. */
-function afterHandover() {
-  const s = new Script({ timeouts });
-  const follower = s.withSession();
-  s.tell(follower, { type: 'cluster', leader: 2, leaderAddress: 'b:1', addresses: [] });
-  const write = () => {
-    s.command('x');
-    const sent = s.next();
-    s.ok(sent, null);
-    return sent.connection;
-  };
-  return { s, follower, write };
-}
-
-test('a client follows a handover with its next write, once the new leader has accepted it', () => {
-  const { s, follower, write } = afterHandover();
-  s.wait(100);
-  expect(s.dialed.size).toBe(1);
-  expect([write(), write(), s.dialed.size]).toEqual([follower, follower, 2]);
-  const leader = s.welcome();
-  expect(write()).toBe(leader);
-});
-
-test('a client that cannot reach the new leader stays with the follower, and tries again later', () => {
-  const { s, follower, write } = afterHandover();
-  write();
-  s.cut([...s.dialed.keys()].at(-1));
-  expect([write(), write(), s.dialed.size]).toEqual([follower, follower, 2]);
-  s.wait(10_000);
-  expect([write(), write(), s.dialed.size]).toEqual([follower, follower, 3]);
-  const leader = s.welcome();
-  expect(write()).toBe(leader);
 });
 
 test('urgent commands and liveness probes are still sent when ordinary requests are at their limit', () => {

@@ -622,6 +622,7 @@ export class Engine {
   #onClusterUpdate(at: number, connection: Connection, news: ClusterNews): void {
     const { leader, leaderAddress, addresses } = news;
     if (this.#identity.onNews(connection, leader)) this.#outbox.identify(at, connection);
+    if (leader !== connection.leader) this.#links.onLeaderChanged(connection);
     connection.leader = leader;
     connection.leaderAddress = leaderAddress;
     if (!connection.isTrusted) return;

@@ -58,8 +58,8 @@ export class Links {
   /** When the client began to use a follower, and how long after that it tries the leader again. */
   #atFollowerSince = Infinity;
   #returnAfter = RETURN_MS;
-  /** The member that last served the client as the leader, until it names another. */
-  #lastLeader: Connection | null = null;
+  /** The current member, if it has named a new leader that the client has not tried yet. */
+  #namesNewLeader: Connection | null = null;
   /** The connection that was opened in order to return to the leader. */
   #wayBack: Connection | null = null;
   /** The member whose silence began the search, until it responds or another serves the client. */
@@ -120,11 +120,10 @@ export class Links {
    * over. Only a client with requests follows, so that idle ones do not all dial at once.
    */
   #followHandover(at: number): void {
-    const former = this.#lastLeader;
-    if (former === null || former !== this.current) return;
-    if (former.leader === former.member || former.leaderAddress === '') return;
-    this.#lastLeader = null;
-    this.#tryLeader(at, former.leaderAddress);
+    const connection = this.#namesNewLeader;
+    this.#namesNewLeader = null;
+    if (connection === null || connection !== this.current) return;
+    if (connection.leader !== connection.member) this.#tryLeader(at, connection.leaderAddress);
   }
 
   /**
@@ -253,6 +252,11 @@ export class Links {
     this.epoch += 1;
   }
 
+  /** Notes that a member names another leader than before. */
+  onLeaderChanged(connection: Connection): void {
+    if (connection === this.current && connection.isTrusted) this.#namesNewLeader = connection;
+  }
+
   /** Ends the search, because the leader has answered. */
   progress(): void {
     this.#failures = 0;
@@ -268,7 +272,6 @@ export class Links {
     this.#silentMember = null;
     const { member, leader, leaderAddress } = connection;
     if (leader === member) {
-      this.#lastLeader = connection;
       this.#atFollowerSince = Infinity;
       this.#returnAfter = RETURN_MS;
     } else if (at < this.#atFollowerSince) this.#atFollowerSince = at;
