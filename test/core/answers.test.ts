@@ -264,17 +264,13 @@ describe('a member that receives a snapshot', () => {
     subject.ask({ ...candidacy, lastLogIndex: 8, lastLogTerm: 2, ...changes });
     return subject.raft.currentTerm;
   };
-  /** Lets the leader send a chunk every 50 ms, for longer than any election timeout. */
-  const sendChunks = (subject, offsetOf) => {
-    for (let i = 1; i <= 20; i += 1) {
-      subject.now += 50;
-      subject.hear(chunk(offsetOf(i)));
-    }
-  };
 
   it('ignores a candidate that may have been removed, however long the transfer takes', () => {
     const subject = receiving();
-    sendChunks(subject, (i) => 10 * i);
+    for (let offset = 10; offset <= 200; offset += 10) {
+      subject.now += 50;
+      subject.hear(chunk(offset));
+    }
     expect(termAfter(subject)).toBe(3);
   });
 
@@ -283,11 +279,20 @@ describe('a member that receives a snapshot', () => {
     expect(termAfter(receiving(), { transfer: true })).toBe(9);
   });
 
-  it('follows any candidate once its leader is silent, or only repeats a chunk', () => {
-    const [deserted, stuck] = [receiving(), receiving()];
-    deserted.now += 100;
-    sendChunks(stuck, () => 0);
-    expect([termAfter(deserted), termAfter(stuck)]).toEqual([9, 9]);
+  it('follows any candidate once its leader is silent', () => {
+    const subject = receiving();
+    subject.now += 100;
+    expect(termAfter(subject)).toBe(9);
+  });
+
+  it('outlasts one lost chunk, but not a leader that only repeats it', () => {
+    const terms = [150, 250].map((ms) => {
+      const subject = receiving();
+      subject.now += ms;
+      subject.hear(chunk(0));
+      return termAfter(subject);
+    });
+    expect(terms).toEqual([3, 9]);
   });
 });
 

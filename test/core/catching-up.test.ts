@@ -144,3 +144,19 @@ test('a learner stops acknowledging when its state machine stands still', () => 
   subject.now += 100;
   expect(feed(0)).toBe(false);
 });
+
+test('a late acknowledgement with news ends a probe', () => {
+  const subject = new Subject();
+  subject.elect(2);
+  subject.acknowledge(2, 1);
+  for (let id = 1; id <= 5; id += 1) subject.propose(id);
+  subject.persisted();
+  const { round } = subject.wait(30).messages[0];
+  const refusal = { success: false, rejectedIndex: 4, conflictIndex: 1, conflictTerm: 1 };
+  const rest = { matchIndex: 0, lastIndex: 1, round, promise: 0 };
+  subject.ask({ type: 'AppendEntriesReply', ...refusal, ...rest });
+  const state = () => subject.raft.status().followers[0].state;
+  expect(state()).toBe('probe');
+  subject.acknowledge(2, 3);
+  expect(state()).toBe('replicate');
+});

@@ -1,6 +1,7 @@
 /** Proves: a preferred member gets the lead if it can take it soon, and otherwise costs little. */
 import { firstConfiguration } from 'seedraft/core';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { Subject } from './subject.ts';
 import { member, World } from './world.ts';
 
 /** Member 1 leads, and member n has the nth priority. */
@@ -96,4 +97,54 @@ test.each([
   expect(world.leader().id).toBe(leader);
   const isRefused = world.replies.some(({ reply }) => reply.result.code === 'TRANSFERRING');
   expect(isRefused).toBe(leader === 3);
+});
+
+describe('offers to the preferred member 3', () => {
+  const configuration = firstConfiguration([member(1), member(2), member(3, 'voter', 1)]);
+  const handover = (subject, from, term) =>
+    subject.ask({
+      type: 'RequestVote',
+      from,
+      term,
+      lastLogIndex: 9,
+      lastLogTerm: 1,
+      transfer: true,
+    });
+  const offers = ({ raft }) => raft.state().offers.map((one) => [one.isLearned, one.length]);
+  /** The subject has made an offer as the leader of term 1. */
+  function offered() {
+    const subject = new Subject({ configuration });
+    subject.step({ type: 'Campaign' });
+    subject.elect(2);
+    subject.acknowledge(3, 1);
+    for (let i = 0; i < 10 && offers(subject).length === 0; i += 1) {
+      subject.wait(30);
+      subject.acknowledge(3, 1);
+    }
+    expect(offers(subject)).toEqual([[false, 200]]);
+    return subject;
+  }
+
+  test('an own offer stays when that member hands over, as for a slow disk', () => {
+    const subject = offered();
+    handover(subject, 3, 2);
+    handover(subject, 2, 3);
+    expect(offers(subject)).toEqual([[false, 200]]);
+  });
+
+  test('learned offers build on each other, beside the own one', () => {
+    const subject = offered();
+    for (const term of [4, 6]) handover(subject, 3, term);
+    expect(offers(subject)).toEqual([
+      [false, 200],
+      [true, 3200],
+    ]);
+  });
+
+  test('a learned offer stays if that member has lost the lead, and another hands over', () => {
+    const subject = new Subject({ configuration });
+    handover(subject, 3, 2);
+    handover(subject, 2, 4);
+    expect(offers(subject)).toEqual([[true, 200]]);
+  });
 });

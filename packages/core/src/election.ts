@@ -216,8 +216,8 @@ export function isFromRemoved(
 ): boolean {
   if (!isBoundToALeader(raft)) return false;
   // A member that needs a snapshot may not know of the removal, and each new leader would begin the
-  // transfer again. So it suspects every candidate that its leader has sent no entry. That delays
-  // no commit, since a candidate that needs this member's vote also needs its log.
+  // transfer again. So it suspects every candidate without an entry of the current term. That costs
+  // little, since a candidate that needs this member's vote must also bring it up to date.
   if (isReceivingSnapshot(raft) && lastLogTerm < raft.currentTerm) return true;
   if (memberOf(configurationInForce(raft), from) !== undefined) return false;
   return !isUpToDate(raft, lastLogIndex, lastLogTerm);

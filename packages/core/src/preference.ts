@@ -55,7 +55,8 @@ export function considerPreferredLeader(raft: RaftState): void {
 /**
  * Notes that the leader of `term` hands over to `to`. So a voter learns of another leader's offer.
  * Otherwise each member that leads in turn would begin with the shortest wait. It forgets that offer
- * if the preferred member hands over in its turn, since an operator may have asked for that.
+ * if the preferred member hands over in its turn, since it cannot tell an operator's request from a
+ * fault. The leader that made the offer still remembers it.
  */
 export function noteHandover(raft: RaftState, to: MemberId, term: Term): void {
   raft.offers = raft.offers.filter((offer) => !(offer.isLearned && offer.term === term - 1));
