@@ -1,9 +1,9 @@
 # The liveness phase begins during a joint change that removes one of the healed members. That
-# member never receives the final entry, and without PreVote and CheckQuorum it deposes the leader
-# about every election timeout (dissertation 4.2.3). A new member whose snapshot takes longer would
-# never finish it. So the operator must switch removed members off (L5).
+# member never receives the final entry, and without PreVote and CheckQuorum it campaigns about
+# every election timeout (dissertation 4.2.3). A new member whose snapshot takes longer does not know
+# of the removal. It must not pass those terms on to the leader, or it would never finish (L2, L5).
 name: removed and not told
-story: A joint change ends after healing, and the removed member keeps campaigning. Once the operator switches it off, the new member catches up.
+story: A joint change ends after healing, and the removed member keeps campaigning. The new member catches up all the same.
 seeds: [1, 3]
 cluster:
   {

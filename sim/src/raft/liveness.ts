@@ -434,7 +434,7 @@ class LivenessPhase {
   }
 
   *#keepLeader(bound: Micros): Phase<void> {
-    if (yield* this.#holds(() => this.#keptFor(bound))) return;
+    if (yield* this.#keptFor(bound)) return;
     const before = this.#oneWay;
     if (before.length > 0) {
       this.#cut(before);
@@ -477,7 +477,7 @@ class LivenessPhase {
    * receive or send is the cause.
    */
   *#retry(rule: string, demanded: () => Phase<boolean>, failing: () => Part): Phase<void> {
-    if (yield* this.#holds(demanded)) return;
+    if (yield* demanded()) return;
     const message = failing();
     const before = this.#oneWay;
     if (before.length > 0) {
@@ -485,32 +485,6 @@ class LivenessPhase {
       if (yield* demanded()) throw this.#livelock(before, message);
     }
     throw this.#violation(rule, message);
-  }
-
-  /**
-   * If a demand fails, tries again after stopping removed servers: without PreVote and CheckQuorum
-   * they may depose leaders for ever (dissertation 4.2.3).
-   */
-  *#holds(demanded: () => Phase<boolean>): Phase<boolean> {
-    do {
-      if (yield* demanded()) return true;
-    } while (!this.#isStable && this.#stopRemoved());
-    return false;
-  }
-
-  /**
-   * Stops members of the healed majority that were removed from the configuration, as an operator
-   * would. Returns false if there are none.
-   */
-  #stopRemoved(): boolean {
-    const members = this.#ledger.latestConfiguration?.configuration.members ?? [];
-    const removed = this.#core.filter((id) => !members.some((member) => member.id === id));
-    if (removed.length === 0) return false;
-    for (const id of removed) {
-      this.#world.crash(id, 'kept');
-      this.#core.splice(this.#core.indexOf(id), 1);
-    }
-    return true;
   }
 
   #cut(outsiders: readonly MemberView[]): void {

@@ -274,7 +274,7 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
     replace:
       'const { id, size } = message.snapshot;\n    this.#own.noteSent(id, this.#member.now);',
   },
-  'removed-before-a-snapshot': {
+  'removed-and-not-told': {
     file: 'packages/core/src/election.ts',
     find: 'isReceivingSnapshot(raft) && lastLogTerm < raft.currentTerm',
     replace: 'false',

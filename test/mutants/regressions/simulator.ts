@@ -59,8 +59,8 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
   },
   'drill-after-an-overload': {
     file: 'sim/src/raft/drill/drill.ts',
-    find: 'member.clock() < backoff.until',
-    replace: 'member.clock() < 0 * backoff.until',
+    find: 'member.clock() >= backoff.until',
+    replace: 'true',
   },
   'drill-after-an-unanswered-change': {
     file: 'sim/src/raft/operators.ts',
@@ -151,11 +151,6 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     file: 'sim/src/properties/s22-bounds.ts',
     find: 'if (!raft.configuration.members.some(({ id }) => id === from)) return;',
     replace: '',
-  },
-  'removed-and-not-told': {
-    file: 'sim/src/raft/liveness.ts',
-    find: 'this.#stopRemoved())',
-    replace: 'false)',
   },
   'repair-kept-by-a-crash': {
     file: 'sim/src/properties/durable-state.ts',
