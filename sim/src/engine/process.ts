@@ -281,6 +281,14 @@ export abstract class Process {
     this.tickFor = Infinity;
     const shown = this.time.millis(this.#world.now);
     if (shown < this.deadline) this.arm();
-    else this.input(EventKind.Tick, this.id, shown | 0, null);
+    else if (!this.#hasWaitingTick()) this.input(EventKind.Tick, this.id, shown | 0, null);
+  }
+
+  /**
+   * A real process has one timer, so it slows down its heartbeats when it falls behind. With more
+   * ticks in the inbox, a slow leader would cause more replies than it can handle.
+   */
+  #hasWaitingTick(): boolean {
+    return this.#inbox.some((waiting) => waiting?.kind === EventKind.Tick);
   }
 }

@@ -234,6 +234,11 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: "if (message.type === 'Receive') this.#snapshotAudit",
     replace: 'if (false) this.#snapshotAudit',
   },
+  'ticks-of-a-slow-leader': {
+    file: 'sim/src/engine/process.ts',
+    find: 'else if (!this.#hasWaitingTick())',
+    replace: 'else',
+  },
   'unread-at-the-end': {
     file: 'sim/src/raft/nemesis.ts',
     find: 'for (const member of this.#world.members) member.forgetOrders();',
