@@ -2,7 +2,7 @@
 # change that nobody ends, and the leader would refuse the drill's changes.
 name: drill in a joint configuration
 story: A partition delays the answer to a joint change until the faults have ended.
-seeds: [fresh-m/2248]
+seeds: [99]
 drill: true
 cluster:
   {

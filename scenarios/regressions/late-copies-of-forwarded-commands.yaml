@@ -3,7 +3,7 @@
 # command again elsewhere.
 name: late copies of forwarded commands
 story: Copies of forwarded commands reach a leader that was just deposed. It must not reject a command that it has appended.
-seeds: [1, 2]
+seeds: [96]
 cluster:
   {
     voters: 3,

@@ -2,7 +2,7 @@
 # member for the change of leader.
 name: late order to campaign
 story: Messages that were in flight at healing may still change the leader.
-seeds: [d/364+vary137589+vary74282]
+seeds: [114]
 cluster:
   {
     voters: 3,

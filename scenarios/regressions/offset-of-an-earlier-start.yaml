@@ -3,7 +3,7 @@
 # for ever.
 name: offset of an earlier start
 story: A leader goes back in a snapshot when the follower says in a new round that it has less.
-seeds: [8857]
+seeds: [142]
 cluster:
   {
     voters: 3,
