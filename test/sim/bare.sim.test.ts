@@ -207,6 +207,27 @@ test.each([
   expect(result.sometimes['a lease read was served']).toBeGreaterThan(0);
 });
 
+test.each([
+  ['probes', '459+cluster15'],
+  ['sends it from the start', '1250+cluster8'],
+])('a leader that could not read its snapshot breaks no rule when it %s', (_, seed) => {
+  let failedReads = 0;
+  const onStep = ({ raft }, { type }) => {
+    if (type === 'SnapshotUnavailable' && raft.role === 'leader') failedReads += 1;
+  };
+  assertPass(run(planOf(`wide-0.9.0/${seed}`), { observers: () => [{ onStep }] }));
+  expect(failedReads).toBeGreaterThan(0);
+});
+
+test.each([
+  ['a snapshot gives it all that it lacks', '1228+cluster13'],
+  ['its repair begins after it got its own log back', '462+cluster23'],
+])('a member with an old copy breaks no rule when %s', (_, seed) => {
+  const result = run(planOf(`wide-0.9.0/${seed}`));
+  assertPass(result);
+  expect(result.faults['old-copy']).toBeGreaterThan(0);
+});
+
 test('clocks drift even if the settings are not drawn', () => {
   const plan = planOf('1+cluster1', { swarm: ['clock'] });
   expect(JSON.stringify(plan.members)).toMatch(/"drift":-?200000/);

@@ -43,7 +43,7 @@ export class BareNemesis extends Injector<BareMember> implements LivenessHost {
   }
 
   get impaired(): readonly MemberId[] {
-    return this.#world.atlas.impaired;
+    return [...new Set([...this.#world.atlas.impaired, ...this.#oldCopies.stillRepairing])];
   }
   get current(): readonly MemberView[] {
     const known = this.leader()?.raft?.configuration;

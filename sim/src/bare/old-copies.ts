@@ -32,6 +32,7 @@ export class BareOldCopies {
   readonly #faults: BareNemesis;
   /** Ends the rollback that is under way. There is at most one. */
   #end: (() => void) | null = null;
+  readonly #givenBack = new Set<BareMember>();
 
   constructor(world: BareWorld, faults: BareNemesis) {
     this.#world = world;
@@ -60,6 +61,11 @@ export class BareOldCopies {
       reconnect();
       stopLater();
     });
+  }
+
+  /** A leader that has noticed the loss may begin a repair even after the log was given back. */
+  get stillRepairing(): readonly MemberId[] {
+    return [...this.#givenBack].flatMap(({ id, raft }) => (raft?.repairUntil ? [id] : []));
   }
 
   giveUp(): void {
@@ -114,6 +120,7 @@ export class BareOldCopies {
       member.forgotten = 0;
       reconnect();
       if (isAware()) return;
+      this.#givenBack.add(member);
       faults.crash(id, 'dropped');
       const { hardState } = disk.contents;
       disk.replace(hardState.term > own.hardState.term ? { ...own, hardState } : own);

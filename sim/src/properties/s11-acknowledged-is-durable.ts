@@ -135,9 +135,11 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
   }
 
   #checkDurable(step: CoreStep, to: number, index: Index): void {
-    const { shadow } = step;
-    const { durable, claimed } = shadow;
-    if (shadow.repairUntil > index) {
+    const { shadow, raft } = step;
+    const { durable, claimed, forgotten } = shadow;
+    // An old copy may get a snapshot with all that it lacks before anybody can notice the loss.
+    const isUnaware = raft.repairUntil === 0 && forgotten > 0 && claimed.base >= forgotten;
+    if (shadow.repairUntil > index && !isUnaware) {
       throw this.violation(
         msg`${shadow} acknowledges up to ${ref.index(index)} to ${ref.member(to)} while entries up to ${ref.index(shadow.repairUntil)}, once durable here, are still missing`,
       );

@@ -143,6 +143,9 @@ export class Bounds extends Rule implements Hooks {
   }
 
   onStep(step: CoreStep): void {
+    // A transfer that the driver has ended makes the leader probe, which takes another answer.
+    if (step.message.type === 'SnapshotUnavailable')
+      for (const window of this.#windows[step.shadow.id] ?? []) if (window) window.snapshot = 0;
     this.#checkGrowth(step);
     if (this.#boundsMemory) this.#checkHeld(step);
   }

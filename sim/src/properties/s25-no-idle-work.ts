@@ -82,6 +82,11 @@ export class NoIdleWork extends Rule implements Hooks {
     this.#snapshots.forget(id);
   }
 
+  /** A snapshot that the leader could not read has to be sent from its start again. */
+  onStep({ shadow, message }: CoreStep): void {
+    if (message.type === 'SnapshotUnavailable') this.#snapshots.forgetSender(shadow.id);
+  }
+
   onReceive(step: CoreStep, message: PeerMessage): void {
     const { shadow, effects } = step;
     if (message.type === 'AppendEntriesReply') this.#catchUps.onAnswer(step, message);
@@ -147,6 +152,10 @@ class Sendings {
 
   forget(follower: MemberId): void {
     for (const sendings of this.#last) if (sendings !== undefined) sendings[follower] = undefined;
+  }
+
+  forgetSender(leader: MemberId): void {
+    this.#last[leader] = [];
   }
 
   count(
