@@ -55,6 +55,16 @@ test('a client follows if the member that it has dialed has handed over too', ()
   expect([write(), dialed(s)]).toEqual([follower, ['a:1', 'b:1', 'c:1']]);
 });
 
+test('a client follows if it hears last from the new leader, to which it is still connected', () => {
+  const { s, follower: first, write } = afterHandover();
+  write();
+  const second = s.welcome(null, 10, 2);
+  s.tell(second, news(1, 'a:1'));
+  expect(write()).toBe(second);
+  s.tell(first, news(1, 'a:1'));
+  expect([write(), dialed(s)]).toEqual([first, ['a:1', 'b:1']]);
+});
+
 test('a client that has only connected follows a handover', () => {
   const s = new Script();
   s.ask({ type: 'greeting' });

@@ -109,7 +109,7 @@ export class Script {
   }
 
   /** Opens the newest connection; its member reports the leader. */
-  welcome(leader: { id: number; address: string } | null = null, credits = 10): number {
+  welcome(leader: { id: number; address: string } | null = null, credits = 10, id = 1): number {
     const connection = [...this.dialed.keys()].at(-1)!;
     this.#welcomed.add(connection);
     this.engine.opened(connection);
@@ -117,8 +117,8 @@ export class Script {
       type: 'welcome',
       version: 1,
       clusterId: 'c',
-      id: 1,
-      leader: leader?.id ?? 1,
+      id,
+      leader: leader?.id ?? id,
       leaderAddress: leader?.address ?? '',
       credits,
     });

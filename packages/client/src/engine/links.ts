@@ -117,7 +117,7 @@ export class Links {
 
   /**
    * A former leader would go on forwarding requests, perhaps over the very links that made it hand
-   * over. Only a client with requests follows, so that idle ones do not all dial at once.
+   * over. A client follows with its next request or keep-alive, so that not all dial at once.
    */
   #followHandover(at: number): void {
     const connection = this.#namesNewLeader;
@@ -252,9 +252,15 @@ export class Links {
     this.epoch += 1;
   }
 
-  /** Notes that a member names another leader than before. */
+  /**
+   * Notes that a member names another leader than before. The new leader's own report counts too,
+   * since the client does not move while an open connection to that member denies that it leads.
+   */
   onLeaderChanged(connection: Connection): void {
-    if (connection === this.current && connection.isTrusted) this.#namesNewLeader = connection;
+    const { current } = this;
+    if (current === null || !current.isTrusted) return;
+    if (connection === current || connection.member === current.leader)
+      this.#namesNewLeader = current;
   }
 
   /** Ends the search, because the leader has answered. */
