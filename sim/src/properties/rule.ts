@@ -60,7 +60,15 @@ export interface CoreStep {
 export type StepTrait =
   | Extract<
       Message['type'],
-      'Receive' | 'Arriving' | 'Tick' | 'Applied' | 'Propose' | 'Read' | 'Compact' | 'PersistFailed'
+      | 'Receive'
+      | 'Arriving'
+      | 'Tick'
+      | 'Applied'
+      | 'Propose'
+      | 'Read'
+      | 'Compact'
+      | 'PersistFailed'
+      | 'SnapshotUnavailable'
     >
   | 'persist'
   | 'replies'

@@ -32,6 +32,7 @@ interface Window {
   readonly ends: Index[];
   /** Last index of the snapshot that was sent last, or 0 if entries were sent since. */
   snapshot: Index;
+  snapshotId: string;
   /** The highest match that the follower reported, since answers may overtake each other. */
   match: Index;
   /** The highest round that it answered. */
@@ -77,7 +78,7 @@ export class Bounds extends Rule implements Hooks {
       'TRUNCATION-AT-START',
     ],
   };
-  readonly steps = ['Receive', 'Compact', 'persist', 'events'] as const;
+  readonly steps = ['Receive', 'Compact', 'SnapshotUnavailable', 'persist', 'events'] as const;
   readonly sends = ['AppendEntries', 'InstallSnapshot'] as const;
   readonly receives = ['AppendEntriesReply'] as const;
   /** The in-flight windows, by leader and then by follower. */
@@ -143,9 +144,12 @@ export class Bounds extends Rule implements Hooks {
   }
 
   onStep(step: CoreStep): void {
-    // A transfer that the driver has ended makes the leader probe, which takes another answer.
-    if (step.message.type === 'SnapshotUnavailable')
-      for (const window of this.#windows[step.shadow.id] ?? []) if (window) window.snapshot = 0;
+    const { shadow, message } = step;
+    if (message.type === 'SnapshotUnavailable') {
+      // After a failed read the leader probes, so it need not send entries at the next answer.
+      for (const window of this.#windows[shadow.id] ?? [])
+        if (window?.snapshotId === message.snapshotId) window.snapshot = 0;
+    }
     this.#checkGrowth(step);
     if (this.#boundsMemory) this.#checkHeld(step);
   }
@@ -202,6 +206,7 @@ export class Bounds extends Rule implements Hooks {
       const window = this.#window(step.shadow.id, message.to, message.term);
       window.ends.length = 0;
       window.snapshot = message.snapshot.lastIncludedIndex;
+      window.snapshotId = message.snapshot.id;
       const { snapshotChunkBytes } = this.ledger.config;
       if (message.length <= snapshotChunkBytes) return;
       this.#fail(
@@ -303,7 +308,7 @@ export class Bounds extends Rule implements Hooks {
     const windows = this.#windows[leader];
     const known = windows[follower];
     if (known !== undefined && known.term === term) return known;
-    const fresh: Window = { term, ends: [], snapshot: 0, match: 0, round: 0 };
+    const fresh: Window = { term, ends: [], snapshot: 0, snapshotId: '', match: 0, round: 0 };
     windows[follower] = fresh;
     return fresh;
   }

@@ -44,6 +44,7 @@ export class NoIdleWork extends Rule implements Hooks {
       'QUEUE-UNBOUNDED',
       'IDLE-SESSION',
       'SNAPSHOT-LOOP',
+      'UNREADABLE-AGAIN',
       'LATE-ANSWER',
       'NEWEST-SNAPSHOT',
       'LOG-GONE-MEANWHILE',
@@ -58,10 +59,13 @@ export class NoIdleWork extends Rule implements Hooks {
       'NO-CREDIT-TO-PROBE',
     ],
   };
+  readonly steps = ['SnapshotUnavailable', 'Compact'] as const;
   readonly sends = ['AppendEntries', 'InstallSnapshot'] as const;
   readonly receives = ['AppendEntries', 'AppendEntriesReply'] as const;
   /** By member: its last answer in this boot that confirmed only a round. */
   readonly #rounds: (AppendEntriesReply | undefined)[] = [];
+  /** The members that could not read a snapshot, and have taken no new one since. */
+  readonly #unreadable = new Set<MemberId>();
   readonly #catchUps = new CatchUps(this.ledger);
   readonly #entries: Sendings;
   readonly #snapshots: Sendings;
@@ -82,9 +86,10 @@ export class NoIdleWork extends Rule implements Hooks {
     this.#snapshots.forget(id);
   }
 
-  /** A snapshot that the leader could not read has to be sent from its start again. */
-  onStep({ shadow, message }: CoreStep): void {
-    if (message.type === 'SnapshotUnavailable') this.#snapshots.forgetSender(shadow.id);
+  /** The snapshot that replaces an unreadable one is new data, although it may have its index. */
+  onStep({ shadow: { id }, message }: CoreStep): void {
+    if (message.type === 'SnapshotUnavailable') this.#unreadable.add(id);
+    else if (this.#unreadable.delete(id)) this.#snapshots.forgetSender(id);
   }
 
   onReceive(step: CoreStep, message: PeerMessage): void {

@@ -15,8 +15,9 @@ const BIT = {
   events: 1 << 9,
   leader: 1 << 10,
   Arriving: 1 << 11,
+  SnapshotUnavailable: 1 << 12,
 } as const satisfies Record<StepTrait, number>;
-const ANY_STEP = 1 << 12;
+const ANY_STEP = 1 << 13;
 
 export function maskOf(traits: readonly StepTrait[] | undefined): number {
   return traits?.reduce((mask, trait) => mask | BIT[trait], 0) ?? ANY_STEP;

@@ -183,7 +183,7 @@ const DEFINITIONS = {
   ),
 
   'S25.resend': efficiency(
-    `A leader sends a follower the same data at most ${BOUNDS.resends} times per heartbeat (for a snapshot, per election timeout and boot of the follower).`,
+    `A leader sends a follower the same data at most ${BOUNDS.resends} times per heartbeat (for a snapshot, per election timeout and boot of the follower). A snapshot that replaces an unreadable one counts as new data.`,
   ),
   'S25.catch-up': efficiency(
     `A leader that can keep its log on disk sends a follower that takes its chunks at most ${BOUNDS.workFactor} different snapshots before it has caught up.`,

@@ -62,4 +62,14 @@ export const drivers: readonly Mutant[] = [
     scenarios: ['bare'],
     source: 'the next write hides it, so only an idle cluster shows it',
   },
+  {
+    id: 'UNREADABLE-AGAIN',
+    title: 'a leader keeps sending a snapshot that it cannot read',
+    file: 'packages/core/src/snapshot.ts',
+    find: '    raft.snapshot = null;\n    raft.snapshotRequested = false;\n',
+    replace: '    raft.snapshotRequested = Boolean(raft.snapshot);\n',
+    expectedRule: 'S25',
+    scenarios: ['bare'],
+    source: 'work without progress: each failed read begins the same transfer again',
+  },
 ];
