@@ -220,12 +220,23 @@ test.each([
 });
 
 test.each([
-  ['a snapshot gives it all that it lacks', '1228+cluster13'],
-  ['its repair begins after it got its own log back', '462+cluster23'],
+  ['a snapshot gives it all that it lacks', 'wide-0.9.0/1228+cluster13'],
+  ['its repair begins after it got its own log back', 'wide-0.9.0/462+cluster23'],
 ])('a member with an old copy breaks no rule when %s', (_, seed) => {
-  const result = run(planOf(`wide-0.9.0/${seed}`));
+  const result = run(planOf(seed));
   assertPass(result);
   expect(result.faults['old-copy']).toBeGreaterThan(0);
+});
+
+test('late refusals of a learner that was catching up cause no storm of resends', () => {
+  let late = 0;
+  const onStep = ({ raft }, { rpc }) => {
+    if (rpc?.type !== 'AppendEntriesReply' || rpc.success) return;
+    const follower = raft.status().followers.find(({ id }) => id === rpc.from);
+    if (follower?.state === 'replicate' && rpc.conflictIndex >= rpc.rejectedIndex) late += 1;
+  };
+  assertPass(run(planOf('last-0.9.0/778+cluster4'), { observers: () => [{ onStep }] }));
+  expect(late).toBeGreaterThan(0);
 });
 
 test('clocks drift even if the settings are not drawn', () => {

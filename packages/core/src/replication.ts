@@ -282,6 +282,9 @@ function feedUnacknowledging(raft: RaftState, progress: Progress, rpc: AppendEnt
   const taken = Math.min(rpc.conflictIndex, log.lastIndex);
 
   if (progress.state === 'replicate') {
+    // The member may acknowledge by now, and each late refusal would restart the pipeline.
+    if (rpc.round < progress.refusedRound) return;
+    progress.refusedRound = raft.round;
     // This may be the refusal of a bare round, which refers to matchIndex. Then lastIndex of the
     // reply is a better guess.
     const guess = Math.min(progress.nextIndex - 1, rpc.lastIndex);
