@@ -291,8 +291,10 @@ export class Links {
   /** The client stays with its member until the leader has answered. */
   #tryLeader(at: number, address: string): void {
     if (parseAddress(address) === null) return;
-    this.#wayBack = this.to(at, address);
-    if (this.#wayBack.fitness === 2) this.#returnTo(at, this.#wayBack);
+    const leader = this.to(at, address);
+    this.#wayBack = leader;
+    // Otherwise `admit` moves the client, once the member's status has arrived.
+    if (leader.isTrusted && !leader.isSilent) this.#returnTo(at, leader);
   }
 
   #returnTo(at: number, connection: Connection): void {
