@@ -65,6 +65,20 @@ describe('S22 bounds', () => {
     answer(true);
   });
 
+  it('requires no entries after a failed read, unless it was of another snapshot', () => {
+    const answer = (snapshotId: string): void => {
+      const cluster = leading();
+      const leader = cluster.member(1);
+      leader.stepDurably({ write: { entries: [2, 3, 4, 5].map((index) => entry(index, 1)) } });
+      const snapshot = snapshotAt(3, 1, cluster.bootstrap, { id: 'sent' });
+      leader.step({ send: [installing({ from: 1, to: 2, term: 1, snapshot })] });
+      leader.step({ message: { type: 'SnapshotUnavailable', at: 0, snapshotId } });
+      leader.receive(appended({ from: 2, to: 1, term: 1, matchIndex: 4 }));
+    };
+    expectViolation('S22', 'n1 sends n2 no entries', () => answer('other'));
+    answer('sent');
+  });
+
   it('does not rely on what a follower acknowledged before its disk was damaged', () => {
     const answer = (repairUntil: number): void => {
       const cluster = leading();
@@ -133,6 +147,22 @@ describe('S25 work makes progress', () => {
     };
     expectViolation('S25', 'the snapshot up to 3 for the 11th time since 0.000 s', () => begin(12));
     begin(CONFIG.electionTimeoutMax);
+  });
+
+  it('counts anew only for the first snapshot that replaces an unreadable one', () => {
+    const send = (failedReads: number): void => {
+      const cluster = new FakeCluster({ only: ['S25'] });
+      const leader = cluster.member(1);
+      const snapshot = snapshotAt(3, 1, cluster.bootstrap);
+      for (let times = 0; times < 12; times += 1) {
+        leader.step({ send: [installing({ from: 1, to: 2, term: 1, snapshot })] });
+        if (times < failedReads)
+          leader.step({ message: { type: 'SnapshotUnavailable', at: 0, snapshotId: snapshot.id } });
+        leader.seal(snapshot);
+      }
+    };
+    expectViolation('S25', 'the snapshot up to 3 for the 11th time', () => send(1));
+    send(2);
   });
 
   it('catches snapshot chunks that are resent at each response, and accepts all chunks in order', () => {
