@@ -184,6 +184,41 @@ describe('refused clients', () => {
     },
   );
 
+  test('keep their shares after a retry, although their next writes get in at once', () => {
+    const bytes = 12_000;
+    const leader = overloaded();
+    const { log } = leader.raft;
+    const queue = [];
+    const write = (client) =>
+      leader.write(bytes, client) && queue.push({ client, index: log.lastIndex });
+    while (write(1));
+    const keepAlives = new Map();
+    const committed = [];
+    leader.run((200 * bytes) / RATE, () => {
+      const { commitIndex } = leader.raft;
+      while (queue[0]?.index <= commitIndex) {
+        const { client } = queue.shift();
+        committed.push(client);
+        write(client);
+        write(client);
+      }
+      // A client without a queued write retries once its keep-alive has passed through the queue.
+      for (const client of [1, 2]) {
+        if (queue.some((one) => one.client === client)) continue;
+        if (!keepAlives.has(client)) {
+          leader.write(20, client);
+          keepAlives.set(client, log.lastIndex);
+        } else if (keepAlives.get(client) <= commitIndex) {
+          keepAlives.delete(client);
+          write(client);
+        }
+      }
+    });
+    const late = committed.slice(-120);
+    for (const client of [1, 2])
+      expect(late.filter((one) => one === client).length).toBeGreaterThanOrEqual(50);
+  });
+
   test('that write little leave the rest of the queue to one that writes much', () => {
     const leader = overloaded(20_000);
     leader.run(5000, (elapsed) => {

@@ -73,8 +73,13 @@ interface Admission {
   readonly client: number;
   readonly size: number;
   readonly index: Index;
-  /** Whether its client had been refused. Such a client may have more writes that wait. */
+  /** Whether its client had been refused lately. Such a client may have more writes that wait. */
   readonly hasWaited: boolean;
+  /**
+   * If the entry is a retry, its client's next writes count as retries until this time. The client
+   * sends those only once this entry is committed, and it is out of the line by then.
+   */
+  readonly retriesUntil: number;
 }
 
 /** A refused client's place in line. It lapses unless the client keeps retrying. */
@@ -185,9 +190,10 @@ export function admit(raft: RaftState, size: number, client: number): boolean {
   const kept = ahead.reduce((sum, one) => sum + one.size, 0);
   const margin = own?.wasOvertaken ? 2 * size : size;
   const hasTurn = queued + kept <= queueLimit(raft) + margin;
-  const admitted = (overload.admitted?.[sizeClass] ?? []).filter(
-    ({ index }) => index > raft.commitIndex,
+  const recent = (overload.admitted?.[sizeClass] ?? []).filter(
+    ({ index, retriesUntil }) => index > raft.commitIndex || now < retriesUntil,
   );
+  const admitted = recent.filter(({ index }) => index > raft.commitIndex);
   const bytesOf = new Map<number, number>();
   for (const one of admitted) bytesOf.set(one.client, (bytesOf.get(one.client) ?? 0) + one.size);
   const held = bytesOf.get(client) ?? 0;
@@ -202,22 +208,26 @@ export function admit(raft: RaftState, size: number, client: number): boolean {
   // The links do not go idle for a client that may never return.
   const isAdmitted = (hasTurn && isWithinShare) || queued <= shortQueue(raft) + size;
 
+  // A client may retry only when its earlier write has left the queue.
+  const until = now + Math.ceil(config.electionTimeoutMax * (1 + queued / queueLimit(raft)));
   let next = line.filter((one) => one !== own);
   if (!isAdmitted) {
-    // A client may retry only when its earlier write has left the queue.
-    const until = now + Math.ceil(config.electionTimeoutMax * (1 + queued / queueLimit(raft)));
     const turn = { client, size, until, wasOvertaken: own?.wasOvertaken ?? false };
     next = [...ahead, turn, ...next.slice(ahead.length)].slice(0, MAX_TURNS);
   } else if (!hasTurn) next[0] = { ...next[0]!, wasOvertaken: true };
-  if (isAdmitted)
-    admitted.push({ client, size, index: raft.log.lastIndex + 1, hasWaited: own !== undefined });
+  if (isAdmitted) {
+    const retriesUntil = own === undefined ? -Infinity : until;
+    const hasWaited =
+      own !== undefined || recent.some((one) => one.client === client && now < one.retriesUntil);
+    recent.push({ client, size, index: raft.log.lastIndex + 1, hasWaited, retriesUntil });
+  }
   const isCounted = !isAdmitted && overload.refusedAfter < 0 && isLate(raft, overload);
   raft.overload = {
     ...overload,
     lateOffered: isCounted ? overload.lateBytes + size : overload.lateOffered,
     refusedAfter: isAdmitted ? overload.refusedAfter : overload.committedBytes,
     lines: { ...overload.lines, [sizeClass]: next },
-    admitted: { ...overload.admitted, [sizeClass]: admitted.slice(-MAX_TURNS) },
+    admitted: { ...overload.admitted, [sizeClass]: recent.slice(-MAX_TURNS) },
   };
   return isAdmitted;
 }
