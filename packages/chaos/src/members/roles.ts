@@ -31,7 +31,8 @@ export function demoteOnce(): void {
 export function changeAnyOnce(): void {
   const host = pick(MEMBERS);
   demotion ??= Promise.all(MEMBERS.map(isReady)).then((states) => {
-    const isOtherDown = states.some((isUp, at) => !isUp && MEMBERS[at] !== host);
+    // A running member is not ready during an election. So `host` may be down unless it is ready.
+    const isOtherDown = states[MEMBERS.indexOf(host)] === true && states.includes(false);
     const type = isOtherDown ? pick(['remove', 'demote'] as const) : 'demote';
     return change([BALANCER], REFUSED_WITHIN, host, type, pick(['single', 'joint'] as const));
   });
