@@ -184,7 +184,10 @@ describe('refused clients', () => {
     },
   );
 
-  test('keep their shares after a retry, although their next writes get in at once', () => {
+  test.each([
+    ['soon, although the writes after a retry get in at once', 200, null],
+    ['while larger values of a third client lengthen the queue', 800, 100_000],
+  ])('reach equal shares %s', (_, length, largeBytes) => {
     const bytes = 12_000;
     const leader = overloaded();
     const { log } = leader.raft;
@@ -194,8 +197,9 @@ describe('refused clients', () => {
     while (write(1));
     const keepAlives = new Map();
     const committed = [];
-    leader.run((200 * bytes) / RATE, () => {
+    leader.run((length * bytes) / RATE, () => {
       const { commitIndex } = leader.raft;
+      if (largeBytes !== null) while (leader.write(largeBytes, 3));
       while (queue[0]?.index <= commitIndex) {
         const { client } = queue.shift();
         committed.push(client);
@@ -217,6 +221,25 @@ describe('refused clients', () => {
     const late = committed.slice(-120);
     for (const client of [1, 2])
       expect(late.filter((one) => one === client).length).toBeGreaterThanOrEqual(50);
+  });
+
+  test.each([
+    ['once their retry is committed', 0, null],
+    ['through the write of another client', 0, 3],
+    ['with a write long after their retry', 5000, 2],
+  ])('hold no share %s', (_, ms, writer) => {
+    const leader = overloaded(20_000);
+    const { raft } = leader;
+    const queued = () => raft.status().uncommittedBytes;
+    const keepBusy = () => queued() < 130_000 && leader.write(20_000, 1);
+    expect(leader.write(600, 2)).toBe(false);
+    while (!leader.write(600, 2)) leader.run(STEP);
+    const retry = raft.log.lastIndex;
+    while (raft.commitIndex < retry) leader.run(STEP, keepBusy);
+    leader.run(ms, keepBusy);
+    if (writer !== null) expect(leader.write(600, writer)).toBe(true);
+    while (leader.write(20_000, 1));
+    expect(queued()).toBeGreaterThan(200_000);
   });
 
   test('that write little leave the rest of the queue to one that writes much', () => {

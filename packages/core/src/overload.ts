@@ -199,7 +199,7 @@ export function admit(raft: RaftState, size: number, client: number): boolean {
   const held = bytesOf.get(client) ?? 0;
   const clients = new Set([...line, ...admitted].map((one) => one.client)).add(client).size;
   // A needless refusal could cause a handover. So shares apply only while a client with fewer
-  // queued bytes waits. One whose retry has just got in is out of the line, but counts too.
+  // queued bytes waits. One whose retry, or a write soon after it, has got in counts too.
   const waiting = [...line, ...admitted.filter(({ hasWaited }) => hasWaited)];
   const isWithinShare =
     !waiting.some((one) => (bytesOf.get(one.client) ?? 0) < held) ||
@@ -208,8 +208,10 @@ export function admit(raft: RaftState, size: number, client: number): boolean {
   // The links do not go idle for a client that may never return.
   const isAdmitted = (hasTurn && isWithinShare) || queued <= shortQueue(raft) + size;
 
-  // A client may retry only when its earlier write has left the queue.
-  const until = now + Math.ceil(config.electionTimeoutMax * (1 + queued / queueLimit(raft)));
+  // A client may write again only once its earlier entry is committed, which waits for the entries
+  // of all size classes.
+  const timeouts = 1 + raft.uncommittedBytes / queueLimit(raft);
+  const until = now + Math.ceil(config.electionTimeoutMax * timeouts);
   let next = line.filter((one) => one !== own);
   if (!isAdmitted) {
     const turn = { client, size, until, wasOvertaken: own?.wasOvertaken ?? false };
