@@ -14,7 +14,7 @@ const TOOL = path.join(ROOT, 'test/tools/released.mjs');
  * The latest release. A test that mixes versions includes it, unless the test is about a bug or a
  * missing feature of one older release.
  */
-export const PREVIOUS = '0.8.0';
+export const PREVIOUS = '0.9.0';
 
 /** Returns the folder of the build, or null if this machine cannot make it. */
 export async function releasedBuild(version = '0.1.0'): Promise<string | null> {

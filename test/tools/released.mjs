@@ -28,6 +28,7 @@ const RELEASES = {
   '0.6.0': '7f3fefca0edb5c15a072e3e2f269ba2831a892fb',
   '0.7.0': '8c0dcaffec90398deec9438f4289fdd7c0d64482',
   '0.8.0': 'b69cd51360bcaae477f06a34d2a73e456ebded82',
+  '0.9.0': '02d1d32a2aa1de76cf959e2a738b7b4e866b9209',
 };
 const asked = process.argv[2] ?? '0.1.0';
 const COMMIT = /^[0-9a-f]{7,40}$/.test(asked) ? asked : RELEASES[asked];
