@@ -20,6 +20,7 @@ export default defineMachine({
     schema: z.object({ id: z.string().min(1).max(40) }),
     async fromToken(token) {
       const secret = new TextEncoder().encode(process.env.JWT_SECRET);
+      if (secret.length === 0) return reject('TRY_AGAIN', new Error('Set JWT_SECRET'));
       return { id: (await jwtVerify(token, secret, { algorithms: ['HS256'] })).payload.sub };
     },
   },
@@ -79,11 +80,14 @@ export default defineMachine({
     },
   },
   queries: {
-    plan: ({ seats }, _, { caller }) =>
-      new Map(
-        [...seats].map(
-          ([seat, { guest, status }]) => [seat, guest === caller?.id ? status : 'taken'] as const,
+    plan: {
+      access: 'public',
+      run: ({ seats }, _, { caller }) =>
+        new Map(
+          [...seats].map(
+            ([seat, { guest, status }]) => [seat, guest === caller?.id ? status : 'taken'] as const,
+          ),
         ),
-      ),
+    },
   },
 });

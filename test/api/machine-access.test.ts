@@ -1,4 +1,7 @@
-/** Proves who may call public operations and those of the server, on every route. */
+/**
+ * Proves the edges of access: what a requester learns of other operations, and shared runs.
+ * server/machines/access.system.test.ts has the whole table of who may call what.
+ */
 import { defineMachine, table, testMachine } from 'seedraft';
 import { expect, test } from 'vitest';
 import { encodeRequest, encodeState } from '#machine';
@@ -32,7 +35,7 @@ function start(anonymous, kinds) {
 test.each([
   ['', 'none', KINDS, [200, 401, 401]],
   ['', 'admin', KINDS, [200, 401, 401]],
-  ['', 'admin', KINDS.slice(1), [200, 404]],
+  ['', 'admin', KINDS.slice(1), [401, 401]],
   ['', 'none', KINDS.slice(1), [401, 401]],
   ['ada', 'none', KINDS, [200, 200, 404]],
   ['expired', 'admin', KINDS, [401, 401, 401]],
@@ -62,16 +65,16 @@ test('a visitor learns only the public names, and a reader still cannot write', 
 });
 
 test.each(['GET /', 'GET /openapi.json'])(
-  "%s shows the server's operations only to operators",
+  '%s shows only the operations that its requester may call',
   async (line) => {
     const server = start('admin');
     for (const token of ['reader', 'ada', '', 'writer']) {
       const { text } = await server.send(line, '', bearer(token));
       const isOperator = token.endsWith('er');
-      const shown = ['add-server', 'count-server', 'add-undefined'].map((name) =>
+      const shown = ['add-server', 'count-server', 'add-undefined', 'add-public'].map((name) =>
         text.includes(name),
       );
-      expect(shown, token).toEqual([isOperator, isOperator, true]);
+      expect(shown, token).toEqual([isOperator, isOperator, token !== '', true]);
     }
   },
 );
@@ -103,7 +106,7 @@ test("no form of a missing token opens the server's operations, in a client or a
       for (const [options, code] of missing)
         await expect(call('server', options)).rejects.toMatchObject({ code });
       await call('server', {});
-      await call(undefined, { token: undefined });
+      await call('public', { token: undefined });
     }
   }
   expect(await client.queries['count-server']()).toBe(4);
@@ -114,7 +117,7 @@ test("a missing caller does not open the server's operations in a unit test", ()
   expect(app.as(undefined).commands['add-server']).toThrow('UNKNOWN_OPERATION');
   expect(app.as(undefined).queries['count-server']).toThrow('UNKNOWN_OPERATION');
   expect(app.as(null).commands['add-server']).toThrow('a caller must be an object');
-  expect([app.as(undefined).commands['add-undefined'](), app.commands['add-server']()]).toEqual([
+  expect([app.as(undefined).commands['add-public'](), app.commands['add-server']()]).toEqual([
     1, 2,
   ]);
 });
@@ -149,38 +152,55 @@ test('visitors leave live queries for callers', async () => {
 });
 
 const ADA = { caller: encodeState({ id: 'ada' }) };
-const REFUSED = { rejected: 'UNKNOWN_OPERATION', details: expect.stringContaining('own server') };
+const VISITOR = { isVisitor: true };
 
 test.each([
-  [
-    [{}, ADA],
-    [0, REFUSED],
-  ],
-  [
-    [ADA, {}],
-    [REFUSED, 0],
-  ],
-])(
-  "the machine refuses a caller too, who shares no run of the server's: %#",
-  (senders, expected) => {
+  ['server', ADA, {}, 'UNKNOWN_OPERATION'],
+  ['server', VISITOR, {}, 'UNKNOWN_OPERATION'],
+  [undefined, VISITOR, {}, 'UNAUTHORIZED'],
+  [undefined, VISITOR, ADA, 'UNAUTHORIZED'],
+])('whoever may not call shares no run of one who may: %#', (access, refused, allowed, code) => {
+  const refusal = { rejected: code, details: expect.any(String) };
+  for (const senders of [
+    [refused, allowed],
+    [allowed, refused],
+  ]) {
     const alone = new Alone(define());
-    expect(alone.send({ call: encodeRequest('add-server'), ...ADA })).toEqual(REFUSED);
+    expect(alone.send({ call: encodeRequest(`add-${access}`), ...refused })).toEqual(refusal);
+    const expected = senders.map((one) => (one === refused ? refusal : 0));
     const { evaluation } = alone.machine;
-    const queries = senders.map((one) => ({
-      call: encodeRequest('count-server'),
-      after: 0,
-      ...one,
-    }));
+    const call = encodeRequest(`count-${access}`);
+    const queries = senders.map((one) => ({ call, after: 0, ...one }));
     const read = evaluation.query(
       queries.map((query) => ({ query })),
       Infinity,
     );
     expect(read.map(({ answer }) => resultOf(answer))).toEqual(expected);
-    const pushed = [];
-    for (const query of queries)
-      alone.machine.watch(query, (_, answer) => pushed.push(resultOf(answer)));
+    const pushed = [[], []];
+    for (const [at, query] of queries.entries())
+      alone.machine.watch(query, (_, answer) => pushed[at].push(resultOf(answer)));
     while (evaluation.live.isDue(1)) evaluation.live.run(1);
-    expect(pushed).toEqual(expected);
+    expect(pushed).toEqual(expected.map((one) => [one]));
+  }
+});
+
+test.each([
+  ['', 21, 400],
+  ['', 22, 200],
+  ['ada', 1, 200],
+  ['writer', 1, 200],
+])(
+  'the token "%s" with an idempotency key of %i characters gets %i',
+  async (token, length, status) => {
+    const server = start('none');
+    for (const key of ['k'.repeat(length), `"${'q'.repeat(length)}"`]) {
+      const headers = { ...bearer(token), 'idempotency-key': key };
+      const response = await server.send('POST /commands/add-public', '', headers);
+      expect(response.status).toBe(status);
+      if (status === 400) expect(response.text).toContain('at least 22 characters');
+    }
+    const { json } = await server.send('GET /queries/count-public');
+    expect(json.result).toBe(status === 200 ? 2 : 0);
   },
 );
 

@@ -5,7 +5,7 @@ import { defineMachine, reject, table } from 'seedraft';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { tryAgain } from '../../packages/machine/src/protocol.ts';
-import { anything } from '../machine/tables/alone.ts';
+import { allPublic, anything } from '../machine/tables/alone.ts';
 import { Ledger } from '../replica/ledger.ts';
 import { bearer, MachineServer, refusal } from './machine-server.ts';
 
@@ -31,11 +31,16 @@ const CALLERS = {
   bob: { id: 'bob' },
   unchecked: reject('TRY_AGAIN'),
 };
-const TABLES = withTables({
+const TABLES = withTables();
+const WITH_CALLERS = withTables({
   caller: {
     schema: z.object({ id: z.string() }),
     fromToken: (token) => CALLERS[token],
   },
+});
+const PUBLIC = withTables({
+  caller: WITH_CALLERS.spec.caller,
+  commands: allPublic(operations.commands),
 });
 
 const failure = (status, code, message = '', outcome = 'not applied') => ({
@@ -61,7 +66,10 @@ describe.each([
       'access-control-expose-headers': 'seedraft-index',
       'cache-control': 'no-store',
     });
-    expect(server.gateway.asked[0].command).toBeInstanceOf(Array);
+    const request = ['add', expect.any(Uint8Array)];
+    expect(server.gateway.asked[0].command).toEqual(
+      definition === TABLES ? { call: request, isVisitor: true } : request,
+    );
     expect(await answer(server, 'GET /queries/count')).toEqual({ status: 200, result: 5 });
     expect((await server.send('POST /commands/sign')).text).toBe('{}');
   });
@@ -216,7 +224,7 @@ test('a query takes its input from the body, or with GET from the address', asyn
 
 describe('a token', () => {
   test("is a caller's unless it is an operator's", async () => {
-    const server = new MachineServer(TABLES);
+    const server = new MachineServer(WITH_CALLERS);
     server.roles = new Map([
       ['bob', 'write'],
       ['reader', 'read'],
@@ -232,7 +240,7 @@ describe('a token', () => {
   });
 
   test('needs a role if the definition has no callers', async () => {
-    expect(await answer(new MachineServer(withTables()), 'GET /', '', bearer('ada'))).toEqual(
+    expect(await answer(new MachineServer(TABLES), 'GET /', '', bearer('ada'))).toEqual(
       failure(401, 'UNAUTHORIZED', 'the role read'),
     );
   });
@@ -243,11 +251,11 @@ describe('an Idempotency-Key', () => {
     answer(server, 'POST /commands/add', 1, { 'idempotency-key': key, ...headers });
 
   test("belongs to its caller or to an operator's token, which stays out of the log", async () => {
-    const server = new MachineServer(TABLES);
+    const server = new MachineServer(PUBLIC);
     server.roles.set('abc', 'write').set('other', 'write');
     const results = [];
     for (const token of ['abc', '', 'other', 'ada', 'bob', 'ada-again', 'abc', ''])
-      results.push((await add(server, 'key', bearer(token))).result);
+      results.push((await add(server, 'k'.repeat(22), bearer(token))).result);
     expect([results, server.warnings]).toEqual([[1, 2, 3, 4, 5, 4, 1, 2], []]);
     // Stored keys have these scopes. The first is the start of the SHA-256 of "abc".
     const scopes = server.gateway.asked.map(({ command }) => command.key[0]);
@@ -315,7 +323,7 @@ describe('before the body', () => {
     server.send('POST /commands/add', body, { 'content-length': MIB, ...headers });
 
   test('a request without a valid token is refused', async () => {
-    const server = new MachineServer(TABLES, MIB);
+    const server = new MachineServer(WITH_CALLERS, MIB);
     server.roles.clear();
     const statuses = [];
     for (const headers of [{}, bearer('nobody'), bearer('unchecked'), bearer('ada')])
@@ -331,7 +339,7 @@ describe('before the body', () => {
     ['Bearer', 200],
     ['Basic YTpi', 200],
   ])('an open port answers "Authorization: %s" with %i', async (authorization, status) => {
-    const response = await new MachineServer(TABLES).send('POST /commands/sign', '', {
+    const response = await new MachineServer(PUBLIC).send('POST /commands/sign', '', {
       authorization,
     });
     expect([response.status, response.text.includes('malformed')]).toEqual([

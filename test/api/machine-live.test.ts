@@ -4,7 +4,7 @@
 import { defineMachine, reject, table } from 'seedraft';
 import { describe, expect, test, vi } from 'vitest';
 import { LiveStreams } from '../../packages/api/src/machine/live-streams.ts';
-import { anything, handlers } from '../machine/tables/alone.ts';
+import { allPublic, anything, handlers } from '../machine/tables/alone.ts';
 import { bearer, MachineServer, refusal } from './machine-server.ts';
 
 function start() {
@@ -12,14 +12,16 @@ function start() {
   const definition = defineMachine({
     state: () => ({ rows: table(), count: 0 }),
     caller: { schema: anything, fromToken: (id) => (users.has(id) ? { id } : null) },
-    commands: { add: (state) => ++state.count },
-    queries: handlers({
-      count: ({ count }) => count,
-      large: ({ count }) => [count, 'x'.repeat(100_000)],
-      below: ({ count }, limit) => (count < limit ? count : reject('REACHED')),
-      me: (_, __, { caller }) => caller?.id,
-      refuse: (_, code) => reject(code),
-    }),
+    commands: allPublic({ add: (state) => ++state.count }),
+    queries: allPublic(
+      handlers({
+        count: ({ count }) => count,
+        large: ({ count }) => [count, 'x'.repeat(100_000)],
+        below: ({ count }, limit) => (count < limit ? count : reject('REACHED')),
+        me: (_, __, { caller }) => caller?.id,
+        refuse: (_, code) => reject(code),
+      }),
+    ),
   });
   const server = new MachineServer(definition);
   return { server, users, definition, add: () => server.send('POST /commands/add') };
@@ -77,7 +79,7 @@ test('a rejection ends the stream of a single query', async () => {
 
 test.each([
   ['below?input=0', 409, 'REACHED'],
-  ['add', 404, 'UNKNOWN_OPERATION'],
+  ['add', 401, 'UNAUTHORIZED'],
   ['below?input={"$date":0}', 400, 'INVALID_INPUT'],
 ])('the single query %s fails without a stream', async (path, status, code) => {
   const { server } = start();
@@ -133,7 +135,7 @@ describe('a list of queries', () => {
     expect(stream.events.toSorted((one, other) => one.at - other.at)).toEqual([
       { at: 0, result: 0 },
       { at: 0, ...error('REACHED') },
-      { at: 1, ...error('UNKNOWN_OPERATION') },
+      { at: 1, ...error('UNAUTHORIZED') },
       { at: 2, result: 0 },
       { at: 2, result: 1 },
       { at: 2, ...error('REACHED') },

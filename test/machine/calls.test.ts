@@ -7,7 +7,7 @@ import { encodeAnswer, tryAgain } from '../../packages/machine/src/protocol.ts';
 const { spec } = defineMachine({
   state: () => ({ rows: table() }),
   caller: { schema: z.object({ id: z.string() }), fromToken: (id) => ({ id }) },
-  commands: { order: () => {} },
+  commands: { order: { access: 'public', run() {} } },
   queries: {},
 })();
 

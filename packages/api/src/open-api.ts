@@ -4,7 +4,7 @@
  */
 
 import type { Socket } from 'node:net';
-import type { StateMachine } from 'seedraft/replica';
+import type { HideError, StateMachine } from 'seedraft/replica';
 import { Directory } from './directory.ts';
 import type { Gateway } from './gateway.ts';
 import { type ApiLimits, defaultApiLimits, RateGate } from './limits.ts';
@@ -107,6 +107,8 @@ export async function openMachineApi(
   gateway: Gateway,
   options: Pick<ApiOptions, 'listen' | 'gate' | 'access' | 'origins'> & {
     readonly warn?: (message: string) => void;
+    /** @internal Logs an exception, whose text visitors do not get. */
+    readonly hideError?: HideError | undefined;
   },
 ): Promise<Omit<OpenedApi, 'protocol'>> {
   const { machineHttp } = await import('./machine/http.ts');
@@ -118,6 +120,7 @@ export async function openMachineApi(
     access: options.access ?? (() => 'admin'),
     origins: options.origins ?? [],
     warn: options.warn ?? (() => {}),
+    hideError: options.hideError,
   });
 
   const listener = await listen(options.listen, dialect, limits, options.gate);

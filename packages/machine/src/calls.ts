@@ -1,13 +1,13 @@
 /** The typed methods of a client or a member: one for each operation of a definition. */
-import { assertNotServerOnly } from './access.ts';
+import { assertMayCall, type Group } from './access.ts';
 import { type LivePort, LiveQuery } from './live-query.ts';
 import { DONE, PendingReads } from './pending-reads.ts';
 import { encodeRequest, type Request, resultOf, retryDelayOf } from './protocol.ts';
 import { RejectedError } from './rejection.ts';
 import { sendUntilRun } from './retries.ts';
-import { parseInput, rejectInput, type Schema } from './schema.ts';
+import { isSchemaException, parseInput, rejectInput, type Schema } from './schema.ts';
 import { needsTables, publicNames, type Spec } from './spec.ts';
-import { type Call, withToken } from './tables/operations.ts';
+import { type Call, onBehalfOf, type User, VISITOR } from './tables/operations.ts';
 import { hasTables } from './tables/state.ts';
 import type { CallOptions, LiveOptions, QueryOptions } from './types.ts';
 
@@ -40,12 +40,17 @@ interface UntypedCalls {
 interface Named {
   readonly name: string;
   readonly schema: Schema | undefined | null;
+  /** A user may not read the text of an exception, so the member answers if the schema throws. */
+  readonly isForUser?: boolean;
 }
 
+type Operation = Named & { readonly group: Group };
+
 /** Inputs are validated here too, so that an invalid one costs no entry of the log. */
-function requestOf({ name, schema }: Named, input: unknown): Request {
+function requestOf({ name, schema, isForUser }: Named, input: unknown): Request {
   const parsed = schema === null ? null : parseInput(schema, input);
-  if (parsed?.ok === false) throw new RejectedError(name, rejectInput(parsed));
+  if (parsed?.ok === false && !(isForUser && isSchemaException(parsed.message)))
+    throw new RejectedError(name, rejectInput(parsed));
   return encodeRequest(name, input);
 }
 
@@ -65,55 +70,63 @@ export async function callOperation<Options extends CallOptions>(
 }
 
 export function callsOf(spec: Spec, transport: Transport): UntypedCalls {
-  function tokenOf({ name }: Named, options: LiveOptions = {}): string | undefined {
+  let knowsTables: boolean | undefined;
+  const isKnownToHaveTables = (): boolean => (knowsTables ??= showsTables(spec));
+
+  /**
+   * The member decides what a visitor may call, since this copy of the definition may be old. The
+   * copy is asked too, since a member of 0.9.0 takes a visitor's call for the server's own.
+   */
+  function userOf({ group, name }: Operation, options: LiveOptions = {}): User | undefined {
+    if (!('token' in Object(options))) return undefined;
     const { token } = options;
-    if (token === undefined && 'token' in Object(options))
-      assertNotServerOnly(name, spec.commands.get(name) ?? spec.queries.get(name));
-    if (token === undefined || spec.caller !== undefined) return token;
+    if (token === undefined) {
+      assertMayCall(spec, group, name, 'visitor');
+      return spec.restrictsVisitors || isKnownToHaveTables() ? VISITOR : undefined;
+    }
+    if (spec.caller !== undefined) return { token };
     throw new TypeError('this definition has no caller, so its calls take no token');
   }
 
+  const calledBy = (user: User | undefined, operation: Named): Named =>
+    user === undefined ? operation : { ...operation, isForUser: true };
+
   const sentBy =
     (send: Transport['query']) =>
-    (operation: Named) =>
-    (input: unknown, options?: QueryOptions) => {
-      // A retry keeps the first attempt's token or lack of one, even if the options have changed.
-      let sent: Request | Call | undefined;
-      const sendWithToken = (request: Request, left?: QueryOptions): Promise<unknown> => {
-        sent ??= withToken(request, tokenOf(operation, options));
-        return send(sent, left);
-      };
-      return callOperation(operation, input, sendWithToken, options, transport.timeout);
+    (operation: Operation) =>
+    async (input: unknown, options?: QueryOptions) => {
+      const user = userOf(operation, options);
+      return await callOperation(
+        calledBy(user, operation),
+        input,
+        (request, left) => send(onBehalfOf(user, request), left),
+        options,
+        transport.timeout,
+      );
     };
 
-  let isShared: boolean | undefined;
   /** The check of a token may take long, and must not delay the commands of other callers. */
-  const sendCommand: Transport['command'] = (request, options) => {
-    isShared ??= transport.sharedCommand !== undefined && isKnownToHaveTables(spec);
-    return isShared && Array.isArray(request)
-      ? transport.sharedCommand!(request, options, hadNoRoom)
+  const sendCommand: Transport['command'] = (request, options) =>
+    transport.sharedCommand !== undefined && isKnownToHaveTables() && !('token' in request)
+      ? transport.sharedCommand(request, options, hadNoRoom)
       : transport.command(request, options);
-  };
 
   let isLive: boolean | undefined;
-  const followed = (operation: Named) => (input: unknown, options?: LiveOptions) => {
+  const followed = (operation: Operation) => (input: unknown, options?: LiveOptions) => {
     isLive ??= hasTables(spec.state());
     if (!isLive) throw new TypeError(needsTables('live queries'));
-    return new LiveResults(
-      transport.live!,
-      requestOf(operation, input),
-      tokenOf(operation, options),
-      options?.signal,
-    );
+    const user = userOf(operation, options);
+    const request = requestOf(calledBy(user, operation), input);
+    return new LiveResults(transport.live!, request, user, options?.signal);
   };
 
   function methodsOf<Method>(
-    group: 'commands' | 'queries',
-    create: (operation: Named) => Method,
+    group: Group,
+    create: (operation: Operation) => Method,
   ): Methods<Method> {
     const methods = publicNames(spec[group]).map((name) => {
       const schema = transport.skipsValidation ? null : spec[group].get(name)!.input;
-      return [name, create({ name, schema })];
+      return [name, create({ group, name, schema })];
     });
     return Object.fromEntries(methods);
   }
@@ -128,7 +141,7 @@ export function callsOf(spec: Spec, transport: Transport): UntypedCalls {
 const hadNoRoom = (answer: unknown): boolean => retryDelayOf(answer) === 0;
 
 /** `state()` may need what only the members' hosts have. */
-function isKnownToHaveTables(spec: Spec): boolean {
+function showsTables(spec: Spec): boolean {
   try {
     return hasTables(spec.state());
   } catch {
@@ -147,9 +160,9 @@ class LiveResults implements AsyncIterableIterator<unknown> {
   readonly #reads = new PendingReads();
   readonly #stop = (): void => this.#query.stop();
 
-  constructor(port: LivePort, request: Request, token: string | undefined, signal?: AbortSignal) {
+  constructor(port: LivePort, request: Request, user: User | undefined, signal?: AbortSignal) {
     this.#name = request[0];
-    this.#query = new LiveQuery(port, request, token, () => this.#serve());
+    this.#query = new LiveQuery(port, request, user, () => this.#serve());
     this.#signal = signal;
     if (signal?.aborted) this.#stop();
     else signal?.addEventListener('abort', this.#stop, { once: true });

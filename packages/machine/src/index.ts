@@ -1,4 +1,11 @@
-export { assertNotServerOnly, mayCall, onlyForServer, type Requester } from './access.ts';
+export {
+  allowedNames,
+  assertMayCall,
+  type Group,
+  mayCall,
+  type Requester,
+  refusalOfCall,
+} from './access.ts';
 export {
   type Base,
   type DefinedHandler,
@@ -15,6 +22,7 @@ export {
   type MachineOf,
   type TableDefinition,
 } from './define.ts';
+export { hiddenErrorMessage } from './hidden-errors.ts';
 export { type Indexed, type LiveEnd, type LivePort, LiveQuery } from './live-query.ts';
 export {
   type Answer,
@@ -35,9 +43,16 @@ export { DefinedMachine } from './replayed/machine.ts';
 export { assertRestorable } from './replayed/snapshot.ts';
 export type { Validation } from './replayed/validation.ts';
 export { sendUntilRun } from './retries.ts';
-export { parseInput, type Schema } from './schema.ts';
+export { isSchemaException, parseInput, type Schema } from './schema.ts';
 export { SnapshotError, writerOf } from './snapshot.ts';
-export { needsTables, type Operation, publicNames, type Spec, specOf } from './spec.ts';
+export {
+  hasPublicOperations,
+  needsTables,
+  type Operation,
+  publicNames,
+  type Spec,
+  specOf,
+} from './spec.ts';
 export { STAYS_DUE } from './stays-due.ts';
 export type { EffectRow } from './tables/built-in/effects.ts';
 export { nextExpiry } from './tables/built-in/idempotency-keys.ts';
@@ -61,7 +76,9 @@ export {
   dropRequest,
   type EffectsRequest,
   isCall,
-  withToken,
+  onBehalfOf,
+  type User,
+  VISITOR,
 } from './tables/operations.ts';
 export { decodeKey, encodeKey, endOfKey, isKey, type Key } from './tables/rows/keys.ts';
 export {

@@ -4,7 +4,7 @@
  * lost, or has a result that is older than the client's last command.
  */
 import { type Answer, type Request, retryDelayOf } from './protocol.ts';
-import type { LiveRequest } from './tables/operations.ts';
+import type { LiveRequest, User } from './tables/operations.ts';
 
 export interface Indexed {
   readonly index: number;
@@ -42,7 +42,7 @@ export class LiveQuery {
   end: LiveEnd | null = null;
   readonly #port: LivePort;
   readonly #request: Request;
-  readonly #token: string | undefined;
+  readonly #user: User | undefined;
   readonly #onChange: () => void;
   /** Of the latest result that has arrived. */
   #index = 0;
@@ -54,10 +54,10 @@ export class LiveQuery {
   readonly #forget: (() => void) | undefined;
 
   /** `onChange` is called when `take` may have a result, or `end` is set. */
-  constructor(port: LivePort, request: Request, token: string | undefined, onChange: () => void) {
+  constructor(port: LivePort, request: Request, user: User | undefined, onChange: () => void) {
     this.#port = port;
     this.#request = request;
-    this.#token = token;
+    this.#user = user;
     this.#onChange = onChange;
     this.#forget = port.beforeClose?.(() => this.stop());
     this.#read();
@@ -100,7 +100,7 @@ export class LiveQuery {
   }
 
   #requestAfter(after: number): LiveRequest {
-    return { call: this.#request, after, ...(this.#token !== undefined && { token: this.#token }) };
+    return { call: this.#request, after, ...this.#user };
   }
 
   #read(): void {

@@ -1,6 +1,9 @@
 /** How a handler turns down an operation, and how its caller learns of that. */
 
-/** The input fields or the index that caused a built-in rejection, so that a form can mark them. */
+/**
+ * What caused a built-in rejection: the input fields or the index, so that a form can mark them,
+ * and the id under which the member has logged an error that users may not read.
+ */
 export interface Culprit {
   readonly issues?: readonly {
     readonly path: readonly (string | number)[];
@@ -8,13 +11,15 @@ export interface Culprit {
   }[];
   readonly table?: string;
   readonly index?: string;
+  readonly errorId?: string;
 }
 
 /** Copies only the properties of a Culprit from an error. */
-export const culpritIn = ({ issues, table, index }: Culprit): Culprit => ({
+export const culpritIn = ({ issues, table, index, errorId }: Culprit): Culprit => ({
   ...(issues !== undefined && { issues }),
   ...(table !== undefined && { table }),
   ...(index !== undefined && { index }),
+  ...(errorId !== undefined && { errorId }),
 });
 
 /** What `reject` returns. */
@@ -53,6 +58,7 @@ export type BuiltInRejection =
 
 /** Rejections that a definition with tables has besides. Their details are a message. */
 export type TableRejection =
+  | Rejection<'UNAUTHORIZED', string>
   | Rejection<'MACHINE_ERROR', string>
   | Rejection<'LIMIT_EXCEEDED', string>
   | Rejection<'DUPLICATE_KEY', string>
@@ -74,6 +80,8 @@ export class RejectedError<Code extends string = string, Details = unknown> exte
   declare readonly table?: string;
   /** With `DUPLICATE_KEY`: the name of the unique index. */
   declare readonly index?: string;
+  /** For a caller or a visitor: the id under which the member has logged the error's text. */
+  declare readonly errorId?: string;
 
   constructor(operation: string, { code, details, culprit = {} }: Rejection<Code, Details>) {
     super(`${operation} was rejected: ${code}${typeof details === 'string' ? `: ${details}` : ''}`);

@@ -31,6 +31,7 @@ export type Parsed = { readonly ok: true; readonly value: unknown } | Invalid;
 const MAX_MESSAGE_LENGTH = 300;
 /** The maximum length of an answer's issues, in characters of JSON. */
 const MAX_ISSUES_LENGTH = 4096;
+const SCHEMA_THREW = 'its schema threw ';
 
 /** Never throws, since a client's input must not stop a member. */
 export function parseInput(schema: Schema | undefined, input: unknown): Parsed {
@@ -47,9 +48,13 @@ export function parseInput(schema: Schema | undefined, input: unknown): Parsed {
     if (result.issues === undefined) return { ok: true, value: result.value };
     return invalid(result.issues.slice(0, 3).map(describeIssue).join('; '), result.issues);
   } catch (thrown) {
-    return invalid(`its schema threw ${String(thrown)}`);
+    return invalid(SCHEMA_THREW + String(thrown));
   }
 }
+
+/** Whether the details of an `INVALID_INPUT` are the text of an exception. */
+export const isSchemaException = (details: unknown): boolean =>
+  typeof details === 'string' && details.startsWith(SCHEMA_THREW);
 
 export function invalid(message: string, found: readonly Issue[] = []): Parsed {
   const issues: Invalid['issues'][number][] = [];

@@ -1,10 +1,12 @@
 /** A definition after validation, without its types: what the rest of the package works with. */
 import type { MachineInfo } from 'seedraft/replica';
-import type { Restricted } from './access.ts';
+import type { Access, Group } from './access.ts';
 import type { Schema } from './schema.ts';
 import type { EffectContext, HandlerContext, Migration, Timer } from './types.ts';
 
-export interface Operation extends Restricted {
+export interface Operation {
+  readonly isInternal: boolean;
+  readonly access?: Access | undefined;
   readonly input: Schema | undefined;
   readonly run: (state: object, input: unknown, context: HandlerContext) => unknown;
   readonly examples: readonly unknown[] | undefined;
@@ -42,6 +44,11 @@ export interface Spec {
   readonly invariants: ReadonlyMap<string, (state: object) => unknown>;
   readonly effects: ReadonlyMap<string, EffectSpec>;
   readonly caller: CallerSpec | undefined;
+  /**
+   * Whether the definition tells visitors from other users: it declares `caller`, or has a public
+   * operation. Otherwise the member's settings alone decide whether visitors get in.
+   */
+  readonly restrictsVisitors: boolean;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -69,6 +76,9 @@ export function infoOf({ name, version, commands, queries }: Spec): MachineInfo 
 export function publicNames(operations: ReadonlyMap<string, Operation>): string[] {
   return [...operations].filter(([, { isInternal }]) => !isInternal).map(([name]) => name);
 }
+
+export const hasPublicOperations = ({ commands, queries }: Pick<Spec, Group>): boolean =>
+  [...commands.values(), ...queries.values()].some(({ access }) => access === 'public');
 
 /** Refuses, with a TypeError, a definition without tables that uses a feature of tables. */
 export function assertReplayable(spec: Spec): void {
@@ -120,7 +130,7 @@ function validated(definition: unknown): Spec {
   if (!Array.isArray(removed)) fail("removed must be a list of fields: removed: ['draft']");
 
   const isGroup = typeof migrate === 'object' && migrate !== null;
-  const spec: Spec = {
+  const spec: Omit<Spec, 'restrictsVisitors'> = {
     name: name ?? null,
     version: version as number,
     migrate: migrate === undefined || isGroup ? undefined : functionOf('migrate', migrate),
@@ -145,11 +155,11 @@ function validated(definition: unknown): Spec {
   if (spec.commands.size === 0) fail('commands must have at least one command');
   const twice = [...spec.queries.keys()].find((query) => spec.commands.has(query));
   if (twice !== undefined) fail(`${twice} is both a command and a query: rename one of them`);
-  return spec;
+  return { ...spec, restrictsVisitors: spec.caller !== undefined || hasPublicOperations(spec) };
 }
 
 /** A client that could call the command of an effect could forge its result. */
-function assertInternal({ commands, queries, effects }: Spec): void {
+function assertInternal({ commands, queries, effects }: Omit<Spec, 'restrictsVisitors'>): void {
   for (const [name, { onResult }] of effects) {
     if (onResult === undefined) continue;
     const command = commands.get(onResult);

@@ -193,7 +193,7 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
   /**
    * The token of the caller on whose behalf this is called. If the key is there and undefined, the
-   * call has no caller, and an operation with `access: 'server'` is refused.
+   * call is a visitor's, which reaches only public operations once the definition has a `caller`.
    */
   readonly token?: string | undefined;
 }

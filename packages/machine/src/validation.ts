@@ -1,4 +1,5 @@
 /** Finds the operation that a request names, and validates its input. */
+import { refusalOfCall } from './access.ts';
 import {
   type Answer,
   checkedBy,
@@ -19,15 +20,14 @@ export interface Call {
 
 type Operations = ReadonlyMap<string, Operation>;
 
-/** `mayEscape`: see `decodeValue`. For a client, an internal command does not exist. */
+/** `mayEscape`: see `decodeValue`. This does not check who may call the operation. */
 export function callOf(
   operations: Operations,
   request: unknown,
   mayEscape = true,
-  isFromClient = true,
 ): Call | Rejection<string, string> {
   const operation = isRequest(request) ? operations.get(request[0]) : undefined;
-  if (operation === undefined || (operation.isInternal && isFromClient)) {
+  if (operation === undefined) {
     const known = publicNames(operations).join(', ') || 'none';
     return reject('UNKNOWN_OPERATION', `the machine has: ${known}`);
   }
@@ -36,10 +36,11 @@ export function callOf(
 }
 
 /** Answers a query that only validates the input of a command. Undefined for any other. */
-export function answerToCheck({ commands }: Spec, query: unknown): Answer | undefined {
+export function answerToCheck(spec: Spec, query: unknown): Answer | undefined {
   const checked = checkedBy(query);
-  if (checked === undefined || !commands.has(checked[0])) return undefined;
-  const call = callOf(commands, checked);
+  if (checked === undefined || !spec.commands.has(checked[0])) return undefined;
+  const call =
+    refusalOfCall(spec, 'commands', checked[0], 'server') ?? callOf(spec.commands, checked);
   return encodeAnswer('code' in call ? call : undefined);
 }
 

@@ -92,6 +92,8 @@ export { HostClock } from './runtime/clock.ts';
 /** @internal */
 export { REPORT_FILE } from './runtime/fatal-error.ts';
 /** @internal */
+export { hiddenErrorLog } from './runtime/hidden-errors.ts';
+/** @internal */
 export type { HistogramSnapshot } from './runtime/histogram.ts';
 /** @internal */
 export { Turn } from './runtime/turn.ts';

@@ -119,6 +119,8 @@ export {
   type FinishedWork,
   HAS_NO_TABLES,
   HAS_TABLES,
+  type HiddenError,
+  type HideError,
   type LiveQueries,
   type QueryResult,
   type Refusal,

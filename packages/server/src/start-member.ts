@@ -3,7 +3,13 @@
  * translate their settings into `MemberOptions`, and a refusal into their kind of error.
  */
 import { KvMachine } from 'seedraft/kv';
-import { type NameRetry, type RunningNode, type StartCode, startNode } from 'seedraft/node';
+import {
+  hiddenErrorLog,
+  type NameRetry,
+  type RunningNode,
+  type StartCode,
+  startNode,
+} from 'seedraft/node';
 import type { StateMachine } from 'seedraft/replica';
 import { type MemberOptions, problemOf } from './member-options.ts';
 import { announce } from './serve/announce.ts';
@@ -148,7 +154,13 @@ async function openApiPorts(
   const { openApis } = await import('./serve/apis.ts');
   try {
     const ports = { apis, origins, isTlsOnly, hasTesting, credentials, machine };
-    const opened = await openApis(node, ports, portWarning(options), nameRetry(options));
+    const hideError = hiddenErrorLog((event) => options.log({ ...event, level: 'warn' }));
+    const opened = await openApis(
+      node,
+      { ...ports, hideError },
+      portWarning(options),
+      nameRetry(options),
+    );
     for (const [protocol, address] of Object.entries(opened.addresses)) {
       logger?.info({ protocol, address }, `serves ${protocol} at ${address}`);
     }

@@ -169,6 +169,15 @@ export const anything = { '~standard': { validate: (value) => ({ value }) } };
 export const handlers = (all) =>
   Object.fromEntries(Object.entries(all).map(([name, run]) => [name, { input: anything, run }]));
 
+/** The same operations, with `access: 'public'`. */
+export const allPublic = (all) =>
+  Object.fromEntries(
+    Object.entries(all).map(([name, one]) => [
+      name,
+      { ...(typeof one === 'function' ? { run: one } : one), access: 'public' },
+    ]),
+  );
+
 /** The order that the manual states, written without the encoding of keys. */
 export function compareKeys(one, other) {
   const rank = (key) => ['number', 'string', 'object'].indexOf(typeof key);

@@ -1,8 +1,10 @@
 /** The answers of a machine's HTTP API: `{ result }` or `{ error: { code, message, outcome } }`. */
-import type { ClientReply } from 'seedraft/replica';
+import type { ClientReply, HiddenError } from 'seedraft/replica';
 import {
   type Culprit,
   culpritIn,
+  hiddenErrorMessage,
+  isSchemaException,
   RejectedError,
   retryDelayOf,
   toJson,
@@ -73,14 +75,34 @@ export async function ask(
  */
 export const mustWaitLong = (answer: unknown): boolean => (retryDelayOf(answer) ?? 0) > 100;
 
+/** The status and the body of an error response. */
+export interface DescribedError {
+  readonly status: number;
+  readonly body: {
+    readonly error: Culprit & {
+      readonly code: string;
+      readonly message: string;
+      readonly outcome: string;
+      readonly details?: unknown;
+    };
+  };
+}
+
 export const resultBody = (result: unknown): object =>
   result === undefined ? {} : { result: toJson(result) };
+
+/** Turns an error that the request does not explain, and so is a bug of the port, into a Failure. */
+export function asRequestError(thrown: unknown): unknown {
+  const kinds = [Failure, UnstorableError, UnsendableResult, RejectedError];
+  const isExpected = kinds.some((kind) => thrown instanceof kind);
+  return isExpected ? thrown : new Failure(500, 'INTERNAL', String(thrown));
+}
 
 /** Returns the HTTP status and body for an error of the request, and rethrows any other error. */
 export function describeError(
   thrown: unknown,
   statuses: ReadonlyMap<string, number>,
-): { status: number; body: object } {
+): DescribedError {
   if (thrown instanceof Failure) return errorWith(thrown.status, thrown.code, thrown.message);
   if (thrown instanceof UnstorableError) return errorWith(400, 'INVALID_INPUT', thrown.message);
   if (thrown instanceof UnsendableResult) {
@@ -99,13 +121,36 @@ export function describeError(
   );
 }
 
+/**
+ * Like `describeError`, but without the text of an exception. With tables the member hides that
+ * text itself. This is for the exceptions of other machines, of their schemas, and of the port.
+ */
+export function describeErrorForUser(
+  thrown: unknown,
+  statuses: ReadonlyMap<string, number>,
+  hide: (error: Omit<HiddenError, 'operation'>) => string,
+): DescribedError {
+  const described = describeError(thrown, statuses);
+  const { code, message: text, outcome, issues } = described.body.error;
+  const isException =
+    thrown instanceof RejectedError
+      ? issues !== undefined && isSchemaException(thrown.details)
+      : described.status === 500;
+  if (!isException) return described;
+
+  const errorId = hide({ code, text });
+  const message = hiddenErrorMessage(errorId);
+  const culprit = { errorId, ...(issues && { issues: [{ path: [], message }] }) };
+  return { status: described.status, body: { error: { code, message, outcome, ...culprit } } };
+}
+
 function errorWith(
   status: number,
   code: string,
   message: string,
   details?: unknown,
   culprit: Culprit = code === 'INVALID_INPUT' ? { issues: [{ path: [], message }] } : {},
-): { status: number; body: object } {
+): DescribedError {
   const outcome = code === 'INTERNAL' || status === 504 ? 'unknown' : 'not applied';
   const shown = details === undefined ? undefined : toJson(details);
   return { status, body: { error: { code, message, outcome, details: shown, ...culprit } } };

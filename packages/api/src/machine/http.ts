@@ -12,6 +12,7 @@ import {
   DefinedMachine,
   publicNames,
   type Request,
+  type Requester,
   type Spec,
   TableMachine,
 } from '#machine';
@@ -27,11 +28,21 @@ import {
 import type { Dialect } from '../listener.ts';
 import { mayDo, roleNeeded } from '../protocol.ts';
 import { type Handler, type Routes, router } from '../routes.ts';
-import { ask, describeError, error, mustWaitLong, refused, resultBody } from './answers.ts';
+import {
+  ask,
+  asRequestError,
+  type DescribedError,
+  describeError,
+  describeErrorForUser,
+  error,
+  mustWaitLong,
+  refused,
+  resultBody,
+} from './answers.ts';
 import { withHeartbeats } from './heartbeats.ts';
 import { type Context, type HttpKind, replayedKind, tablesKind } from './kinds.ts';
 import { errorStream, isFromEventSource } from './live-streams.ts';
-import { assertOperation, identifyRequester, specForCallers } from './permissions.ts';
+import { assertOperation, identifyRequester, specFor } from './permissions.ts';
 import { RepeatedCommands } from './repeated-commands.ts';
 import { inputOf, modeOf } from './requests.ts';
 
@@ -73,7 +84,14 @@ export function machineService(machine: StateMachine, context: Context): HttpSer
       if (caller !== null && 'code' in caller) throw refused(caller.code, caller.reason);
       return await route(request, caller);
     } catch (thrown) {
-      const { status, body } = describeError(thrown, kind.statuses);
+      const isServer = caller === null && request.token !== '';
+      const { status, body } = errorFor(
+        isServer,
+        'the HTTP API',
+        asRequestError(thrown),
+        kind,
+        context,
+      );
       return status === 503 && isFromEventSource(request) ? errorStream(body) : json(status, body);
     }
   }
@@ -97,26 +115,42 @@ export function machineService(machine: StateMachine, context: Context): HttpSer
   };
 }
 
+/** Describes an error. Only the application's server and operators get the text of an exception. */
+function errorFor(
+  isServer: boolean,
+  operation: string,
+  thrown: unknown,
+  { statuses }: HttpKind,
+  { hideError }: Context,
+): DescribedError {
+  if (isServer || hideError === undefined) return describeError(thrown, statuses);
+  return describeErrorForUser(thrown, statuses, (failed) => hideError({ ...failed, operation }));
+}
+
 function definitionRoutes(
   { spec, machineInfo }: DefinedMachine | TableMachine,
-  { gateway, access }: Context,
+  context: Context,
   kind: HttpKind,
 ): MachineRoutes {
+  const { gateway, access } = context;
   const repeats = new RepeatedCommands();
   const call =
     (group: 'commands' | 'queries'): Handler<Caller | null> =>
     async ([name], caller, request) => {
-      assertOperation(spec, group, name, identifyRequester(spec, caller, request));
+      const requester = identifyRequester(caller, request);
+      assertOperation(spec, group, name, requester);
+      const visitor = requester === 'visitor' ? kind.visitor : undefined;
+      const user = caller === null ? visitor : { caller: caller.bytes };
       const [input, mode] = [inputOf(request), modeOf(request)];
       const key = group === 'commands' ? kind.idempotencyKey(request) : undefined;
       let index: number | undefined;
       const send = async (plain: Request): Promise<unknown> => {
         const operation =
-          caller === null && key === undefined
+          user === undefined && key === undefined
             ? plain
             : ({
                 call: plain,
-                ...(caller !== null && { caller: caller.bytes }),
+                ...user,
                 ...(key !== undefined && { key: [caller?.id ?? scopeOf(request.token), key] }),
               } satisfies Call);
         const reply = await ask(
@@ -138,7 +172,7 @@ function definitionRoutes(
           timeout: defaultGatewayLimits.within,
         }).then(
           (result) => ({ status: 200, body: resultBody(result) }),
-          (thrown: unknown) => describeError(thrown, kind.statuses),
+          (thrown: unknown) => errorFor(requester === 'server', name, thrown, kind, context),
         );
         const getsMark = index !== undefined && kind.streams.markAfter(index, request);
         const headers = {
@@ -163,21 +197,18 @@ function definitionRoutes(
       kind.streams.open(one ? name : null, caller, request);
 
   /**
-   * A description names more than the public operations, so visitors need the role `read` to get
-   * it. Only an operator's token shows those of the server.
+   * A description lists the operations that its requester may call. Under `dev` a visitor sees what
+   * a caller sees, so that a generator of clients needs no token.
    */
   function describe(description: (visible: Spec) => object): Handler<Caller | null> {
-    let forServer: HttpAnswer | undefined;
-    let forUsers: HttpAnswer | undefined;
+    const answers: Partial<Record<Requester, HttpAnswer>> = {};
     return async (_, caller, request) => {
       if (caller === null && !mayDo(access(request.token), 'read'))
         throw refused('UNAUTHORIZED', roleNeeded('read'));
-      if (identifyRequester(spec, caller, request) === 'server') {
-        forServer ??= json(200, description(spec));
-        return forServer;
-      }
-      forUsers ??= json(200, description(specForCallers(spec)));
-      return forUsers;
+      const requester = identifyRequester(caller, request);
+      const reader = requester === 'visitor' && context.isDev ? 'caller' : requester;
+      answers[reader] ??= json(200, description(specFor(spec, reader)));
+      return answers[reader];
     };
   }
 

@@ -1,23 +1,37 @@
 /** How the HTTP API differs between a definition with tables and a replayed machine. */
-import type { Refusal } from 'seedraft/replica';
-import { type Caller, needsTables, type Operation, type Spec, type TableMachine } from '#machine';
+import type { HideError, Refusal } from 'seedraft/replica';
+import {
+  type Caller,
+  hasPublicOperations,
+  needsTables,
+  type Operation,
+  type Spec,
+  type TableMachine,
+  type User,
+  VISITOR,
+} from '#machine';
 import type { Gateway } from '../gateway.ts';
 import type { HttpContext, HttpRequest } from '../http.ts';
 import { Failure, TABLE_STATUSES } from './answers.ts';
 import { LiveStreams } from './live-streams.ts';
 import { openApiDocument } from './openapi-document.ts';
-import { hasPublicOperations } from './permissions.ts';
 import { idempotencyKeyOf } from './requests.ts';
 
 export interface Context extends HttpContext {
   readonly gateway: Gateway;
   warn(message: string): void;
+  readonly isDev?: boolean;
+  /** Without this, as under `dev`, callers and visitors get the text of exceptions. */
+  readonly hideError?: HideError | undefined;
 }
 
 export interface HttpKind {
   /** The HTTP statuses of the rejection codes that seedraft reserves. */
   readonly statuses: ReadonlyMap<string, number>;
+  /** Whether requests without a token need no role, since some operations are public. */
   readonly admitsVisitors: boolean;
+  /** How the member is told that a call is a visitor's. Only tables have such calls. */
+  readonly visitor: User | undefined;
   /** Finds the caller that a token belongs to. It is null if the machine has no callers. */
   readonly findCaller: ((token: string) => Promise<Caller | Refusal | null>) | null;
   readonly streams: Pick<LiveStreams, 'open' | 'markAfter' | 'endAll'>;
@@ -32,10 +46,11 @@ export function tablesKind(machine: TableMachine, { gateway, access }: Context):
   return {
     statuses: TABLE_STATUSES,
     admitsVisitors: hasPublicOperations(machine.spec),
+    visitor: VISITOR,
     findCaller: machine.spec.caller ? (token) => machine.callers.of(token) : null,
     streams: new LiveStreams(machine, gateway, access),
     schemaToCheck: () => null,
-    idempotencyKey: idempotencyKeyOf,
+    idempotencyKey: (request) => idempotencyKeyOf(request, machine.spec),
     openApi: (spec) => openApiDocument(spec, true),
   };
 }
@@ -46,6 +61,7 @@ export function replayedKind(context: Context): HttpKind {
   return {
     statuses: new Map(),
     admitsVisitors: false,
+    visitor: undefined,
     findCaller: null,
     streams: {
       open() {

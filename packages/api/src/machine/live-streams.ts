@@ -10,6 +10,7 @@ import {
   LiveQuery,
   type Spec,
   type TableMachine,
+  VISITOR,
 } from '#machine';
 import type { Gateway } from '../gateway.ts';
 import { type HttpAnswer, type HttpContext, type HttpRequest, json } from '../http.ts';
@@ -95,23 +96,24 @@ export class LiveStreams {
     if (name === null && 'stream' in Object(body))
       return json(200, { result: this.#change(changeIn(body), request.token) });
     const wanted = name === null ? listIn(body) : [{ name, input: body }];
-    const requester = identifyRequester(this.#spec, caller, request);
-    const isVisitor = requester === 'visitor';
+    const requester = identifyRequester(caller, request);
+    const isPublic = requester === 'visitor' && this.#spec.restrictsVisitors;
     if (this.#open.size >= MAX_STREAMS)
       throw tooMany(
         `This member has ${MAX_STREAMS.toLocaleString('en-US')} streams: ask another one.`,
       );
-    const reservation = isVisitor ? this.#reserveForVisitor(wanted.length) : this.#reserve(caller);
+    const reservation = isPublic ? this.#reserveForVisitor(wanted.length) : this.#reserve(caller);
     const { token } = request;
+    const user = { server: undefined, caller: { token }, visitor: VISITOR }[requester];
     const options: StreamOptions = {
       port: this.#port,
       start: (one, port, onChange) => {
         assertOperation(this.#spec, 'queries', one.name, requester);
         const call = encodeRequest(one.name, inputFrom(one.input));
-        return new LiveQuery(port, call, caller === null ? undefined : token, onChange);
+        return new LiveQuery(port, call, user, onChange);
       },
       isList: name === null,
-      isAllowed: () => isVisitor || caller !== null || mayDo(this.#access(token), 'read'),
+      isAllowed: () => isPublic || caller !== null || mayDo(this.#access(token), 'read'),
       onEnd: () => {
         reservation.release();
         this.#open.delete(stream);

@@ -1,6 +1,5 @@
 /** The OpenAPI 3.1 document of a definition. Results have no schemas, so it leaves them open. */
 import { parseInput, publicNames, type Schema, type Spec, toJson } from '#machine';
-import { hasPublicOperations } from './permissions.ts';
 import { MAX_KEY_LENGTH } from './requests.ts';
 
 type Json = Record<string, unknown>;
@@ -72,7 +71,7 @@ const PARAMETERS = {
     name: 'Idempotency-Key',
     in: 'header',
     description:
-      'For 24 hours, a repeated request gets the first answer. Another body under the same key is refused with 422.',
+      'For 24 hours, a repeated request gets the first answer. Another body under the same key is refused with 422. Without a token, use a random key, such as a UUID.',
     schema: { type: 'string', minLength: 1, maxLength: MAX_KEY_LENGTH },
   },
   Mode: {
@@ -132,7 +131,7 @@ export function openApiDocument(spec: Spec, hasTables: boolean): Json {
     info: { title: spec.name ?? 'machine', version: String(spec.version) },
     // The URL is relative to the document, so that it also works behind a proxy's path prefix.
     servers: [{ url: '.' }],
-    security: hasPublicOperations(spec) ? [{ token: [] }] : [{}, { token: [] }],
+    security: spec.restrictsVisitors ? [{ token: [] }] : [{}, { token: [] }],
     paths,
     components: {
       schemas,

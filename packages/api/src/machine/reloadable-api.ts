@@ -59,7 +59,7 @@ export class ReloadableApi {
   }
 
   serve(machine: StateMachine, gateway: Gateway): void {
-    this.#resume(machineService(machine, { gateway, ...this.#context }));
+    this.#resume(machineService(machine, { gateway, isDev: true, ...this.#context }));
   }
 
   /** Answers all requests with 503 and this message. */

@@ -1,6 +1,6 @@
 /** Reads the parts of a request to a machine's HTTP API. All throw Failure. */
 import type { ReadMode } from 'seedraft/replica';
-import { fromJson } from '#machine';
+import { fromJson, type Spec } from '#machine';
 import type { HttpRequest } from '../http.ts';
 import { parseJsonBytes } from '../json-value.ts';
 import { Failure } from './answers.ts';
@@ -10,6 +10,11 @@ const READ_MODES: readonly ReadMode[] = ['linearizable', 'lease', 'stale'];
 const QUOTED_KEY = /^"((?:[ !#-[\]-~]|\\["\\])*)"$/;
 const BARE_KEY = /^[!#-~][!-~]*$/;
 export const MAX_KEY_LENGTH = 255;
+/**
+ * Visitors cannot be told apart, so whoever guesses a visitor's key gets that visitor's result.
+ * This is the length of 128 random bits in base64.
+ */
+const MIN_VISITOR_KEY_LENGTH = 22;
 
 /** Undefined for an empty body. A GET has it in the parameter `input` instead. */
 export function jsonOf({ body, query, method }: HttpRequest): unknown {
@@ -38,14 +43,17 @@ export function modeOf({ query }: HttpRequest): ReadMode {
   throw new Failure(400, 'BAD_REQUEST', `mode must be one of ${READ_MODES.join(', ')}.`);
 }
 
-export function idempotencyKeyOf({ headers }: HttpRequest): string | undefined {
+export function idempotencyKeyOf({ headers, token }: HttpRequest, spec: Spec): string | undefined {
   const text = headers['idempotency-key'] as string | undefined;
   if (text === undefined) return undefined;
   const key = BARE_KEY.test(text) ? text : QUOTED_KEY.exec(text)?.[1]?.replace(/\\(.)/g, '$1');
-  if (key !== undefined && key !== '' && key.length <= MAX_KEY_LENGTH) return key;
-  throw new Failure(
-    400,
-    'BAD_REQUEST',
-    `Send one Idempotency-Key of 1 to ${MAX_KEY_LENGTH} ASCII characters, such as a UUID.`,
-  );
+  if (key === undefined || key === '' || key.length > MAX_KEY_LENGTH) {
+    const message = `Send one Idempotency-Key of 1 to ${MAX_KEY_LENGTH} ASCII characters, such as a UUID.`;
+    throw new Failure(400, 'BAD_REQUEST', message);
+  }
+  if (token === '' && spec.restrictsVisitors && key.length < MIN_VISITOR_KEY_LENGTH) {
+    const message = `Without a token, an Idempotency-Key needs at least ${MIN_VISITOR_KEY_LENGTH} characters, since another visitor who guesses the key gets your result. Send a random key, such as crypto.randomUUID().`;
+    throw new Failure(400, 'BAD_REQUEST', message);
+  }
+  return key;
 }

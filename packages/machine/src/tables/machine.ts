@@ -11,6 +11,7 @@ import {
   type Supervisor,
   type TableStatus,
 } from 'seedraft/replica';
+import { answerForUser } from '../hidden-errors.ts';
 import type { Answer } from '../protocol.ts';
 import { SnapshotError } from '../snapshot.ts';
 import { infoOf, type Spec } from '../spec.ts';
@@ -33,7 +34,7 @@ import { catalogTask } from './evaluation/tasks.ts';
 import { LiveQueries, type Notify } from './live/live-queries.ts';
 import type { LiveProgress } from './live/progress.ts';
 import { watchLive } from './live/watch.ts';
-import { senderOf } from './operations.ts';
+import { isCall, requesterOf, senderOf } from './operations.ts';
 import { Queries } from './queries.ts';
 import { AppliedRows } from './rows/applied-rows.ts';
 import { AFTER, encodeKey } from './rows/keys.ts';
@@ -189,6 +190,7 @@ export class TableMachine implements StateMachine {
       builtIn: () => builtInStatus(this.#applied),
       senderOf,
       authenticate: (operation) => this.callers.authenticate(operation),
+      answerFilterFor: (operation) => this.#answerFilterFor(operation),
       tables: () => this.#tables(),
       supervise: (supervisor) => {
         this.#supervised.supervisor = supervisor;
@@ -284,7 +286,16 @@ export class TableMachine implements StateMachine {
   }
 
   watch(query: unknown, notify: Notify): (() => void) | null {
-    return watchLive(this.#live, this.callers, query, notify);
+    const filter = this.#answerFilterFor(query);
+    const filtered: Notify = filter ? (index, answer) => notify(index, filter(answer)) : notify;
+    return watchLive(this.#live, this.callers, query, filtered);
+  }
+
+  /** See `Evaluation.answerFilterFor`. */
+  #answerFilterFor(operation: unknown): ((answer: unknown) => Answer) | null {
+    const { hideError } = this.supervisor;
+    if (!isCall(operation) || requesterOf(operation) === 'server' || !hideError) return null;
+    return (answer) => answerForUser(operation, answer as Answer, hideError);
   }
 
   snapshot(): Iterator<unknown> {

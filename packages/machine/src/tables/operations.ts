@@ -3,6 +3,7 @@
  * and who may send each. Of a `Call`, the log holds only the plain request.
  */
 import type { Sender } from 'seedraft/replica';
+import type { Requester } from '../access.ts';
 import { type Import, importedBy, isImport, isRequest, type Request } from '../protocol.ts';
 import { Rejection } from '../rejection.ts';
 
@@ -13,6 +14,8 @@ export interface Call {
   readonly token?: string;
   /** The authenticated caller, encoded like a row. */
   readonly caller?: Uint8Array;
+  /** The call is on behalf of a user without a token. A member of 0.9.0 ignores this. */
+  readonly isVisitor?: true;
   /** An idempotency key. Its scope identifies the caller or token that owns it. */
   readonly key?: readonly [scope: string, key: string];
   /** The key of the effect whose result this command delivers. */
@@ -37,7 +40,7 @@ export interface EffectsRequest {
 }
 
 /** Reads or watches a live query. A watch's first result is from log index `after` or later. */
-export interface LiveRequest extends Pick<Call, 'call' | 'token' | 'caller'> {
+export interface LiveRequest extends Pick<Call, 'call' | 'token' | 'caller' | 'isVisitor'> {
   readonly after: number;
 }
 
@@ -91,5 +94,15 @@ export function senderOf(operation: unknown): Sender {
   return effects !== undefined || isImport(operation) ? 'admin' : 'client';
 }
 
-export const withToken = (request: Request, token: string | undefined): Request | Call =>
-  token === undefined ? request : { call: request, token };
+/** On whose behalf a call is made. The server's own call has no user. */
+export type User = Pick<Call, 'token' | 'caller' | 'isVisitor'>;
+
+export const VISITOR: User = { isVisitor: true };
+
+export const onBehalfOf = (user: User | undefined, request: Request): Request | Call =>
+  user === undefined ? request : { call: request, ...user };
+
+export function requesterOf({ token, caller, isVisitor }: User = {}): Requester {
+  if (token !== undefined || caller !== undefined) return 'caller';
+  return isVisitor === undefined ? 'server' : 'visitor';
+}

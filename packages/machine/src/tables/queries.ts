@@ -66,17 +66,18 @@ export class Queries {
         this.#supervised.report(run.task, outcome, milliseconds);
     }
     return waiting.map((one) => {
+      const refusal = runs.has(one) ? null : this.#refusalOf(one.query);
+      if (refusal !== null) return { answer: refusal, readsTime: false };
       const run = runs.get(one) ?? shared.get(one.query);
       if (run !== undefined)
         return { answer: answerOf(run.result!.outcome), readsTime: run.readsTime };
-      const answer = this.#refusalOf(one.query) ?? (one.isOverdue ? BUSY : null);
-      return answer && { answer, readsTime: false };
+      return one.isOverdue ? { answer: BUSY, readsTime: false } : null;
     });
   }
 
-  /** A live query that would be refused gets no first result. */
+  /** A live query that would be refused gets no first result, not even from a shared run. */
   #refusalOf(query: unknown): Answer | null {
-    return isFirstRead(query) ? this.#live.refusalOf(query.call) : null;
+    return isFirstRead(query) ? this.#live.refusalOf(query) : null;
   }
 }
 

@@ -1,4 +1,7 @@
-/** Replaces the tokens in requests with their callers, so that no token reaches the replica. */
+/**
+ * Every request to a definition with tables passes through here, from any port. Tokens are replaced
+ * with their callers, so that no token reaches the replica, and errors are hidden from users.
+ */
 import type { AskedRequest, Evaluation } from 'seedraft/replica';
 import type { RequestFrame } from 'seedraft/wire';
 import type { ReplicaDriver } from './driver.ts';
@@ -20,14 +23,27 @@ function withOperations(request: Request, operations: readonly unknown[]): Reque
   return request.type === 'Query' ? { ...request, query: operations[0] } : request;
 }
 
+/** Returns the filter for the value of a request's reply, unless no operation needs one. */
+function filterOf(
+  { type }: Request,
+  operations: readonly unknown[],
+  evaluation: Evaluation,
+): ((value: unknown) => unknown) | undefined {
+  const filters = operations.map((operation) => evaluation.answerFilterFor(operation));
+  if (filters.every((filter) => filter === null)) return undefined;
+  if (type !== 'Batch') return filters[0]!;
+  return (answers) => (answers as unknown[]).map((answer, at) => filters[at]?.(answer) ?? answer);
+}
+
 export function withCallers(driver: ReplicaDriver, evaluation: Evaluation | undefined): Requests {
   if (evaluation === undefined) return driver;
   return {
     request(request, asker, tag) {
       const operations = operationsOf(request);
       const checks = operations.map((operation) => evaluation.authenticate(operation));
+      const filter = filterOf(request, operations, evaluation);
       if (checks.every((check) => check === null)) {
-        driver.request(request, asker, tag);
+        driver.request(request, asker, tag, filter);
         return;
       }
       void Promise.all(
@@ -35,7 +51,8 @@ export function withCallers(driver: ReplicaDriver, evaluation: Evaluation | unde
       ).then((all) => {
         const refusal = all.find((one) => 'code' in one);
         const checked = all.map((one) => ('operation' in one ? one.operation : null));
-        if (refusal === undefined) driver.request(withOperations(request, checked), asker, tag);
+        if (refusal === undefined)
+          driver.request(withOperations(request, checked), asker, tag, filter);
         else
           asker.answered(tag, { type: 'Refused', leader: driver.replica.raft.leader, ...refusal });
       });

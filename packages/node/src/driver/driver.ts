@@ -59,6 +59,8 @@ export interface ReplicaDriverHost {
 interface Pending {
   readonly asker: Asker;
   readonly tag: number;
+  /** The value of a successful reply passes through this function. */
+  readonly filter: ((value: unknown) => unknown) | undefined;
 }
 
 interface IssuedWrite {
@@ -214,9 +216,14 @@ export class ReplicaDriver implements Transport, Tracer {
   }
 
   /** Queues a request. It ends with one `asker.answered(tag, …)`, unless the member stops first. */
-  request(request: AskedRequest['request'], asker: Asker, tag: number): void {
+  request(
+    request: AskedRequest['request'],
+    asker: Asker,
+    tag: number,
+    filter?: Pending['filter'],
+  ): void {
     const requestId = ++this.#lastRequest;
-    this.#pending.set(requestId, { asker, tag });
+    this.#pending.set(requestId, { asker, tag, filter });
     this.#requests.add({ requestId, request, connection: asker.output }, asker);
     this.#wake();
   }
@@ -380,9 +387,10 @@ export class ReplicaDriver implements Transport, Tracer {
   reply(requestId: number, reply: ClientReply): void {
     if (reply.type === 'Refused' && reply.code === 'UNCOMMITTED_LIMIT')
       this.metrics.refusedWrites += 1;
-    const { asker, tag } = this.#pending.get(requestId)!;
+    const { asker, tag, filter } = this.#pending.get(requestId)!;
     this.#pending.delete(requestId);
-    asker.answered(tag, reply);
+    const isFiltered = filter !== undefined && reply.type === 'Ok';
+    asker.answered(tag, isFiltered ? { ...reply, value: filter(reply.value) } : reply);
   }
 
   onStep(message: Message, effects: Effects): void {

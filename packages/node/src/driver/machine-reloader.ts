@@ -20,7 +20,7 @@ const TIMEOUT_STEPS = 10;
 const TOO_SLOW = `evaluating them anew has taken more than ${TIMEOUT_MS / 1000} s`;
 
 export interface ReloaderContext {
-  readonly options: Pick<NodeOptions, 'codeTracer' | 'reloadMachine'>;
+  readonly options: Pick<NodeOptions, 'codeTracer' | 'reloadMachine' | 'isDev'>;
   readonly clock: HostClock;
   readonly problems: Problems;
   readonly log: EventLog;

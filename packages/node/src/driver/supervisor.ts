@@ -13,6 +13,7 @@ import {
 } from 'seedraft/replica';
 import type { HandlerStatus } from 'seedraft/wire';
 import type { EventLog } from '../runtime/events.ts';
+import { hiddenErrorLog } from '../runtime/hidden-errors.ts';
 import type { Problems } from '../runtime/problems.ts';
 import { type TimeLimit, timeLimit } from '../runtime/time-limit.ts';
 import { type CodeTracer, describeCode, describeError } from '../runtime/user-code.ts';
@@ -34,6 +35,7 @@ export class TableSupervisor implements Supervisor {
   readonly now = (): number => this.#limit.now();
   readonly cpuTime = (): number => this.#limit.cpuTime();
   readonly around: Supervisor['around'];
+  readonly hideError: Supervisor['hideError'];
   wake!: Supervisor['wake'];
   propose!: Supervisor['propose'];
   onMigration?: NonNullable<Supervisor['onMigration']>;
@@ -53,6 +55,7 @@ export class TableSupervisor implements Supervisor {
     this.#log = context.log;
     this.#tracer = context.options.codeTracer;
     this.around = this.#tracer?.around;
+    this.hideError = context.options.isDev ? undefined : hiddenErrorLog(context.log);
   }
 
   get timeout(): number {

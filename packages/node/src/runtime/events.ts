@@ -49,6 +49,8 @@ type EventBody =
       readonly sentence: string;
       /** With tables: what has failed, such as `The command book`. */
       readonly handler?: string;
+      /** The id that a caller or a visitor has got in place of this error's text. */
+      readonly errorId?: string;
     }
   /** With tables: code was terminated at twice the time limit, by its own fault or the host's. */
   | {

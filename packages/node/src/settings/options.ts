@@ -226,6 +226,8 @@ export interface NodeOptions {
   readonly scheduledBackups?: NodeBackups | undefined;
   /** @internal `serve` sets this when the machine is a definition. */
   readonly codeTracer?: CodeTracer;
+  /** @internal `dev` sets this, so that callers and visitors get the text of errors too. */
+  readonly isDev?: boolean;
   /** @internal Evaluates the modules of a definition anew, and returns a machine of those. */
   readonly reloadMachine?: (() => Promise<StateMachine>) | undefined;
   /** @internal Soak tests make these small. */

@@ -60,6 +60,11 @@ export interface Evaluation {
    * For a driver: replaces the token of a command or query with its caller. Null if it has none.
    */
   authenticate(operation: unknown): PromiseLike<{ readonly operation: unknown } | Refusal> | null;
+  /**
+   * For a driver: returns the function that an operation's answer must pass through before it is
+   * sent, which hides errors from users. Null if the answer may be sent as it is.
+   */
+  answerFilterFor(operation: unknown): ((answer: unknown) => unknown) | null;
   tables(): readonly TableStatus[];
   builtIn(): BuiltInStatus;
   supervise(supervisor: Supervisor): void;
@@ -259,6 +264,18 @@ export interface TransactionReport {
   readonly error?: { readonly message: string; readonly frames: readonly string[] };
 }
 
+/** @internal An error whose text may quote data, and which a caller or a visitor has run into. */
+export interface HiddenError {
+  readonly operation: string;
+  readonly code: string;
+  readonly text: string;
+  /** The idempotency key of the call, with its scope. */
+  readonly key?: readonly string[] | undefined;
+}
+
+/** @internal Logs the error, and returns the id under which the log has it. */
+export type HideError = (error: HiddenError) => string;
+
 /** @internal One run of a function that the user has written. */
 export interface UserCode extends Pick<TransactionReport, 'kind' | 'name'> {
   /** A text that must not appear in the log, such as a token. */
@@ -294,6 +311,8 @@ export interface Supervisor {
   readonly around?: (<T>(code: UserCode, run: () => T) => T) | undefined;
   /** A transaction may be evaluated more than once, and is reported each time. */
   onTransaction(report: TransactionReport): void;
+  /** Without this, as in tests and under `dev`, callers and visitors get the text of errors. */
+  readonly hideError?: HideError | undefined;
   /** A timer, a migration or the catalog has succeeded after a failure. */
   onRecovered(kind: TransactionKind, name: string): void;
   /** A dry run has passed, or `head().version` or a migration in `tables()` may have changed. */

@@ -89,7 +89,7 @@ export async function runDev({ file, port, ...given }: DevOptions): Promise<void
     begin: () => {},
     problems: () => new Map(),
   };
-  const options = { ...served, peerListen: null, codeTracer };
+  const options = { ...served, peerListen: null, codeTracer, isDev: true };
   const reloader = new Reloader({ options, data, api, logger });
   const reloadsAfterStop = merged.settings['after-hard-stop'] === 'reload';
   const parts = { project, reloader, fuzzer, origins, logger, signal, reloadsAfterStop };

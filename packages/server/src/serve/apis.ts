@@ -9,7 +9,7 @@ import {
   type RunningNode,
   retryUnresolved,
 } from 'seedraft/node';
-import type { StateMachine } from 'seedraft/replica';
+import type { HideError, StateMachine } from 'seedraft/replica';
 import { asClient, leaderAsker } from './ask-leader.ts';
 import { connectionGate } from './connection-gate.ts';
 import type { ApiSetting } from './setting-kinds.ts';
@@ -30,6 +30,8 @@ export interface ApiPorts {
   readonly hasTesting: boolean;
   /** The machine that the protocol `http` serves. */
   readonly machine?: StateMachine;
+  /** @internal Logs an exception of that machine, whose text visitors do not get. */
+  readonly hideError?: HideError;
 }
 
 export interface Apis {
@@ -81,7 +83,7 @@ export async function openApis(
     };
     const open = (): Promise<Omit<OpenedApi, 'protocol'>> =>
       protocol === 'http'
-        ? openMachineApi(ports.machine!, gateway, { ...port, warn })
+        ? openMachineApi(ports.machine!, gateway, { ...port, warn, hideError: ports.hideError })
         : openApi({
             ...port,
             protocol,

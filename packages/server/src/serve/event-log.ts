@@ -39,8 +39,13 @@ export function eventWriter(logger: EventLogger): (event: NodeEvent) => void {
       logger[level](fields, 'leads the cluster');
       return;
     }
-    // MachineFailed is throttled too, since a client can repeat a failing call at will.
-    if (!UNAUTHENTICATED_EVENTS.has(event.type) && event.type !== 'MachineFailed') {
+    // MachineFailed is throttled too, since a client can repeat a failing call at will. But the
+    // line with an error's id must appear, since a user has got that id. Its sender limits such lines.
+    const isThrottled =
+      event.type === 'MachineFailed'
+        ? event.errorId === undefined
+        : UNAUTHENTICATED_EVENTS.has(event.type);
+    if (!isThrottled) {
       logger[level](fields, describeEvent(event));
       return;
     }

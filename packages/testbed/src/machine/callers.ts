@@ -7,7 +7,6 @@ import {
   callerOf,
   IndexNotBuilt,
   mayCall,
-  type Operation,
   parseInput,
   type Schema,
   type Spec,
@@ -42,12 +41,13 @@ const AS_VISITOR = 3;
 
 /** Returns the caller for one call, or null if the call is sent as the server or as a visitor. */
 export function callerFor<Own>(
-  operation: Operation,
+  spec: Spec,
+  f: string,
   own: Own | null,
   draw: { integer(least: number, most: number): number },
 ): Own | null {
-  if (own === null || !mayCall(operation, 'caller')) return null;
-  return mayCall(operation, 'visitor') && draw.integer(1, AS_VISITOR) === 1 ? null : own;
+  if (own === null || !mayCall(spec, f, 'caller')) return null;
+  return mayCall(spec, f, 'visitor') && draw.integer(1, AS_VISITOR) === 1 ? null : own;
 }
 
 const prepared = new WeakMap<Schema, Inputs>();

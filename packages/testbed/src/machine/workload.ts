@@ -82,13 +82,14 @@ export function drawnWorkload(spec: Spec, before: Spec | undefined, hasKeys: boo
         const version = isEarlier ? before! : spec;
         const caller = version.caller ? ownCaller(draw) : null;
         const drawn = calls.next(isEarlier ? earlier : current, draw, (f) =>
-          callerFor(operationNamed(version, f)!, caller, draw),
+          callerFor(version, f, caller, draw),
         );
         if (drawn === undefined) return EMPTY_READ;
         const sent = keys && version.commands.has(drawn.f) ? keys.next(drawn, draw) : drawn;
         // A key that is used again may combine one call's command with another's caller.
-        const command = version.commands.get(sent.f);
-        const isAllowed = command && mayCall(command, sent.caller ? 'caller' : 'server');
+        const isAllowed =
+          version.commands.has(sent.f) &&
+          mayCall(version, sent.f, sent.caller ? 'caller' : 'server');
         return operationOf(version, isAllowed ? sent : drawn);
       };
       return { next, learn };
@@ -132,7 +133,7 @@ export function userWorkload(
           isFixed: named !== undefined,
         };
         const { f, input, caller } = calls.next(menu, draw, (one) =>
-          callerFor(operationNamed(spec, one)!, ownCaller(draw), draw),
+          callerFor(spec, one, ownCaller(draw), draw),
         )!;
         return { f, input: structuredClone(input), caller: callerFromJson(caller?.json) };
       };
@@ -147,8 +148,7 @@ export function userWorkload(
           const isEarly = before !== undefined && !isUpgraded();
           if (isEarly && !understands(operationNamed(before, f), input)) return EMPTY_READ;
           const version = isEarly ? before : spec;
-          const isTaken =
-            progress && version.caller && mayCall(operationNamed(version, f)!, 'caller');
+          const isTaken = progress && version.caller && mayCall(version, f, 'caller');
           return operationOf(spec, { f, input, caller: isTaken ? caller : null }, mode);
         },
         learn({ f, input: json }, output) {
@@ -202,7 +202,7 @@ export function givenCaller(spec: Spec, f: string, given: unknown): SimulatedCal
   if (given === undefined) return null;
   try {
     if (spec.caller === undefined) throw new TypeError('the definition has no caller');
-    if (!mayCall(operationNamed(spec, f)!, 'caller'))
+    if (!mayCall(spec, f, 'caller'))
       throw new TypeError(`${f} is only for your own server, so leave its caller out`);
     return simulatedCaller(given);
   } catch (thrown) {

@@ -121,6 +121,6 @@ function sendingOf({ f, input, caller, key }: WrittenCall, place: string): Sendi
 }
 
 function senderRefusal(spec: Spec, { f, caller }: Sending): string | null {
-  const isAllowed = caller === null || mayCall(operationNamed(spec, f)!, 'caller');
+  const isAllowed = caller === null || mayCall(spec, f, 'caller');
   return isAllowed ? null : `${f} is only for your own server`;
 }

@@ -1,7 +1,8 @@
 /** Unit tests of a definition with tables, on the runner of the search. */
 import { isError } from 'seedraft/codec';
 import {
-  assertNotServerOnly,
+  assertMayCall,
+  type Group,
   type Input,
   type MachineDefinition,
   publicNames,
@@ -57,7 +58,7 @@ export interface TestMachine<State = Any, Commands = Any, Queries = Any>
   extends TestCalls<Commands, Queries> {
   /**
    * The same operations, for a caller as handlers get it. No token is needed. Undefined stands for
-   * a user without a token, who cannot call what is only for the server.
+   * a user without a token: a visitor, who can call only public operations.
    */
   as(caller: AnyCaller | undefined): TestCalls<Commands, Queries>;
   /** Returns what `read` returns for the current rows. */
@@ -121,16 +122,14 @@ export function testMachine(
   const specs = [application.spec, ...(before ? [application.earlier!] : [])];
 
   function callsBy(requester: 'server' | 'user', caller?: unknown): TestCalls<Any, Any> {
-    const method = (f: string) => (input: unknown) => {
-      if (requester === 'user' && caller === undefined) {
-        const { commands, queries } = runner.version.spec;
-        assertNotServerOnly(f, commands.get(f) ?? queries.get(f));
-      }
+    const method = (group: Group, f: string) => (input: unknown) => {
+      if (requester === 'user' && caller === undefined)
+        assertMayCall(runner.version.spec, group, f, 'visitor');
       return resultOf(f, take({ f, input, caller }).answer);
     };
-    const methods = (group: 'commands' | 'queries'): object =>
+    const methods = (group: Group): object =>
       Object.fromEntries(
-        specs.flatMap((spec) => publicNames(spec[group])).map((f) => [f, method(f)]),
+        specs.flatMap((spec) => publicNames(spec[group])).map((f) => [f, method(group, f)]),
       );
     return { commands: methods('commands'), queries: methods('queries') };
   }

@@ -1,6 +1,6 @@
 /** Builds the task that runs a command or query. */
 
-import { mayCall, onlyForServer } from '../../access.ts';
+import { type Group, refusalOfCall } from '../../access.ts';
 import { encodeAnswer, type Import, isRequest } from '../../protocol.ts';
 import { Rejection, reject } from '../../rejection.ts';
 import type { Spec } from '../../spec.ts';
@@ -9,7 +9,13 @@ import { decodeWritten } from '../../values/cbor.ts';
 import { ownCopy } from '../../values/own-copy.ts';
 import { effectsIn } from '../built-in/effects.ts';
 import { answerForKey, hasKey } from '../built-in/idempotency-keys.ts';
-import { type BuiltInOperation, type Call, decodeBuiltIn, isCall } from '../operations.ts';
+import {
+  type BuiltInOperation,
+  type Call,
+  decodeBuiltIn,
+  isCall,
+  requesterOf,
+} from '../operations.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import { COMMANDS_PAUSED, RESULT_WAITS } from './answers.ts';
 import { administerEffects, endRun, recordingOf } from './bookkeeping.ts';
@@ -72,8 +78,8 @@ function runCommand(
     return new BuiltInAnswer(encodeAnswer(COMMANDS_PAUSED));
   }
 
-  const found =
-    refuseCaller(spec.commands, call) ?? callOf(spec.commands, request, true, effect === undefined);
+  const refusal = effect === undefined ? refusalOfRequest(spec, 'commands', request, call) : null;
+  const found = refusal ?? callOf(spec.commands, request);
   if (found instanceof Rejection) {
     if (effect !== undefined)
       throw new TypeError(`the result of an effect does not fit: ${found.details}`);
@@ -94,34 +100,25 @@ function runCommand(
 }
 
 function runQuery(
-  { queries }: Spec,
+  spec: Spec,
   request: unknown,
   call: Call | undefined,
   state: object,
   given: Context,
 ): unknown {
-  // A server-only query is refused for callers, so its answer depends on who asks. Marking the
-  // caller as read keeps callers from sharing the result of the server's live query.
-  if (isRequest(request) && queries.get(request[0])?.access === 'server') given.onCallerRead?.();
-  const found = refuseCaller(queries, call) ?? callOf(queries, request);
+  const found = refusalOfRequest(spec, 'queries', request, call) ?? callOf(spec.queries, request);
   if (found instanceof Rejection) return found;
   const context = queryContext(given, () => decodeCaller(call));
   return found.operation.run(state, ownCopy(found.input), context);
 }
 
-/**
- * Refuses an authenticated caller who may not use the operation. Anonymous visitors are refused
- * earlier, by the HTTP port, since here they cannot be told from the application's own server.
- */
-function refuseCaller(
-  operations: Spec['commands'],
+function refusalOfRequest(
+  spec: Spec,
+  group: Group,
+  request: unknown,
   call: Call | undefined,
 ): Rejection<string, string> | null {
-  if (call?.caller === undefined) return null;
-  const [name] = call.call;
-  const operation = operations.get(name);
-  if (operation?.access === undefined || mayCall(operation, 'caller')) return null;
-  return reject('UNKNOWN_OPERATION', onlyForServer(name));
+  return isRequest(request) ? refusalOfCall(spec, group, request[0], requesterOf(call)) : null;
 }
 
 /** The caller is decoded anew for each transaction, since a handler may mutate the object. */

@@ -4,6 +4,7 @@
 
 import { isPromise } from 'seedraft/codec';
 import { MemberStopped, type TransactionKind } from 'seedraft/replica';
+import { markOwnError } from '../../hidden-errors.ts';
 import { type Answer, encodeAnswer } from '../../protocol.ts';
 import { Rejection } from '../../rejection.ts';
 import type { Spec } from '../../spec.ts';
@@ -196,6 +197,6 @@ export class Executor {
 }
 
 const answerFor = (returned: unknown): Answer =>
-  returned instanceof BuiltInAnswer ? returned.answer : encodeAnswer(returned);
+  returned instanceof BuiltInAnswer ? returned.answer : encodeAnswer(markOwnError(returned));
 
 const isAnswered = ({ kind }: Task): boolean => kind === 'command' || kind === 'query';

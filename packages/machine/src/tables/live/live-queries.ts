@@ -7,15 +7,16 @@
  */
 import { Hash64 } from 'seedraft/codec';
 import type { LiveQueries as Port } from 'seedraft/replica';
+import { refusalOfCall } from '../../access.ts';
 import { formatBytes, formatCount } from '../../format-limit.ts';
-import { type Answer, encodeAnswer, type Request } from '../../protocol.ts';
+import { type Answer, encodeAnswer } from '../../protocol.ts';
 import { reject } from '../../rejection.ts';
 import { answerOf } from '../evaluation/answers.ts';
 import { type QueriedRows, QueryRun } from '../evaluation/query-run.ts';
 import type { Supervised } from '../evaluation/supervised.ts';
 import { FairShare } from '../evaluation/time/fair-share.ts';
 import { SharedQuery } from '../evaluation/time/owner.ts';
-import type { LiveRequest } from '../operations.ts';
+import { type Call, type LiveRequest, requesterOf } from '../operations.ts';
 import { exceeded } from '../transactions/limits.ts';
 import { LiveProgress } from './progress.ts';
 import { keyOf, ownKeyOf, toLatin1 } from './query-key.ts';
@@ -109,15 +110,22 @@ export class LiveQueries implements Port {
     return this.#timed.size > 0;
   }
 
-  /** Returns the refusal for a new subscriber with this request, or null if it is accepted. */
-  refusalOf([name, input]: Request): Answer | null {
+  /**
+   * Returns the refusal for a new subscriber with this request, or null if it is accepted. Access is
+   * checked here, since an accepted subscriber may get the result of another subscriber's run.
+   */
+  refusalOf(request: Call): Answer | null {
+    const [name, input] = request.call;
     if (name.length + (input?.length ?? 0) > MAX_INPUT_BYTES) return TOO_LARGE;
+    const { spec } = this.#supervised.executor;
+    const forbidden = refusalOfCall(spec, 'queries', name, requesterOf(request));
+    if (forbidden !== null) return encodeAnswer(forbidden);
     return this.size >= MAX_SUBSCRIBERS ? TOO_MANY : null;
   }
 
   /** `notify` is called from `run` only. */
   subscribe(given: LiveRequest, notify: Notify): Subscription {
-    const refusal = this.refusalOf(given.call);
+    const refusal = this.refusalOf(given);
     const request = refusal === null ? given : REFUSED;
     const subscriber: Subscriber = {
       request,

@@ -11,25 +11,27 @@ export function watchLive(
   query: unknown,
   notify: Notify,
 ): (() => void) | null {
-  const { after, token } = fieldsOf(query);
+  const { after, token, caller, isVisitor } = fieldsOf(query);
   if (!isCall(query) || typeof after !== 'number' || !(after >= 0)) return null;
-  const request: LiveRequest = { call: query.call, after };
+  const request: LiveRequest = {
+    call: query.call,
+    after,
+    ...(caller && { caller }),
+    ...(isVisitor !== undefined && { isVisitor }),
+  };
   let subscription: Subscription | undefined;
   let isHeldBack = false;
   live.progress.track(query, (index) => !isHeldBack && subscription?.isCurrent(index) === true);
-  if (token === undefined || live.refusalOf(query.call) !== null) {
-    subscription = live.subscribe(
-      { ...request, ...(query.caller && { caller: query.caller }) },
-      notify,
-    );
+  if (token === undefined || live.refusalOf(request) !== null) {
+    subscription = live.subscribe(request, notify);
     return subscription.cancel;
   }
 
   const unsubscribe = (): void => subscription?.cancel();
   const guard = callers.guard(
     token,
-    (caller) => {
-      subscription = live.subscribe({ ...request, caller }, (index, answer) => {
+    (found) => {
+      subscription = live.subscribe({ call: query.call, after, caller: found }, (index, answer) => {
         isHeldBack = true;
         guard.whenValid(() => {
           isHeldBack = false;

@@ -7,12 +7,12 @@ import {
   encodeCheck,
   encodeRequest,
   needsTables,
+  onBehalfOf,
   RejectedError,
   resultOf,
   sendUntilRun,
   toJson,
   UnstorableError,
-  withToken,
 } from '#machine';
 import { machineLabel } from '#server/exports/status';
 import { sanitize, sanitizeJson, sanitizeLine } from '#support/escape';
@@ -113,7 +113,10 @@ async function callDefinition(
     const isCommand = commands.includes(name);
     // Only members have the schemas. An invalid input must not cost an entry of the log.
     if (isCommand) resultOf(name, await client.query(encodeCheck(request), 'stale'));
-    const call = withToken(request, callerToken);
+    const call = onBehalfOf(
+      callerToken === undefined ? undefined : { token: callerToken },
+      request,
+    );
     const answer = await sendUntilRun(
       (left) => (isCommand ? client.command(call, left) : client.query(call, mode, left)),
       { timeout },

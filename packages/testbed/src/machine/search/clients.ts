@@ -106,7 +106,7 @@ export class Clients {
 
     const listed = 'caller' in given || config.callers === undefined ? null : situation.callers();
     const own = listed === null ? callers[client] : listed[client % listed.length];
-    const takesCaller = situation.spec.caller !== undefined && mayCall(operation!, 'caller');
+    const takesCaller = situation.spec.caller !== undefined && mayCall(situation.spec, f, 'caller');
     const caller = takesCaller ? ('caller' in given ? given.caller : own) : undefined;
     const call = runUserCode(`the workload's ${f}`, () => copyOfCall({ f, input, caller }));
     const { free = [] } = last.drawn.findLast((one) => one.call.f === f) ?? {};

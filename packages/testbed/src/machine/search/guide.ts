@@ -99,7 +99,7 @@ export class Guide {
     const input = inputsFor(f, operation)(this.#random, this.sourcesFor(f, situation, around));
     const free = this.#free;
     const caller =
-      situation.spec.caller && this.#application.spec.caller && mayCall(operation, 'caller')
+      situation.spec.caller && this.#application.spec.caller && mayCall(situation.spec, f, 'caller')
         ? this.#drawLikelyCaller()
         : undefined;
     return { call: { f, input, caller }, free };
