@@ -2,7 +2,7 @@
  * Proves that the launchers work as in each system's quick start: real processes on one port each
  * are started, queried, killed, wiped and restarted.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, test } from 'vitest';
@@ -136,17 +136,18 @@ launching(
   'uring: the first begins, the others are added by their number; nothing is begun over data',
   async (launchers) => {
     const ports = await threePorts();
+    // The first member calls the others by a name that they do not know.
+    const env = {
+      TEST_HOSTS: path.join(launchers.folder, 'hosts.json'),
+      NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import ${new URL('../server/names.mjs', import.meta.url)}`,
+    };
+    writeFileSync(env.TEST_HOSTS, '{ "peer.test": "127.0.0.1" }');
     const start = (id: number, ...more: string[]) => {
-      const others = ports.filter((one) => one !== ports[id - 1]).flatMap((one) => ['-p', at(one)]);
-      return launchers.start([
-        'uring',
-        '-i',
-        `${id}`,
-        '-e',
-        at(ports[id - 1]!),
-        ...others,
-        ...more,
-      ]);
+      const others = ports
+        .filter((one) => one !== ports[id - 1])
+        .flatMap((one) => ['-p', id === 1 ? `peer.test:${one}` : at(one)]);
+      const words = ['uring', '-i', `${id}`, '-e', at(ports[id - 1]!), ...others, ...more];
+      return launchers.start(words, env);
     };
     const members = [start(1, '-b', '-r', '64'), start(2), start(3)];
     const [first, second, third] = ports.map(at) as [string, string, string];

@@ -3,7 +3,9 @@
  * redirects.
  */
 import { once } from 'node:events';
+import { type IncomingMessage, request } from 'node:http';
 import { connect } from 'node:net';
+import { text as readText } from 'node:stream/consumers';
 
 export interface Answered {
   readonly status: number;
@@ -39,6 +41,17 @@ function parsed(text: string): unknown {
   } catch {
     return text;
   }
+}
+
+/** Sends `METHOD URL` with any headers, also those that `fetch` would set itself, such as Host. */
+export async function send(
+  line: string,
+  headers: Readonly<Record<string, string>> = {},
+): Promise<{ status: number; text: string }> {
+  const [method, url] = line.split(' ') as [string, string];
+  const sent = request(url, { method, headers, agent: false }).end();
+  const [response] = (await once(sent, 'response')) as [IncomingMessage];
+  return { status: response.statusCode!, text: await readText(response) };
 }
 
 /** Sends raw bytes that no HTTP client would send, and returns the whole response. */

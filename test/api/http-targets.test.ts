@@ -23,7 +23,7 @@ afterAll(() => api.stop());
 function get(target: string): Promise<string> {
   const port = Number(api.address.split(':')[1]);
   const socket = connect(port, '127.0.0.1', () => {
-    socket.end(`GET ${target} HTTP/1.1\r\nHost: here\r\n\r\n`);
+    socket.end(`GET ${target} HTTP/1.1\r\nHost: localhost\r\n\r\n`);
   });
   return new Promise((resolve, reject) => {
     let heard = '';

@@ -2,12 +2,13 @@
  * Proves the origin checks: a foreign web page can neither read nor write through a browser that
  * reaches the port, and allowed origins get the CORS responses that browsers need.
  */
+import dns from 'node:dns';
 import { once } from 'node:events';
 import { type OpenedApi, openApi } from 'seedraft/api';
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { GatewayDouble, member } from './gateway-double.ts';
-import { raw } from './http-client.ts';
+import { raw, send as sendLine } from './http-client.ts';
 
 const PAGE = 'http://localhost:3000';
 const gateway = new GatewayDouble(
@@ -19,14 +20,14 @@ let api: OpenedApi;
 const askedByClients = (): number =>
   gateway.asked.filter((request) => !JSON.stringify(request).includes('$api')).length;
 
-const open = async (origins?: readonly string[], limits = {}): Promise<void> => {
+const open = async (origins?: readonly string[], more = {}): Promise<void> => {
   const listen = { host: '127.0.0.1', port: 0 };
   api = await openApi({
     protocol: 'uring',
     listen,
     door: gateway,
-    limits,
     ...(origins && { origins }),
+    ...more,
   });
 };
 
@@ -47,8 +48,8 @@ const post = (origin: string) =>
   send('POST', `Origin: ${origin}\r\nContent-Type: text/plain\r\n`, '{"value":1}');
 
 /** Returns the HTTP status of a WebSocket handshake from this origin (101 if accepted). */
-async function handshake(origin?: string): Promise<number> {
-  const socket = new WebSocket(`ws://${api.address}/uring`, origin === undefined ? {} : { origin });
+async function handshake(origin?: string, headers = {}): Promise<number> {
+  const socket = new WebSocket(`ws://${api.address}/uring`, { headers, ...(origin && { origin }) });
   const status = new Promise<number>((resolve) => {
     socket.once('open', () => resolve(101));
     socket.once('unexpected-response', (_request, response) => {
@@ -120,6 +121,139 @@ describe('a page of an allowed origin', () => {
 });
 
 test('handshakes count towards the request rate limit', async () => {
-  await open([], { requestsPerSecond: 2 });
+  await open([], { limits: { requestsPerSecond: 2 } });
   expect([await handshake(), await handshake(), await handshake()]).toContain(429);
+});
+
+const statusOf = async (route: string, headers: Record<string, string>): Promise<number> => {
+  const port = api.address.split(':')[1];
+  return (await sendLine(route.replace(' ', ` http://127.0.0.1:${port}`), headers)).status;
+};
+const statusFor = (host: string): Promise<number> => statusOf('GET /version', { host });
+
+describe('the Host header', () => {
+  test.each([
+    ['127.0.0.1:1', true],
+    ['10.1.2.3', true],
+    ['[::1]:1', true],
+    ['[::ffff:7f00:1]', true],
+    ['LOCALHOST.:1', true],
+    ['app.localhost', true],
+    ['app.test', true],
+    ['app.test:8080', true],
+    ['member.test', true],
+    ['own.test:1', true],
+    ['other.test', false],
+    ['other.test.', false],
+    ['localhost.other.test', false],
+    ['notlocalhost', false],
+    ['127.0.0.1.other.test', false],
+    ['sub.app.test', false],
+    ['other.test@localhost', false],
+    ['[', false],
+  ])('%s is served on a tokenless loopback port: %s', async (host, isServed) => {
+    const isOwnHost = (name: string): boolean => name === 'own.test';
+    await open(['https://app.test:8443'], { advertiseHost: 'member.test', isOwnHost });
+    const origin = `http://${host}`;
+    expect([
+      await statusFor(host),
+      await statusOf('DELETE /kv/colour', { host, origin }),
+      await handshake(origin, { host }),
+    ]).toEqual(
+      isServed ? [200, expect.toSatisfy((status) => status !== 403), 101] : [403, 403, 403],
+    );
+    expect(askedByClients()).toBe(isServed ? 1 : 0);
+  });
+
+  test("may be absent, as in HAProxy's probes", async () => {
+    await open();
+    expect(await raw(api.address, 'GET /version HTTP/1.0\r\n\r\n')).toMatch(/^HTTP\/1.1 200/);
+  });
+
+  test.each([
+    [{ host: 'other.test:81' }, 'http://other.test:81'],
+    [{ host: 'Other.test:80' }, 'http://other.test'],
+    [{ host: 'other.test', origin: 'https://other.test:8443' }, 'https://other.test:8443'],
+  ])('in %j is refused with a remedy that works', async (headers, origin) => {
+    await open();
+    const { code, error } = JSON.parse(
+      (await sendLine(`GET http://${api.address}/version`, headers)).text,
+    );
+    expect([code, /--api-origin (\S+)/.exec(error)?.[1]]).toEqual(['FOREIGN_HOST', origin]);
+    await api.stop();
+    await open([origin]);
+    expect(await statusOf('GET /version', headers)).toBe(200);
+  });
+
+  test('is checked for as long as a request without a token has a role', async () => {
+    let anonymous = 'read';
+    await open([], { access: (token: string) => (token === '' ? anonymous : 'admin') });
+    const proxied = { host: 'other.test', authorization: 'Bearer operator' };
+    expect(await statusOf('GET /version', proxied)).toBe(403);
+    anonymous = 'none';
+    expect([await statusOf('GET /version', proxied), await statusFor('other.test')]).toEqual([
+      200, 401,
+    ]);
+  });
+
+  test('is checked if the listener has a name that resolves to loopback', async () => {
+    const { lookup } = dns;
+    const names = vi
+      .spyOn(dns, 'lookup')
+      .mockImplementation((_, ...rest) => lookup('127.0.0.1', ...rest));
+    onTestFinished(() => names.mockRestore());
+    await open([], { listen: { host: 'member.test', port: 0 } });
+    expect([await statusFor('member.test'), await statusFor('other.test')]).toEqual([200, 403]);
+  });
+
+  test.each([
+    ['beyond loopback', { listen: { host: '0.0.0.0', port: 0 } }],
+    ['that allows all pages', { origins: ['*'] }],
+  ])('is not checked on a port %s', async (_, options) => {
+    await open([], options);
+    expect(await statusFor('other.test')).toBe(200);
+  });
+});
+
+const CHROMIUM = 'Mozilla/5.0 (X11) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0';
+const site = (value: string) => ({ 'sec-fetch-site': value, 'user-agent': CHROMIUM });
+
+test.each([
+  [{}, true],
+  [{ 'user-agent': 'Mozilla/5.0 (Windows NT 10.0) WindowsPowerShell/5.1' }, true],
+  [site('none'), true],
+  [site('same-origin'), true],
+  [{ ...site('cross-site'), origin: PAGE }, true],
+  [{ 'user-agent': CHROMIUM, origin: PAGE }, true],
+  [site('cross-site'), false],
+  [site('same-site'), false],
+  [{ ...site('cross-site'), referer: `${PAGE}/` }, false],
+  [{ ...site('none'), 'sec-purpose': 'prefetch' }, false],
+  [{ 'user-agent': CHROMIUM, host: '0.0.0.0' }, false],
+  [{ 'user-agent': 'Mozilla/5.0 (X11; rv:140.0) Gecko/20100101 Firefox/140.0' }, false],
+])("with %j, distraft's /stop and /start run: %s", async (headers, isRun) => {
+  const run = vi.fn(async () => {});
+  await open([PAGE], {
+    protocol: 'distraft',
+    testing: { stop: run, start: run, isUp: () => true },
+  });
+  for (const route of ['GET /stop', 'HEAD /stop', 'GET /%73top?x', 'GET /start'])
+    expect(await statusOf(route, headers), route).toBe(isRun ? 200 : 403);
+  expect(run).toHaveBeenCalledTimes(isRun ? 4 : 0);
+  expect(await statusOf('GET /', headers)).toBe(200);
+});
+
+test.each([
+  ['uring', 'DELETE /kv/colour'],
+  ['raftify', 'PUT /store/colour/blue'],
+  ['raftify', 'POST /snapshot'],
+  ['distraft', 'POST /colour?value=blue'],
+])('%s refuses %s from another site, unless its origin is listed', async (protocol, route) => {
+  await open([PAGE], { protocol });
+  for (const value of ['cross-site', 'same-site'])
+    expect(await statusOf(route, site(value))).toBe(403);
+  expect(askedByClients()).toBe(0);
+  await statusOf(route, { ...site('cross-site'), origin: PAGE });
+  await statusOf(route, site('same-origin'));
+  expect(askedByClients()).toBe(2);
 });

@@ -55,7 +55,7 @@ function overWebSocket(port: number, hear: (text: string) => void): Promise<Line
 }
 
 const http = (method: string, path: string, body = '', type = 'application/json') =>
-  `${method} ${path} HTTP/1.1\r\nhost: a\r\ncontent-type: ${type}\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
+  `${method} ${path} HTTP/1.1\r\nhost: localhost\r\ncontent-type: ${type}\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
 const FORM = 'application/x-www-form-urlencoded';
 const LINES: readonly (readonly [
   name: string,

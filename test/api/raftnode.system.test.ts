@@ -219,6 +219,7 @@ test('a client over the rate limit gets an error', async () => {
 
 test.each([
   ['no JSON at all', 'hello', 'NOT_JSON'],
+  ['HTTP from a web page', 'POST / HTTP/1.1\r\n\r\n{"type":"ping"}\n', 'NOT_JSON'],
   ['a list', '[1]', 'NOT_JSON'],
   ['JSON broken in its midst', '{"type":"put",}', 'NOT_JSON'],
   ['letters that are no value', '{"type": nope}', 'NOT_JSON'],

@@ -45,7 +45,7 @@ async function ask(address: string, line: string): Promise<number> {
   socket.on('data', (piece) => {
     answer += piece.toString('latin1');
   });
-  socket.write(Buffer.from(`${line}\r\nHost: x\r\nConnection: close\r\n\r\n`, 'latin1'));
+  socket.write(Buffer.from(`${line}\r\nHost: localhost\r\nConnection: close\r\n\r\n`, 'latin1'));
   await once(socket, 'close');
   return Number(/^HTTP\/1\.1 (\d{3})/.exec(answer)?.[1] ?? 0);
 }

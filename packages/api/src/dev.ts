@@ -2,4 +2,3 @@
 export { ask } from './machine/answers.ts';
 export { ReloadableApi } from './machine/reloadable-api.ts';
 export { sampleInput } from './machine/sample-input.ts';
-export { validateHost, validateOrigin } from './origin.ts';

@@ -18,7 +18,13 @@ import { isStillReading } from './backpressure.ts';
 import { type Body, HttpBodies, REQUEST_TIMEOUT_MS } from './http-bodies.ts';
 import { HttpRequestQueue } from './http-request-queue.ts';
 import type { Dialect } from './listener.ts';
-import { corsHeaders, isPreflight, validateHost, validateOrigin } from './origin.ts';
+import {
+  corsHeaders,
+  isPreflight,
+  NO_SNIFFING,
+  type PageRules,
+  validateRequest,
+} from './origin.ts';
 import type { Access, ProtocolContext } from './protocol.ts';
 
 export interface HttpRequest {
@@ -39,10 +45,7 @@ export interface HttpRequest {
   readonly headers: IncomingHttpHeaders;
 }
 
-export type HttpContext = Pick<ProtocolContext, 'limits' | 'gate' | 'origins' | 'access'> & {
-  /** Refuses requests that `validateHost` does not accept. */
-  readonly checksHost?: boolean;
-};
+export type HttpContext = Pick<ProtocolContext, 'limits' | 'gate' | 'access'> & PageRules;
 
 export interface HttpAnswer {
   readonly status: number;
@@ -210,17 +213,15 @@ export class HttpDialect implements Dialect {
   }
 
   async #answer(request: IncomingMessage): Promise<HttpAnswer> {
-    const { gate, limits, origins, checksHost } = this.#context;
+    const { gate, limits } = this.#context;
     if (this.#isDraining) {
       return this.#service.error(503, 'STOPPING', 'This member is stopping: ask another one.');
     }
     if (!gate.admit(request.socket.remoteAddress ?? '')) {
       return this.#overloaded();
     }
-    const hostError = checksHost ? validateHost(request.headers, origins) : null;
-    if (hostError !== null) return this.#service.error(403, 'FOREIGN_HOST', hostError);
-    const originError = validateOrigin(request.headers, origins);
-    if (originError !== null) return this.#service.error(403, 'FOREIGN_ORIGIN', originError);
+    const refusal = validateRequest(request, this.#context);
+    if (refusal !== null) return this.#service.error(403, refusal.code, refusal.message);
     if (isPreflight(request.method ?? '', request.headers)) return { status: 204, body: '' };
 
     const length = Number(request.headers['content-length'] ?? 0);
@@ -293,6 +294,7 @@ export class HttpDialect implements Dialect {
       ...headers,
       ...(status === 401 && { 'www-authenticate': 'Bearer' }),
       ...corsHeaders(request.headers, this.#context.origins),
+      ...NO_SNIFFING,
       'content-type': type,
       ...((stream ?? delayed) === undefined && { 'content-length': Buffer.byteLength(body) }),
       ...(isLast && { connection: 'close' }),
@@ -318,8 +320,8 @@ export class HttpDialect implements Dialect {
       return this.#service.error(400, 'NO_UPGRADE', 'This port does not support WebSocket.');
     }
     if (!this.#context.gate.admit(request.socket.remoteAddress ?? '')) return this.#overloaded();
-    const originError = validateOrigin(request.headers, this.#context.origins);
-    if (originError !== null) return this.#service.error(403, 'FOREIGN_ORIGIN', originError);
+    const refusal = validateRequest(request, this.#context);
+    if (refusal !== null) return this.#service.error(403, refusal.code, refusal.message);
     return this.#service.upgrade(request, socket, head, credentialsOf(request).token);
   }
 

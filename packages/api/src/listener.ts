@@ -3,8 +3,9 @@
  * contents. When it stops, it accepts no more connections and lets open requests finish, up to a
  * timeout.
  */
-import { createServer, type Server, type Socket } from 'node:net';
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import type { ApiLimits } from './limits.ts';
+import { isBoundToLoopback } from './origin.ts';
 
 /** The server side of a protocol on one port. It owns the sockets that it accepts. */
 export interface Dialect {
@@ -38,6 +39,7 @@ export type OpenGate = (next: (socket: Socket) => void) => Gate;
 export interface ApiListener {
   readonly host: string;
   readonly port: number;
+  readonly isLoopback: boolean;
   /** Stops within `within` ms. */
   stop(within: number): Promise<void>;
 }
@@ -91,11 +93,12 @@ export async function listen(
     throw error;
   });
 
-  const { port } = server.address() as { port: number };
+  const { address: bound, port } = server.address() as AddressInfo;
   server.on('drop', () => gate?.onFull?.(port, limits.maxConnections));
   return {
     host: address.host,
     port,
+    isLoopback: isBoundToLoopback(bound),
     stop: async (within) => {
       server.close();
       gate?.close();

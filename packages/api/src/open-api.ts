@@ -8,7 +8,14 @@ import type { HideError, StateMachine } from 'seedraft/replica';
 import { Directory } from './directory.ts';
 import type { Gateway } from './gateway.ts';
 import { type ApiLimits, defaultApiLimits, RateGate } from './limits.ts';
-import { type ApiAddress, formatAddress, listen, type OpenGate } from './listener.ts';
+import {
+  type ApiAddress,
+  type ApiListener,
+  formatAddress,
+  listen,
+  type OpenGate,
+} from './listener.ts';
+import { hostName, type PageRules } from './origin.ts';
 import type { Access, Membership, ProtocolContext, TestingControls } from './protocol.ts';
 import { PROTOCOLS, type ProtocolName } from './protocols.ts';
 import { type NativeAccept, withSniffing } from './sniff.ts';
@@ -38,6 +45,12 @@ export interface ApiOptions {
    * this port.
    */
   readonly origins?: readonly string[];
+  /**
+   * Whether a host name, which is given in lower case, belongs to this member. An HTTP port on
+   * loopback that needs no token serves only these names, the hosts of `listen`, `advertiseHost`
+   * and `origins`, `localhost`, and IP addresses.
+   */
+  readonly isOwnHost?: (name: string) => boolean;
   readonly limits?: Partial<ApiLimits>;
   readonly membership?: Membership;
   readonly testing?: TestingControls;
@@ -71,8 +84,7 @@ export async function openApi(options: ApiOptions): Promise<OpenedApi> {
     door: gateway,
     limits,
     gate: new RateGate(limits.requestsPerSecond),
-    access: options.access ?? (() => 'admin'),
-    origins: options.origins ?? [],
+    ...accessRules(options, () => listener),
     ownAddress: () => ownAddress,
     addresses: async () =>
       options.isClientAddress === true
@@ -86,7 +98,7 @@ export async function openApi(options: ApiOptions): Promise<OpenedApi> {
   const dialect = (await PROTOCOLS[protocol]())(context);
   const served =
     options.native === undefined ? dialect : withSniffing(options.native, dialect, limits);
-  const listener = await listen(options.listen, served, limits, options.gate);
+  const listener: ApiListener = await listen(options.listen, served, limits, options.gate);
 
   const address = formatAddress(listener);
   ownAddress = formatAddress({ host: options.advertiseHost ?? listener.host, port: listener.port });
@@ -105,7 +117,7 @@ export async function openApi(options: ApiOptions): Promise<OpenedApi> {
 export async function openMachineApi(
   machine: StateMachine,
   gateway: Gateway,
-  options: Pick<ApiOptions, 'listen' | 'gate' | 'access' | 'origins'> & {
+  options: Pick<ApiOptions, 'listen' | 'gate' | 'access' | 'origins' | 'isOwnHost'> & {
     readonly warn?: (message: string) => void;
     /** @internal Logs an exception, whose text visitors do not get. */
     readonly hideError?: HideError | undefined;
@@ -117,16 +129,35 @@ export async function openMachineApi(
     gateway,
     limits,
     gate: new RateGate(limits.requestsPerSecond),
-    access: options.access ?? (() => 'admin'),
-    origins: options.origins ?? [],
+    ...accessRules(options, () => listener),
     warn: options.warn ?? (() => {}),
     hideError: options.hideError,
   });
 
-  const listener = await listen(options.listen, dialect, limits, options.gate);
+  const listener: ApiListener = await listen(options.listen, dialect, limits, options.gate);
   return {
     address: formatAddress(listener),
     stop: (within = STOP_TIMEOUT_MS) => listener.stop(within),
+  };
+}
+
+/**
+ * A port serves any host if it needs tokens, since a foreign page then gets only what is public, or
+ * if it listens beyond loopback, where clients use names that the member cannot know. A reload can
+ * change the tokens, so each request is judged anew.
+ */
+function accessRules(
+  options: Pick<ApiOptions, 'listen' | 'advertiseHost' | 'access' | 'origins' | 'isOwnHost'>,
+  listener: () => ApiListener,
+): PageRules & Pick<ProtocolContext, 'access'> {
+  const { listen: address, advertiseHost = address.host, origins = [], isOwnHost } = options;
+  const access = options.access ?? (() => 'admin');
+  const names = [address.host, advertiseHost].map(hostName);
+  const servesAnyHost = (): boolean => !listener().isLoopback || access('') === 'none';
+  return {
+    access,
+    origins,
+    servesHost: (name) => servesAnyHost() || names.includes(name) || isOwnHost?.(name) === true,
   };
 }
 

@@ -1,47 +1,143 @@
 /**
  * Access control for web pages. A browser lets any page send requests and open WebSockets to
- * 127.0.0.1 and internal networks, so a foreign page could write to any cluster that its visitor
- * can reach. The browser names the page's origin (`Origin`, RFC 6454). Origins other than the
- * port's own are refused unless they are listed, and listed ones get CORS headers. Clients that are
- * not browsers send no origin, and are not affected.
+ * 127.0.0.1 and internal networks, so a foreign page could use any cluster that its visitor can
+ * reach. Three headers, which a page cannot forge, give such a request away:
+ *
+ * - `Origin` (RFC 6454) names the page. Origins other than the port's own are refused unless they
+ *   are listed, and listed ones get CORS headers.
+ * - `Host` shows DNS rebinding, in which a foreign site resolves its own name to 127.0.0.1, so that
+ *   its pages have the port's own origin.
+ * - `Sec-Fetch-Site` marks the requests that have no `Origin`, such as those for images.
  */
-import type { IncomingHttpHeaders } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import { isIP } from 'node:net';
 
-/** The entry of `ProtocolContext.origins` that allows all pages. */
+/** The entry of `PageRules.origins` that allows all pages. */
 export const ANY_ORIGIN = '*';
 
+/** Keeps a foreign page from running a response as a script, which would reveal its text. */
+export const NO_SNIFFING = { 'x-content-type-options': 'nosniff' } as const;
+
+/** Says which web pages may use a port. */
+export interface PageRules {
+  /**
+   * Origins of web pages that have access, besides those of this port (`http://host:port`); `*`:
+   * all.
+   */
+  readonly origins: readonly string[];
+  /**
+   * Whether the port serves a host name, which is given in lower case. IP addresses, `localhost`
+   * and the hosts of `origins` are always served. Default: no other name is.
+   */
+  readonly servesHost?: (name: string) => boolean;
+}
+
+export interface PageRefusal {
+  readonly code: 'FOREIGN_HOST' | 'FOREIGN_ORIGIN';
+  readonly message: string;
+}
+
+/** Checks a request or a WebSocket handshake. Returns null if it is allowed. */
+export function validateRequest(
+  { method, headers }: Pick<IncomingMessage, 'method' | 'headers'>,
+  rules: PageRules,
+): PageRefusal | null {
+  const onlyReads = (method === 'GET' || method === 'HEAD') && headers.upgrade === undefined;
+  return (
+    validateHost(headers, rules) ??
+    validateOrigin(headers, rules) ??
+    (onlyReads ? null : validateSite(headers, rules))
+  );
+}
+
+/** Browsers name their engine. Some other clients, such as PowerShell, begin with Mozilla too. */
+const BROWSER = /^Mozilla\/.*\b(AppleWebKit|Gecko)\//;
+
 /**
- * Checks the origin of a request, and returns an error message if it is not allowed. Returns null
- * if there is no origin, or if it is the port's own or a listed one.
+ * The further check of a GET or HEAD route that changes something. Browsers send `Sec-Fetch-Site`
+ * only over HTTPS and to the usual names of loopback, and not, for example, to `http://0.0.0.0`.
+ * So a browser is refused unless it says who caused the request. A prefetch is refused too, since
+ * it can look as if the user had typed the address.
  */
-export function validateOrigin(
-  { origin, host }: IncomingHttpHeaders,
-  allowed: readonly string[],
-): string | null {
-  if (origin === undefined || isAllowed(origin, allowed)) return null;
-  if (host !== undefined && (origin === `http://${host}` || origin === `https://${host}`))
-    return null;
+export function validateChangeByGet(
+  headers: IncomingHttpHeaders,
+  rules: PageRules,
+): PageRefusal | null {
+  const hasSource = (headers.origin ?? headers['sec-fetch-site']) !== undefined;
+  const hidesSource = !hasSource && BROWSER.test(headers['user-agent'] ?? '');
+  const isSuspect = hidesSource || headers['sec-purpose'] !== undefined;
+  return isSuspect ? validateListed(headers, rules) : validateSite(headers, rules);
+}
+
+/** The port in `Host` is not compared, since a proxy or a tunnel may change it. */
+export function validateHost(
+  { host = '', origin = '' }: IncomingHttpHeaders,
+  { origins, servesHost }: PageRules,
+): PageRefusal | null {
+  const name = hostName(host.replace(/:\d*$/, ''));
+  // Nobody else can choose where these lead. Health checks may send no `Host` at all.
+  if (host === '' || isIP(name) !== 0 || /^([\w-]+\.)*localhost$/.test(name)) return null;
+  const hasName = (url: string): boolean =>
+    URL.canParse(url) && hostName(new URL(url).hostname) === name;
+  if (servesHost?.(name) || origins.some((one) => one === ANY_ORIGIN || hasName(one))) return null;
+
+  const url = [origin, `http://${host}`].find(hasName);
+  const remedy =
+    url === undefined
+      ? 'Use such a host, or give yours to --api-origin.'
+      : `If ${name} is yours, ${howToAllow(new URL(url).origin)}.`;
+  return {
+    code: 'FOREIGN_HOST',
+    message: `To keep foreign web pages out, this port serves only IP addresses, localhost, and the hosts in the member's settings. ${remedy}`,
+  };
+}
+
+/** The form in which hosts are compared: in lower case, without brackets or a final dot. */
+export function hostName(host: string): string {
+  return host.toLowerCase().replace(/^\[(.*)\]$|\.$/, '$1');
+}
+
+/**
+ * Whether a port is bound to loopback. Pass the address that the listening socket reports, since a
+ * setting may name loopback by any host name.
+ */
+export function isBoundToLoopback(address: string): boolean {
+  return /^(::1$|(::ffff:)?127\.)/.test(address);
+}
+
+function validateOrigin(headers: IncomingHttpHeaders, rules: PageRules): PageRefusal | null {
+  const { origin, host } = headers;
+  const isOwn = host !== undefined && (origin === `http://${host}` || origin === `https://${host}`);
+  return origin === undefined || isOwn ? null : validateListed(headers, rules);
+}
+
+/** `same-site` is foreign too: it includes every other port of the same host. */
+function validateSite(headers: IncomingHttpHeaders, rules: PageRules): PageRefusal | null {
+  const site = headers['sec-fetch-site'];
+  return site === 'cross-site' || site === 'same-site' ? validateListed(headers, rules) : null;
+}
+
+/** Refuses the request of a foreign page, unless the page's origin is listed. */
+function validateListed(
+  { origin }: IncomingHttpHeaders,
+  { origins }: PageRules,
+): PageRefusal | null {
+  if (isAllowed(origin ?? ANY_ORIGIN, origins)) return null;
+  return { code: 'FOREIGN_ORIGIN', message: describeForeignOrigin(origin) };
+}
+
+function describeForeignOrigin(origin: string | undefined): string {
+  if (origin === undefined)
+    return 'This request would change something, and a foreign web page may have caused it. Send it with curl, or with fetch() from a page whose origin is in --api-origin.';
   // Any site can send the origin `null` from a sandboxed frame, so allowing it would admit them
   // all.
   if (!URL.canParse(origin) || new URL(origin).origin !== origin)
     return 'Web pages without an origin of their own, such as files and sandboxed frames, have no access. Serve the page over HTTP, and give its origin to --api-origin.';
-  return `Web pages of ${origin} have no access: start the member with --api-origin ${origin} to allow them.`;
+  return `Web pages of ${origin} have no access. To allow them, ${howToAllow(origin)}.`;
 }
 
-const LOOPBACK_HOST = /^(127\.0\.0\.1|\[::1\]|([\w-]+\.)*localhost)(:\d+)?$/i;
-
-/**
- * Returns an error message unless the Host header names loopback or an allowed origin. This
- * prevents DNS rebinding, in which a foreign site resolves its own name to 127.0.0.1. The port of a
- * loopback host is not compared, since a proxy or a tunnel may change it.
- */
-export function validateHost(
-  { host = '' }: IncomingHttpHeaders,
-  allowed: readonly string[],
-): string | null {
-  if (LOOPBACK_HOST.test(host) || allowed.some((origin) => origin.endsWith(`://${host}`)))
-    return null;
-  return 'This port serves only 127.0.0.1, localhost, and the hosts of --api-origin.';
+function howToAllow(origin: string): string {
+  return `start the member with --api-origin ${origin} (for seedraft compat: SEEDRAFT_API_ORIGIN=${origin}, for createNode: apiOrigins: ['${origin}'])`;
 }
 
 /**

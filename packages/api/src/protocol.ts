@@ -4,6 +4,7 @@
 import type { Gateway } from './gateway.ts';
 import type { ApiLimits, RateGate } from './limits.ts';
 import type { Dialect } from './listener.ts';
+import type { PageRules } from './origin.ts';
 import type { Reason } from './reason.ts';
 
 /**
@@ -12,7 +13,7 @@ import type { Reason } from './reason.ts';
  */
 export type Access = 'none' | 'read' | 'write' | 'admin';
 
-export interface ApiContext {
+export interface ApiContext extends PageRules {
   /** Default: `door`. */
   readonly gateway?: Gateway;
   /** @deprecated Use `gateway`. */
@@ -21,11 +22,6 @@ export interface ApiContext {
   readonly gate: RateGate;
   /** Returns the role of a token. Pass '' for a client without one. */
   access(token: string): Access;
-  /**
-   * Origins of web pages that have access, besides those of this port (`http://host:port`); `*`:
-   * all.
-   */
-  readonly origins: readonly string[];
   /** This member's address for this protocol, `host:port`, as others reach it. */
   ownAddress(): string;
   /** Addresses at which members serve this protocol, by id, as known to this member. */

@@ -66,7 +66,8 @@ export interface CreateNodeOptions {
   readonly apis?: Readonly<Partial<Record<ApiName, string>>>;
   /**
    * Origins of web pages that may use these ports over HTTP and WebSocket (`https://host:port`;
-   * `*`: all). Default: only pages from the port itself.
+   * `*`: all). Default: only pages from the port itself. Tokenless ports on loopback, including
+   * that of `httpAddress`, refuse unknown host names, but serve the hosts of these origins.
    */
   readonly apiOrigins?: readonly string[];
   /**
@@ -257,7 +258,7 @@ async function memberOptionsOf(options: ReadOptions): Promise<MemberOptions> {
     httpListen: listen('httpAddress'),
     advertise: { ...(peer && { peer }), ...(client && { client }) },
     apis: apiSettingsOf(options, parseAddress),
-    origins: options.apiOrigins ?? [],
+    origins: [options.apiOrigins].flat().filter((origin) => typeof origin === 'string'),
     start: startOf(options),
     credentials,
     insecure: options.insecure === true,

@@ -15,7 +15,7 @@ import type { Logger } from './serve/log.ts';
 
 export interface MemberOptions
   extends Omit<NodeOptions, 'machine' | 'security' | 'credentials' | 'log'>,
-    Partial<Omit<ApiPorts, 'machine' | 'credentials'>> {
+    Partial<Omit<ApiPorts, 'machine' | 'credentials' | 'hostNames'>> {
   /** Default: the built-in key-value store. */
   readonly machine?: (() => StateMachine) | undefined;
   readonly credentials: Credentials;

@@ -14,6 +14,7 @@ import type { StateMachine } from 'seedraft/replica';
 import { type MemberOptions, problemOf } from './member-options.ts';
 import { announce } from './serve/announce.ts';
 import type { ApiPortError, Apis } from './serve/apis.ts';
+import { hostNamesOf } from './serve/host-names.ts';
 import type { Probes } from './serve/probes.ts';
 
 export interface Member {
@@ -118,13 +119,13 @@ async function startNodeAndApis(
 // Both kinds of ports are imported on demand, which saves a third of the startup time.
 
 async function openMonitoring(options: MemberOptions): Promise<Probes | Refusal | null> {
-  const { httpListen, credentials, backups, logger } = options;
+  const { httpListen, origins = [], credentials, backups, logger } = options;
   if (!httpListen) return null;
   const { openProbes } = await import('./serve/probes.ts');
   try {
     const metrics = () => backups?.metrics ?? null;
     const probes = await openProbes(
-      httpListen,
+      { ...httpListen, origins, hostNames: hostNamesOf(options) },
       credentials,
       metrics,
       nameRetry(options),
@@ -153,7 +154,8 @@ async function openApiPorts(
   const { credentials, logger } = options;
   const { openApis } = await import('./serve/apis.ts');
   try {
-    const ports = { apis, origins, isTlsOnly, hasTesting, credentials, machine };
+    const hostNames = hostNamesOf(options);
+    const ports = { apis, origins, hostNames, isTlsOnly, hasTesting, credentials, machine };
     const hideError = hiddenErrorLog((event) => options.log({ ...event, level: 'warn' }));
     const opened = await openApis(
       node,

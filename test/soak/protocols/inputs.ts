@@ -156,7 +156,7 @@ const SEGMENTS = [
   'x'.repeat(5000),
 ] as const;
 const HEADERS = [
-  'host: x',
+  'host: localhost',
   'host:',
   'connection: close',
   'connection: upgrade\r\nupgrade: websocket',
@@ -197,7 +197,9 @@ function httpRequest(
   const method = draws.pick(draws.rarely(15) ? OTHER_METHODS : METHODS);
   const first = `${method} ${target} ${draws.rarely(15) ? draws.pick(OTHER_VERSIONS) : 'HTTP/1.1'}`;
   const sent = draws.rarely(3) ? '' : body(draws);
-  const headers = draws.rarely(6) ? draws.several(3, () => draws.pick(HEADERS)) : ['host: x'];
+  const headers = draws.rarely(6)
+    ? draws.several(3, () => draws.pick(HEADERS))
+    : ['host: localhost'];
   if (draws.rarely(6)) {
     const chunk = `${draws.pick([sent.length, 3, 'ffffffffff', '-1', 'z']).toString(16)}\r\n${sent}\r\n0\r\n\r\n`;
     return Buffer.from([first, ...headers, 'transfer-encoding: chunked', '', chunk].join('\r\n'));

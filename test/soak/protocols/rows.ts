@@ -126,20 +126,21 @@ const NOT_HTTP: readonly FrameError[] = [
   { what: 'no HTTP', bytes: 'nonsense\r\n\r\n', answer: /^HTTP\/1\.1 400 /, ends: true },
   {
     what: 'a path that is no UTF-8',
-    bytes: 'GET /%ff HTTP/1.1\r\nhost: x\r\n\r\n',
+    bytes: 'GET /%ff HTTP/1.1\r\nhost: localhost\r\n\r\n',
     answer: /^HTTP\/1\.1 400 .*BAD_PATH/s,
     ends: false,
   },
   {
     what: 'two lengths',
-    bytes: 'POST /k HTTP/1.1\r\nhost: x\r\ncontent-length: 5\r\ncontent-length: 6\r\n\r\nvalue',
+    bytes:
+      'POST /k HTTP/1.1\r\nhost: localhost\r\ncontent-length: 5\r\ncontent-length: 6\r\n\r\nvalue',
     answer: /^HTTP\/1\.1 400 /,
     ends: true,
   },
   {
     what: 'another protocol',
     bytes:
-      'GET /elsewhere HTTP/1.1\r\nhost: x\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\nmore',
+      'GET /elsewhere HTTP/1.1\r\nhost: localhost\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\nmore',
     answer: /^HTTP\/1\.1 40\d /,
     ends: true,
   },
@@ -152,7 +153,7 @@ const NOT_HTTP: readonly FrameError[] = [
 ];
 
 function httpRequest(method: string, path: string, body = ''): string {
-  const head = `${method} ${path} HTTP/1.1\r\nhost: x\r\ncontent-length: ${body.length}`;
+  const head = `${method} ${path} HTTP/1.1\r\nhost: localhost\r\ncontent-length: ${body.length}`;
   return `${head}\r\n\r\n${body}`;
 }
 

@@ -5,7 +5,7 @@ import type { Outcome, Speaker } from './speaker.ts';
 import { Unanswered } from './speaker.ts';
 
 export const UPGRADE =
-  'GET /uring HTTP/1.1\r\nhost: x\r\nupgrade: websocket\r\nconnection: Upgrade\r\n' +
+  'GET /uring HTTP/1.1\r\nhost: localhost\r\nupgrade: websocket\r\nconnection: Upgrade\r\n' +
   'sec-websocket-version: 13\r\nsec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n';
 
 export interface FrameForm {

@@ -11,6 +11,7 @@ import { areEscapesUtf8, type HttpAnswer, HttpDialect, type HttpRequest, json } 
 import { jsonOf } from '../json-out.ts';
 import type { Dialect } from '../listener.ts';
 import { DEFAULT_NAMESPACE } from '../namespace.ts';
+import { validateChangeByGet } from '../origin.ts';
 import { type Access, mayDo, type ProtocolContext, roleNeeded } from '../protocol.ts';
 import { reasonOf } from '../reason.ts';
 import { distraftStatus } from './status.ts';
@@ -18,8 +19,12 @@ import { distraftStatus } from './status.ts';
 export function distraft(context: ProtocolContext): Dialect {
   return new HttpDialect(context, {
     answer: (request) => answer(request, context),
-    error: (status, code, message) => json(status, { ok: false, error: message, code }),
+    error: failure,
   });
+}
+
+function failure(status: number, code: string, message: string): HttpAnswer {
+  return json(status, { ok: false, error: message, code });
 }
 
 const NO_LEADER = json(503, { ok: false, error: 'no leader' });
@@ -41,6 +46,8 @@ async function answer(request: HttpRequest, context: ProtocolContext): Promise<H
   if (isRead && (key === 'stop' || key === 'start') && context.testing !== null) {
     const adminDenial = unauthorized(request, 'admin');
     if (adminDenial !== null) return adminDenial;
+    const refusal = validateChangeByGet(request.headers, context);
+    if (refusal !== null) return failure(403, refusal.code, refusal.message);
     // As distraft's clients expect, `stop` isolates the member and leaves its process running.
     await context.testing[key]();
     return json(200, { ok: true });

@@ -34,7 +34,7 @@ export class ReloadableApi {
   constructor(options: ReloadableOptions) {
     const limits = defaultApiLimits;
     const gate = new RateGate(limits.requestsPerSecond);
-    this.#context = { limits, gate, checksHost: true, ...options };
+    this.#context = { limits, gate, ...options };
   }
 
   /** Rejects if the port is in use. */

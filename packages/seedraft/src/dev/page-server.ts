@@ -10,7 +10,7 @@ import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { type Address, Credentials, formatAddress } from 'seedraft/node';
-import { validateHost, validateOrigin } from '#api/dev';
+import { NO_SNIFFING, validateRequest } from '#api/origin';
 import type { DevRoutes } from '#viewer';
 
 export type PageRoutes = {
@@ -27,8 +27,8 @@ const HEADERS = {
   'content-security-policy': "frame-ancestors 'none'",
   'cross-origin-opener-policy': 'same-origin',
   'cross-origin-resource-policy': 'same-origin',
-  'x-content-type-options': 'nosniff',
   'x-frame-options': 'DENY',
+  ...NO_SNIFFING,
 };
 
 /** Returns the URL of the page with its token. Rejects if the port is in use. */
@@ -60,7 +60,7 @@ async function answer(
   routes: PageRoutes,
 ): Promise<Answer> {
   const { headers, method, url = '' } = request;
-  if (validateHost(headers, []) ?? validateOrigin(headers, []))
+  if (validateRequest(request, { origins: [] }) !== null)
     return failure(
       403,
       'Other web pages have no access. Open the link that the development server printed.',

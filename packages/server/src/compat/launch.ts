@@ -26,6 +26,7 @@ import { EXIT, UsageError } from '#support/exit-codes';
 import { leaderAsker } from '../serve/ask-leader.ts';
 import type { BackupSchedule } from '../serve/backup-schedule.ts';
 import { eventWriter } from '../serve/event-log.ts';
+import { hostNamesOf } from '../serve/host-names.ts';
 import { createLogger } from '../serve/log.ts';
 import { schedulesOfEnvironment } from '../serve/open-schedule.ts';
 import { type ServeSettings, settingsOfEnvironment } from '../serve/settings.ts';
@@ -140,12 +141,20 @@ export async function launch(plan: Launch): Promise<number> {
       const port = await openNativePort(listen, member.accept);
       ports.push(() => port.stop());
     }
+    const hostNames = hostNamesOf({
+      name,
+      peerListen: listen,
+      clientListen: apiListen,
+      advertise: advertised,
+      start: plan.start,
+    });
     const api = await openApi({
       protocol,
       listen: apiListen,
       gateway,
       native: member.accept,
       origins,
+      isOwnHost: (host) => hostNames.includes(host),
       isClientAddress: isShared || plan.advertised !== undefined,
       access: (token) => (secret === null || token === secret ? 'admin' : 'none'),
       ...(answers && { answers }),

@@ -3,7 +3,10 @@
  * are told to join: `POST /node/2` at the first one finds the member with number 2 among the
  * addresses of `-p`, tells it to join, and answers once it is a voter. One member joins at a time.
  */
+import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';
+import { type IncomingMessage, request } from 'node:http';
+import { json } from 'node:stream/consumers';
 import type { Membership, Reason } from 'seedraft/api';
 import { ringSize } from 'seedraft/kv';
 import { type Address, formatAddress } from 'seedraft/node';
@@ -108,8 +111,8 @@ function membershipOf(
 
   const join = async (endpoints: readonly string[]): Promise<Reason | null> => {
     const token = secret === null ? {} : { token: secret };
-    const request = { how: 'join', endpoints, name: ownName, within: JOIN_TIMEOUT_MS } as const;
-    const failure = await begin({ ...request, ...token });
+    const start = { how: 'join', endpoints, name: ownName, within: JOIN_TIMEOUT_MS } as const;
+    const failure = await begin({ ...start, ...token });
     return failure === null ? null : reason('JOIN_FAILED', failure.message);
   };
 
@@ -174,13 +177,19 @@ function membershipOf(
   /** Sends an HTTP request to a peer. Returns null if there is no answer or it is not JSON. */
   const ask = async (address: string, method: string, path: string, body?: unknown) => {
     try {
-      const response = await fetch(`http://${address}${path}`, {
+      const sent = request(`http://${address}${path}`, {
         method,
         signal: AbortSignal.timeout(JOIN_TIMEOUT_MS),
-        ...(secret !== null && { headers: { authorization: `Bearer ${secret}` } }),
-        ...(body !== undefined && { body: JSON.stringify(body) }),
+        headers: {
+          // A peer on loopback may not know the name that -p has for it, and would refuse that name.
+          host: 'localhost',
+          ...(secret !== null && { authorization: `Bearer ${secret}` }),
+        },
       });
-      return (await response.json()) as unknown;
+      // An error after the response has begun also ends the reading of its body.
+      sent.on('error', () => {}).end(JSON.stringify(body));
+      const [response] = (await once(sent, 'response')) as [IncomingMessage];
+      return await json(response);
     } catch {
       return null;
     }

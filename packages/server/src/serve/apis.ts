@@ -1,4 +1,5 @@
 /** Opens the ports for other protocols of a member. They share one session. */
+import { X509Certificate } from 'node:crypto';
 import { MemberGateway, type OpenedApi, openApi, openMachineApi } from 'seedraft/api';
 import {
   type Credentials,
@@ -26,6 +27,8 @@ export interface ApiPorts {
   readonly isTlsOnly: boolean;
   /** Origins of web pages with access. */
   readonly origins: readonly string[];
+  /** The host names in the member's settings. */
+  readonly hostNames?: readonly string[];
   /** Enables the routes that disconnect and reconnect the member. */
   readonly hasTesting: boolean;
   /** The machine that the protocol `http` serves. */
@@ -63,7 +66,7 @@ export async function openApis(
     await Promise.all(opened.splice(0).map((api) => api.stop()));
   };
 
-  const { credentials, origins, hasTesting } = ports;
+  const { credentials, origins, hostNames = [], hasTesting } = ports;
   const askLeader = leaderAsker(
     () => node.status({ digest: false }),
     () => asClient(credentials),
@@ -80,6 +83,7 @@ export async function openApis(
       gate: connectionGate(credentials.clientTls ? tlsGate(protocol, ports, warn) : undefined),
       access: (token: string) => credentials.roleOf(token),
       origins,
+      isOwnHost: (name: string) => hostNames.includes(name) || isCertified(name, credentials),
     };
     const open = (): Promise<Omit<OpenedApi, 'protocol'>> =>
       protocol === 'http'
@@ -102,4 +106,9 @@ export async function openApis(
     }
   }
   return { addresses, stop };
+}
+
+/** Whether the member's current certificate for clients names this host. */
+function isCertified(name: string, { clientTls }: Credentials): boolean {
+  return clientTls !== null && new X509Certificate(clientTls.cert).checkHost(name) !== undefined;
 }

@@ -6,9 +6,17 @@
  */
 import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import type { Socket } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Address } from 'seedraft/node';
+import { isBoundToLoopback, NO_SNIFFING, type PageRules, validateHost } from '#api/origin';
+
+/** The address to listen on, and the further hosts that the port serves if that is loopback. */
+export interface MonitoringPort extends Address {
+  readonly hostNames?: readonly string[];
+  /** The origins of `--api-origin`. Only their hosts matter here. */
+  readonly origins?: readonly string[];
+}
 
 export interface Answer {
   readonly status: number;
@@ -40,6 +48,10 @@ const STUCK = {
   body: "the state machine does not return: the member's log names the command\n",
 };
 
+const { host, port, hostNames = [], origins = [] } = workerData as MonitoringPort;
+let isLoopback = true;
+const rules: PageRules = { origins, servesHost: (name) => !isLoopback || hostNames.includes(name) };
+
 const pending = new Map<number, ServerResponse>();
 let lastId = 0;
 let isStarted = false;
@@ -54,6 +66,13 @@ const server = createServer(
   (request, response) => {
     // The bodies of requests are ignored.
     request.resume();
+    // No other check is needed: the port changes nothing, and sends no CORS headers.
+    const refusal = validateHost(request.headers, rules);
+    if (refusal !== null) {
+      const body = `${refusal.code}: ${refusal.message}\n`;
+      send(response, { status: 403, type: 'text/plain', body });
+      return;
+    }
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       response.setHeader('allow', 'GET, HEAD');
       send(response, { status: 405, type: 'text/plain', body: 'Only GET.\n' });
@@ -134,7 +153,11 @@ function busy(): Answer {
 
 function send(response: ServerResponse, { status, type, body }: Answer): void {
   if (response.headersSent) return;
-  response.writeHead(status, { 'content-type': type, 'content-length': Buffer.byteLength(body) });
+  response.writeHead(status, {
+    'content-type': type,
+    'content-length': Buffer.byteLength(body),
+    ...NO_SNIFFING,
+  });
   response.end(body);
 }
 
@@ -156,7 +179,8 @@ parentPort!.on('message', (message: ToThread) => {
 server.on('error', ({ message, code = '' }: NodeJS.ErrnoException) =>
   post({ failure: message, code }),
 );
-const { host, port } = workerData as Address;
 server.listen({ host, port }, () => {
-  post({ port: (server.address() as { port: number }).port });
+  const bound = server.address() as AddressInfo;
+  isLoopback = isBoundToLoopback(bound.address);
+  post({ port: bound.port });
 });

@@ -5,19 +5,13 @@
  * like a failure. A separate thread listens (http-thread.ts), and this code answers for the member.
  */
 import { Worker } from 'node:worker_threads';
-import {
-  type Address,
-  formatAddress,
-  type NameRetry,
-  type RunningNode,
-  retryUnresolved,
-} from 'seedraft/node';
+import { formatAddress, type NameRetry, type RunningNode, retryUnresolved } from 'seedraft/node';
 import type { BackupMetrics } from 'seedraft/replica';
 import { withLocalCommands } from '#support/shell';
 import type { ClusterReport } from '#viewer';
 import { describeLag } from '../lag.ts';
 import { blocksWrites, corruptionIn } from '../problems-of.ts';
-import type { Answer, FromThread, ToThread } from './http-thread.ts';
+import type { Answer, FromThread, MonitoringPort, ToThread } from './http-thread.ts';
 import type { MonitoredMember } from './monitored-member.ts';
 
 export interface HttpListener {
@@ -29,7 +23,7 @@ export interface HttpListener {
 
 /** Opens the port. Rejects if it is in use. */
 export async function openHttpListener(
-  address: Address,
+  address: MonitoringPort,
   member: MonitoredMember,
   retry: NameRetry = { warn: () => {} },
 ): Promise<HttpListener> {
@@ -43,7 +37,10 @@ export async function openHttpListener(
   }
 }
 
-async function startThread(address: Address, member: MonitoredMember): Promise<HttpListener> {
+async function startThread(
+  address: MonitoringPort,
+  member: MonitoredMember,
+): Promise<HttpListener> {
   const thread = new Worker(new URL('./http-thread.js', import.meta.url), {
     workerData: address,
     // Some flags of a user's program, such as --input-type, would keep the thread from starting.

@@ -1,7 +1,8 @@
 /** The HTTP port for monitoring of a member, together with what it shows. */
-import type { Address, Credentials, NameRetry, NodeEvent, RunningNode } from 'seedraft/node';
+import type { Credentials, NameRetry, NodeEvent, RunningNode } from 'seedraft/node';
 import type { BackupMetrics } from 'seedraft/replica';
 import { openHttpListener } from './http.ts';
+import type { MonitoringPort } from './http-thread.ts';
 import { MonitoredMember } from './monitored-member.ts';
 
 export interface Probes {
@@ -15,7 +16,7 @@ export interface Probes {
 
 /** Rejects if the port is in use. */
 export async function openProbes(
-  address: Address,
+  port: MonitoringPort,
   credentials: Credentials,
   backups: () => BackupMetrics | null,
   retry: NameRetry,
@@ -23,7 +24,7 @@ export async function openProbes(
 ): Promise<Probes> {
   const member = new MonitoredMember(credentials, backups);
   member.warn = warn;
-  const listener = await openHttpListener(address, member, retry);
+  const listener = await openHttpListener(port, member, retry);
   let closing: Promise<void> | null = null;
   return {
     address: listener.address,

@@ -125,7 +125,7 @@ const TABLE = {
   'api-origin': setting(
     origins,
     [],
-    'with --api: allowed CORS origins for HTTP and WebSocket on those ports',
+    'origins of web pages that may use the ports of --api. Tokenless ports on loopback, including --http-listen, also serve their hosts',
   ),
   'election-timeout': setting(
     duration,

@@ -92,7 +92,7 @@ export function addCluster(program: CliCommand): void {
     .option('--api-testing', 'with --api: enable routes that disconnect and reconnect a member')
     .option(
       '--api-origin <origin>',
-      'with --api: allowed CORS origins, comma-separated, or * for any',
+      'origins of your web pages or proxies, comma-separated, or * for any',
     )
     .option(
       '--restore <file>',
