@@ -22,6 +22,6 @@ client-listen: 10.0.0.1:7401
 http-listen: 127.0.0.1:7402
 secret-file: /etc/seedraft/secret
 tokens-file: /etc/seedraft/tokens
-# Ports for other protocols (api: redis=10.0.0.1:6379) accept only TLS, which needs client-cert,
-# client-key and client-ca.
+# Refuses to open a port of `api` (such as redis=10.0.0.1:6379) without client-cert, client-key and
+# client-ca. With these, the ports accept only TLS.
 api-tls-only: true

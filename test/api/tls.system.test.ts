@@ -1,6 +1,6 @@
 /**
- * TLS for clients covers the ports of --api. Proves for each protocol: one port serves TLS and
- * plain text, with one warning, until plain text is refused; a renewed certificate is shown there
+ * TLS for clients covers the ports of --api. Proves for each protocol: plain text is refused by
+ * default, and served with one warning if the user allows it; a renewed certificate is shown there
  * too; tokens count on either; and redis-cli connects with --tls where it is there.
  */
 import { readFileSync } from 'node:fs';
@@ -11,9 +11,9 @@ import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { PROTOCOLS, type ProtocolName } from 'seedraft/api/protocols';
 import { Credentials, type TlsMaterial } from 'seedraft/node';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type Apis, openApis } from '../../packages/server/src/serve/apis.ts';
-import { NodeCluster } from '../tools/members.ts';
+import { freeAddress, NodeCluster, serve, startMember, temporaryFolder } from '../tools/members.ts';
 import { isMissing, run } from './redis-programs.ts';
 
 const file = (name: string): string =>
@@ -43,7 +43,7 @@ beforeAll(async () => {
   }));
   const ports = { apis: settings, credentials, origins: [], hasTesting: false };
   apis = await openApis(node, { ...ports, isTlsOnly: false }, (output) => warnings.push(output));
-  strict = await openApis(node, { ...ports, isTlsOnly: true });
+  strict = await openApis(node, ports);
 });
 afterAll(async () => {
   await Promise.all([apis?.stop(), strict?.stop()]);
@@ -128,13 +128,48 @@ test.each(protocols)(
     }
     expect(await answer(dial(strict.addresses[protocol]!, true), known, done)).toMatch(done);
     const turnedAway = await answer(dial(strict.addresses[protocol]!, false), known, done);
-    expect(turnedAway).toMatch(/port speaks TLS/);
+    expect(turnedAway).toMatch(/port speaks TLS.*--api-tls-only=false/s);
     expect(turnedAway).not.toMatch(done);
     expect(warnings.filter((message) => message.startsWith(`${protocol}:`))).toEqual([
       `${protocol}: 127.0.0.1 connects without TLS, and is accepted; --api-tls-only would refuse it`,
     ]);
   },
 );
+
+/** Returns the answers of a Redis port to a PING over TLS, and to one in plain text. */
+const pings = (address: string): Promise<string[]> =>
+  Promise.all([true, false].map((isTls) => answer(dial(address, isTls), 'PING\r\n', /\n/)));
+const ONLY_TLS = ['+PONG\r\n', expect.stringMatching(/--api-tls-only=false .*apiTlsOnly: false/)];
+const BOTH = ['+PONG\r\n', '+PONG\r\n'];
+
+test.each([
+  [{}, ONLY_TLS],
+  [{ apiTlsOnly: false }, BOTH],
+])('createNode with a certificate and %j', async (options, answers) => {
+  const security = { clients: { tls: certificate('member') } };
+  const node = await startMember({ security, apis: { redis: '127.0.0.1:0' }, ...options });
+  expect(await pings(node.apis.redis)).toEqual(answers);
+});
+
+test('createNode refuses apiTlsOnly without a certificate', async () => {
+  await expect(startMember({ apis: { redis: '127.0.0.1:0' }, apiTlsOnly: true })).rejects.toThrow(
+    'apiTlsOnly needs a certificate. Give security.clients.tls',
+  );
+});
+
+test.each([
+  [[], ONLY_TLS],
+  [['--api-tls-only=false'], BOTH],
+])('serve with a certificate and %j', async (more, answers) => {
+  const flags = `--bootstrap --cluster c --peer-listen ${await freeAddress()} --client-listen off --http-listen off --api redis=127.0.0.1:0`;
+  const member = serve([...flags.split(' '), ...more], temporaryFolder(), {
+    SEEDRAFT_CLIENT_CERT: file('member.pem'),
+    SEEDRAFT_CLIENT_KEY: file('member.key'),
+    SEEDRAFT_CLIENT_CA: file('ca.pem'),
+  });
+  onTestFinished(async () => void (await member.end('SIGKILL')));
+  expect(await pings(await member.said(/(?<=serves redis at )\S+(?=\s)/))).toEqual(answers);
+});
 
 test('a renewed certificate is shown at these ports too', async () => {
   const shown = (protocol: string): Promise<string> =>

@@ -131,13 +131,26 @@ describe('settings that belong together', () => {
     [{ bootstrap: 'true', cluster: 'c', members: '1=a:1/a:2,2=b:1/b:2', id: '3' }, /1, 2/],
     [{ 'peer-cert': 'x' }, /all of --peer-cert/],
     [{ 'peer-cert': 'x', 'secret-file': 'y' }, /give one of them/],
-    [{ 'api-tls-only': 'true', api: 'redis=6379' }, /Give --client-cert/],
     [
       { 'secret-file': '/nonexistent/secret' },
       /^--secret-file \/nonexistent\/secret does not exist/,
     ],
   ])('%j is refused', (flags, message) => {
     expect(() => start(flags as Record<string, string>)).toThrow(message);
+  });
+
+  test('--api-tls-only needs a certificate, and only an explicit false turns it off', () => {
+    expect(problemOf(start({ 'api-tls-only': 'true', api: 'redis=6379' }))).toMatch(
+      /Give --client-cert/,
+    );
+    expect(start({}).isTlsOnly).toBe(undefined);
+    for (const source of [
+      { environment: { SEEDRAFT_API_TLS_ONLY: 'false' } },
+      { file: 'api-tls-only: false' },
+    ]) {
+      const { settings, given } = merge(source);
+      expect(nodeOptions(settings, given).isTlsOnly).toBe(false);
+    }
   });
 
   test('with --join, --bootstrap creates the cluster only if none exists, and unlisted members join', () => {

@@ -71,6 +71,11 @@ export interface CreateNodeOptions {
    */
   readonly apiOrigins?: readonly string[];
   /**
+   * Refuses clients without TLS on the ports of `apis`. With false, all protocols but `http` accept
+   * plain text too. Default: true if `security.clients.tls` is given.
+   */
+  readonly apiTlsOnly?: boolean;
+  /**
    * The other initial members of a new cluster; each member must list all others. Default: a
    * cluster of one, which others can join.
    */
@@ -259,6 +264,7 @@ async function memberOptionsOf(options: ReadOptions): Promise<MemberOptions> {
     advertise: { ...(peer && { peer }), ...(client && { client }) },
     apis: apiSettingsOf(options, parseAddress),
     origins: [options.apiOrigins].flat().filter((origin) => typeof origin === 'string'),
+    isTlsOnly: options.apiTlsOnly,
     start: startOf(options),
     credentials,
     insecure: options.insecure === true,

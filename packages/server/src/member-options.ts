@@ -35,7 +35,17 @@ export interface MemberOptions
 /** How the user writes each setting, so that a remedy works word for word. */
 export interface SettingNames
   extends Readonly<
-    Record<'peerListen' | 'clientListen' | 'apis' | 'secret' | 'tokens' | 'insecure', string>
+    Record<
+      | 'peerListen'
+      | 'clientListen'
+      | 'apis'
+      | 'secret'
+      | 'tokens'
+      | 'tlsOnly'
+      | 'certificate'
+      | 'insecure',
+      string
+    >
   > {
   api(protocol: string, address: string): string;
 }
@@ -47,15 +57,19 @@ const OPTION_NAMES: SettingNames = {
   api: (protocol) => `apis.${protocol}`,
   secret: 'secret',
   tokens: 'tokens (at least one)',
+  tlsOnly: 'apiTlsOnly',
+  certificate: 'security.clients.tls',
   insecure: 'set insecure: true',
 };
 
 /** Returns why no member may start with these options, or null. `startNode` checks its own part. */
 export function problemOf(options: Omit<MemberOptions, 'log'>): string | null {
-  const { apis = [], machine, insecure, names = OPTION_NAMES } = options;
+  const { apis = [], machine, isTlsOnly, credentials, insecure, names = OPTION_NAMES } = options;
   const protocols = apis.map(({ protocol }) => protocol);
   const unfit = unfitApi(protocols, machine !== undefined);
   if (unfit !== null) return `${names.apis}: ${unfit}.`;
+  if (isTlsOnly && apis.length > 0 && credentials.clientTls === null)
+    return `${names.tlsOnly} needs a certificate. Give ${names.certificate}, or leave it out.`;
   return insecure ? null : openPort(options, names);
 }
 

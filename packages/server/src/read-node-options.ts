@@ -195,6 +195,7 @@ const OPTIONS = fields(
     machine: unchanged,
     apis: unchanged,
     apiOrigins: texts(written(origins, 'an origin, such as https://example.org, without a path')),
+    apiTlsOnly: flag,
     peers: listOf(fields({ id: orText(whole), address: hostAndPort, clientAddress: hostAndPort })),
     join: texts(hostAndPort),
     ticket: unchanged,

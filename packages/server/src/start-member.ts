@@ -148,7 +148,7 @@ async function openApiPorts(
   machine: StateMachine,
   options: MemberOptions,
 ): Promise<Apis | Refusal> {
-  const { apis = [], origins = [], isTlsOnly = false, hasTesting = false } = options;
+  const { apis = [], origins = [], isTlsOnly, hasTesting = false } = options;
   if (apis.length === 0) return { addresses: {}, stop: () => Promise.resolve() };
 
   const { credentials, logger } = options;

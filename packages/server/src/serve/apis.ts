@@ -23,8 +23,8 @@ export interface ApiPorts {
   readonly apis: readonly ApiSetting[];
   /** Tokens and certificates for clients, and the member's own token for requests to the leader. */
   readonly credentials: Credentials;
-  /** With TLS for clients: refuses connections without TLS. */
-  readonly isTlsOnly: boolean;
+  /** Refuses connections without TLS. Default: if there is a certificate for clients. */
+  readonly isTlsOnly?: boolean | undefined;
   /** Origins of web pages with access. */
   readonly origins: readonly string[];
   /** The host names in the member's settings. */
@@ -110,5 +110,10 @@ export async function openApis(
 
 /** Whether the member's current certificate for clients names this host. */
 function isCertified(name: string, { clientTls }: Credentials): boolean {
-  return clientTls !== null && new X509Certificate(clientTls.cert).checkHost(name) !== undefined;
+  try {
+    return clientTls !== null && new X509Certificate(clientTls.cert).checkHost(name) !== undefined;
+  } catch {
+    // OpenSSL throws for some malformed names, and a client can send any.
+    return false;
+  }
 }

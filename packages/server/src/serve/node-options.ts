@@ -31,18 +31,14 @@ const FLAG_NAMES: SettingNames = {
   api: (protocol, address) => `--api ${protocol}=${address}`,
   secret: '--secret-file (or --peer-cert, --peer-key and --peer-ca)',
   tokens: '--tokens-file',
+  tlsOnly: '--api-tls-only',
+  certificate: '--client-cert, --client-key and --client-ca',
   insecure: 'give --insecure',
 };
 
 /** Turns settings into a member's options. Conflicts and unreadable files throw UsageError. */
 export function nodeOptions(settings: ServeSettings, given: Given): Omit<MemberOptions, 'log'> {
   const security = securityOf(settings);
-  if (settings['api-tls-only'] && settings.api.length > 0 && security.clients.tls === undefined) {
-    throw new UsageError(
-      '--api-tls-only needs a certificate. Give --client-cert, --client-key and --client-ca, or leave it out.',
-    );
-  }
-
   const advertise = {
     ...(settings['peer-advertise'] !== '' && { peer: settings['peer-advertise'] }),
     ...(settings['client-advertise'] !== '' && { client: settings['client-advertise'] }),
@@ -56,7 +52,7 @@ export function nodeOptions(settings: ServeSettings, given: Given): Omit<MemberO
     clientListen: settings['client-listen'],
     httpListen: settings['http-listen'],
     apis: settings.api.map((one) => parseApi(one)!),
-    isTlsOnly: settings['api-tls-only'],
+    ...(given.has('api-tls-only') && { isTlsOnly: settings['api-tls-only'] }),
     origins: settings['api-origin'],
     hasTesting: settings['api-testing'],
     advertise,

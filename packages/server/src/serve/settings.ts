@@ -118,9 +118,9 @@ const TABLE = {
     'with --api: enable routes that disconnect and reconnect this member',
   ),
   'api-tls-only': setting(
-    toggle,
+    { ...toggle, operand: '[true|false]' },
     false,
-    'with --api and --client-cert: refuse clients without TLS on those ports',
+    'refuse clients without TLS on the ports of --api (default: true with --client-cert). With false, all protocols but http accept plain text too',
   ),
   'api-origin': setting(
     origins,

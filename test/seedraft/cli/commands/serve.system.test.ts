@@ -56,11 +56,9 @@ test.each([
     'serve --peer-advertise a:1 --client-advertise a:2',
     { advertise: { peer: 'a:1', client: 'a:2' } },
   ],
-  [
-    'serve --api redis=1 --api-testing',
-    { apis: [{ protocol: 'redis' }], hasTesting: true, isTlsOnly: false },
-  ],
+  ['serve --api redis=1 --api-testing', { apis: [{ protocol: 'redis' }], hasTesting: true }],
   ['serve --api-tls-only', { isTlsOnly: true, hasTesting: false, insecure: false }],
+  ['serve --api-tls-only false', { isTlsOnly: false }],
   ['serve --api-origin http://a --insecure', { origins: ['http://a'], insecure: true }],
   [
     'serve --election-timeout 3s --heartbeat-interval 50ms --lease-reads',
