@@ -2,16 +2,21 @@
  * Proves that the web application which `seedraft init` creates starts with one command, works in
  * two browser windows, and refuses a token after logout, also with the manual's recipes applied.
  */
-import { execSync } from 'node:child_process';
+import { execFile, execSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { request } from 'node:http';
+import { createSecureServer } from 'node:http2';
 import path from 'node:path';
+import { promisify } from 'node:util';
 import { jwtVerify, UnsecuredJWT } from 'jose';
 import { expect, onTestFinished, test } from 'vitest';
 import { read, TEMPLATE_RECIPES } from '../docs/manual.ts';
 import { runPage, TOP } from '../docs/run-page.ts';
 import { freePorts } from '../node/free-ports.ts';
+import { issue } from '../tools/certificates.ts';
 import { runInProcess } from '../tools/in-process.ts';
-import { MemberProcess, temporaryFolder } from '../tools/members.ts';
+import { freeAddress, MemberProcess, serve, temporaryFolder } from '../tools/members.ts';
 import { findChromium, launch } from '../viewer/browser.ts';
 
 const chromium = findChromium();
@@ -191,6 +196,79 @@ test.skipIf(chromium === null)(
     const loggedOut = user.waitForResponse(/logOut$/);
     await user.context().setOffline(false);
     expect((await loggedOut).ok()).toBe(true);
+  },
+);
+
+/** The guide's reverse proxy, with HTTPS and HTTP/2. It passes the browser's Host on. */
+async function startProxy(cwd, port, { login, api }) {
+  const { cert, key } = issue('links.test');
+  const proxy = createSecureServer({ cert, key }, (asked, answer) => {
+    const { url, method, authority: host } = asked;
+    if (url !== '/login' && !url.startsWith('/api/')) {
+      const type = { '': 'html', '.js': 'javascript', '.css': 'css' }[path.extname(url)];
+      if (type === undefined) return answer.writeHead(404).end();
+      answer.writeHead(200, { 'content-type': `text/${type}` });
+      return answer.end(readFileSync(`${cwd}/dist${url === '/' ? '/index.html' : url}`));
+    }
+    const target = url === '/login' ? login + url : api + url.slice('/api'.length);
+    const given = Object.entries(asked.headers).filter(([name]) => !name.startsWith(':'));
+    const headers = { ...Object.fromEntries(given), host, 'x-forwarded-for': '192.0.2.1' };
+    const passed = request(`http://${target}`, { method, headers }, (reply) => {
+      for (const name of ['connection', 'keep-alive', 'transfer-encoding'])
+        delete reply.headers[name];
+      reply.pipe(answer.writeHead(reply.statusCode, reply.headers));
+    });
+    return asked.pipe(passed.on('error', () => answer.destroy()));
+  });
+  await once(proxy.listen(port, '127.0.0.1'), 'listening');
+  onTestFinished(() => void proxy.close());
+}
+
+test.skipIf(chromium === null)(
+  "deployed behind the guide's proxy, a user logs in and writes, and a visitor follows",
+  async () => {
+    const { cwd } = await init('{ "type": "module" }');
+    cheapenHashes(cwd);
+    const vite = (...args) =>
+      promisify(execFile)(process.execPath, ['node_modules/vite/bin/vite.js', 'build', ...args], {
+        cwd,
+      });
+    const built = Promise.all([vite(), vite('--ssr', 'server.ts', '--outDir', 'build')]);
+    const [peer, client, api, login] = await Promise.all(Array.from({ length: 4 }, freeAddress));
+    const env = { JWT_SECRET: 'a'.repeat(64) };
+    writeFileSync(`${cwd}/tokens`, 'write login-server');
+    // This is stricter than the guide: the port is on loopback, and --api-origin names no host.
+    const flags = `--bootstrap --cluster links --machine machine.ts --tokens-file tokens --peer-listen ${peer} --client-listen ${client} --http-listen off --api http=${api}`;
+    const member = serve(flags.split(' '), cwd, env);
+    onTestFinished(async () => void (await member.end('SIGKILL')));
+    await Promise.all([built, member.said(/serves http/)]);
+    const loginServer = new MemberProcess({
+      file: process.execPath,
+      args: ['build/server.js'],
+      cwd,
+      env: { ...env, ENDPOINTS: client, SEEDRAFT_TOKEN: 'login-server', PORT: login.split(':')[1] },
+    }).start();
+    onTestFinished(async () => void (await loginServer.end('SIGKILL')));
+    const port = await freePorts(1);
+    await startProxy(cwd, port, { login, api });
+    const browser = await launch(chromium, ['--host-resolver-rules=MAP links.test 127.0.0.1']);
+    onTestFinished(() => browser.close());
+    await loginServer.said(/Logins at/);
+
+    async function open() {
+      const page = await browser.newPage({ ignoreHTTPSErrors: true });
+      page.setDefaultTimeout(120_000);
+      await page.goto(`https://links.test:${port}`);
+      return page;
+    }
+    const [user, visitor] = [await open(), await open()];
+    await user.fill('[name=id]', 'ada');
+    await user.fill('[name=password]', 'analytical');
+    await user.check('[name=new]');
+    await user.click('text=Log in');
+    await user.fill('[name=url]', 'https://example.com/new');
+    await user.click('text=Share');
+    await expect.poll(() => visitor.textContent('a')).toBe('https://example.com/new');
   },
 );
 

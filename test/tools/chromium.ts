@@ -21,10 +21,10 @@ export function findChromium(): string | null {
   return null;
 }
 
-export function launch(executablePath: string): Promise<Browser> {
+export function launch(executablePath: string, flags: readonly string[] = []): Promise<Browser> {
   // The sandbox is not available to root, which most containers run as.
   return chromium.launch({
     executablePath,
-    args: process.getuid?.() === 0 ? ['--no-sandbox'] : [],
+    args: [...flags, ...(process.getuid?.() === 0 ? ['--no-sandbox'] : [])],
   });
 }
