@@ -55,12 +55,12 @@ async function client(load: Load): Promise<readonly string[]> {
     return /^\S+ (\d+)/.exec(answer)?.[1] ?? 'none';
   };
   const post = (body: string) =>
-    `POST / HTTP/1.1\r\nhost: m1\r\ncontent-length: ${body.length}\r\n\r\n`;
+    `POST / HTTP/1.1\r\nhost: localhost\r\ncontent-length: ${body.length}\r\n\r\n`;
   return [
     await answerTo(`${post('whole')}whole`),
     await answerTo(`${post('late')}la`, 'te'),
     await answerTo(`${post('slow')}slow`, '', 100_000),
-    await answerTo('GET / HTTP/1.1\r\nhost: m1\r\n\r\n', '', 100),
+    await answerTo('GET / HTTP/1.1\r\nhost: localhost\r\n\r\n', '', 100),
   ];
 }
 

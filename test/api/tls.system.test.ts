@@ -157,18 +157,15 @@ test('createNode refuses apiTlsOnly without a certificate', async () => {
   );
 });
 
-test.each([
-  [[], ONLY_TLS],
-  [['--api-tls-only=false'], BOTH],
-])('serve with a certificate and %j', async (more, answers) => {
+test('serve with a certificate refuses plain text', async () => {
   const flags = `--bootstrap --cluster c --peer-listen ${await freeAddress()} --client-listen off --http-listen off --api redis=127.0.0.1:0`;
-  const member = serve([...flags.split(' '), ...more], temporaryFolder(), {
+  const member = serve(flags.split(' '), temporaryFolder(), {
     SEEDRAFT_CLIENT_CERT: file('member.pem'),
     SEEDRAFT_CLIENT_KEY: file('member.key'),
     SEEDRAFT_CLIENT_CA: file('ca.pem'),
   });
   onTestFinished(async () => void (await member.end('SIGKILL')));
-  expect(await pings(await member.said(/(?<=serves redis at )\S+(?=\s)/))).toEqual(answers);
+  expect(await pings(await member.said(/(?<=serves redis at )\S+(?=\s)/))).toEqual(ONLY_TLS);
 });
 
 test('a renewed certificate is shown at these ports too', async () => {

@@ -58,7 +58,7 @@ test.each([
   ],
   ['serve --api redis=1 --api-testing', { apis: [{ protocol: 'redis' }], hasTesting: true }],
   ['serve --api-tls-only', { isTlsOnly: true, hasTesting: false, insecure: false }],
-  ['serve --api-tls-only false', { isTlsOnly: false }],
+  ['serve --api-tls-only=false', { isTlsOnly: false }],
   ['serve --api-origin http://a --insecure', { origins: ['http://a'], insecure: true }],
   [
     'serve --election-timeout 3s --heartbeat-interval 50ms --lease-reads',
