@@ -1,9 +1,16 @@
 # Members that run your state machine. Build the image of seedraft first, then, in your project:
 #   docker build -f node_modules/seedraft/deploy/machine.Dockerfile --build-arg MACHINE=machine.ts -t my-machine .
-# The project is copied with its node_modules. List secrets and data in its .dockerignore.
+# The project is copied with its node_modules. The first stage leaves its secrets behind, so that no
+# layer of the image has them. Pass variables at the start: docker run --env-file .env my-machine
+FROM seedraft:0.9.0 AS project
+COPY --chown=node:node . /app/machine
+RUN find /app/machine -name node_modules -prune -o \
+  \( -name .env -o -name '.env.*' -o -name '*.env' -o -name .envrc -o -name .npmrc -o -name .git -o -name .seedraft \) \
+  -prune -exec rm -rf {} +
+
 FROM seedraft:0.9.0
 ARG MACHINE=machine.ts
-COPY --chown=node:node . /app/machine
+COPY --from=project --chown=node:node /app/machine /app/machine
 ENV SEEDRAFT_MACHINE=/app/machine/$MACHINE
 # The machine's HTTP API, which SEEDRAFT_API=http=0.0.0.0:8080 opens.
 EXPOSE 8080

@@ -2,6 +2,7 @@
  * Proves: the settings, commands and metrics in deploy/ agree with the program. It cannot show that
  * Docker or Kubernetes accepts the files.
  */
+import { execSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -24,6 +25,7 @@ import {
 import { readSettingsFile } from '../../packages/server/src/serve/settings-file.ts';
 import { startMember } from '../../packages/server/src/start-member.ts';
 import { freePorts } from '../node/free-ports.ts';
+import { writeProject } from '../programs/project.ts';
 import { NO_BACKUPS, NO_METRICS, NO_STATUS } from './no-metrics.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
@@ -197,7 +199,7 @@ test('the image is built from existing files, with valid settings', () => {
 
 test("the files for a user's machine extend the image and every member, with the path they fill", () => {
   const image = text('machine.Dockerfile');
-  expect(text('kubernetes.yaml')).toContain(`image: ${/^FROM (.+)$/m.exec(image)![1]}`);
+  expect(text('kubernetes.yaml')).toContain(`image: ${/^FROM (\S+)$/m.exec(image)![1]}`);
   const [, name, file] = /^ENV (\w+)=(.+)$/m.exec(image)!;
   const folder = /^COPY .* (\S+)$/m.exec(image)![1];
   expect(settingsOf({ [name]: file }).machine).toBe(`${folder}/$MACHINE`);
@@ -207,6 +209,18 @@ test("the files for a user's machine extend the image and every member, with the
   for (const { environment, volumes } of Object.values(services)) {
     expect(volumes[0]).toContain(`:${path.dirname(settingsOf(environment).machine)}:ro`);
   }
+});
+
+test("the image of a user's machine is copied from a stage that has removed the secrets", () => {
+  const [, first, last] = text('machine.Dockerfile')
+    .replaceAll('\\\n', '')
+    .split(/^FROM /m);
+  expect(last.match(/^COPY \S+/gm)).toEqual(['COPY --from=project']);
+  const kept = ['machine.ts', 'node_modules/one/.env'];
+  const names = [...kept, '.env', 'api/.env.local', '.npmrc', '.seedraft/jwt-secret'];
+  const folder = writeProject(Object.fromEntries(names.map((name) => [name, ''])));
+  execSync(/^RUN (.+)$/m.exec(first)![1].replace('/app/machine', '.'), { cwd: folder });
+  expect(names.filter((name) => existsSync(path.join(folder, name)))).toEqual(kept);
 });
 
 test("Compose publishes the HTTP port of a user's machine on loopback, where it needs no TLS", () => {

@@ -21,8 +21,7 @@ import { findChromium, launch } from '../viewer/browser.ts';
 
 const chromium = findChromium();
 
-async function init(manifest) {
-  const cwd = temporaryFolder();
+async function init(manifest, cwd = temporaryFolder()) {
   mkdirSync(`${cwd}/node_modules`);
   for (const name of [
     'seedraft',
@@ -126,6 +125,15 @@ test('login and sample data still work after a failed start, a lost secret and a
   writeFileSync(file, '(');
   await dev.said(/last good code/);
   expect(await user()).toBe('ada');
+});
+
+test("the project's own .gitignore gets the lines that it lacks", async () => {
+  const cwd = temporaryFolder();
+  writeFileSync(`${cwd}/.gitignore`, 'dist/\r\n!.env.test');
+  await init('{}', cwd);
+  expect(readFileSync(`${cwd}/.gitignore`, 'utf8')).toBe(
+    ['.env', '.env.*', '!.env.example', 'build/', 'dist/', '!.env.test'].join('\r\n'),
+  );
 });
 
 test.skipIf(chromium === null)(

@@ -2,6 +2,7 @@
  * Proves that `seedraft init` writes all of its files or none, and never overwrites existing ones.
  * The tests of the examples run the generated files.
  */
+import { execSync } from 'node:child_process';
 import {
   lstatSync,
   mkdirSync,
@@ -177,6 +178,14 @@ describe.each(OBSTACLES)('%s', (_, put, sentence, remove) => {
     expect(await init(folder)).toEqual({ code: 0, stderr: '' });
     expect(namesIn(folder)).toEqual(ALL);
   });
+});
+
+test('git ignores every .env but the example', async () => {
+  const cwd = mkdtempSync(path.join(place, 'project-'));
+  await init(cwd);
+  const names = ['.env', 'api/.env.production', '.env.example'];
+  const ignored = execSync(`git init -q && git check-ignore ${names.join(' ')}`, { cwd });
+  expect(String(ignored)).toBe('.env\napi/.env.production\n');
 });
 
 test("writes the manual's machine, and leaves a .gitignore as it is", async () => {

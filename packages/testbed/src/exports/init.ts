@@ -2,4 +2,4 @@
 
 export { detectLayout, type Layout } from '../init/layout.ts';
 export { type Template, templates } from '../init/templates.ts';
-export { webManifest, webTemplates } from '../init/web.ts';
+export { webIgnoreFile, webManifest, webTemplates } from '../init/web.ts';

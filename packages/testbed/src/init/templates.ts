@@ -96,11 +96,17 @@ export function templates(layout: Layout): readonly Template[] {
   ];
 }
 
-/** A project's own `.gitignore` stays as it is; the folder of runs then ignores itself. */
+/** The lines of a `.gitignore` that keep secrets out of git. */
+export const ENV_FILES = '.env\n.env.*\n!.env.example\n';
+
+/** A project's own `.gitignore` is not replaced; the folder of runs then ignores itself. */
 export function ignoreFile({ ignoreFiles }: Layout, more = ''): Template[] {
   const about = 'keeps the folders of failed runs out of git';
   if (!ignoreFiles.includes('.gitignore')) {
-    return [{ file: '.gitignore', about, text: `node_modules/\nruns/\n${more}` }];
+    const text = `node_modules/\nruns/\n${ENV_FILES}${more}`;
+    return [
+      { file: '.gitignore', about: 'keeps .env and the folders of failed runs out of git', text },
+    ];
   }
   const file = 'runs/.gitignore';
   return ignoreFiles.includes(file) ? [] : [{ file, about, text: '*\n' }];

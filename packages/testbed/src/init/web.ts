@@ -5,7 +5,7 @@ import { UsageError } from '#support/exit-codes';
 import { TOP } from '#support/installation';
 import { readText } from '#support/read-text';
 import type { Layout } from './layout.ts';
-import { ignoreFile, pipeline, type Template } from './templates.ts';
+import { ENV_FILES, ignoreFile, pipeline, type Template } from './templates.ts';
 
 const FILES = {
   'machine.ts': 'the definition, with an invariant',
@@ -32,6 +32,7 @@ const PACKAGES = {
   dependencies: ['jose', 'rate-limiter-flexible', 'react', 'react-dom', 'zod'],
   devDependencies: ['@types/node', '@types/react', 'typescript', 'vite', 'vitest'],
 } as const;
+const BUILT = 'build/\ndist/\n';
 const SECTIONS = ['scripts', 'dependencies', 'devDependencies'] as const;
 
 type Manifest = Partial<Record<(typeof SECTIONS)[number], Record<string, string>>>;
@@ -45,9 +46,24 @@ export function webTemplates(layout: Layout): readonly Template[] {
       about,
       text: readOwn(`examples/web-application/${file}`),
     })),
-    ...ignoreFile(layout, 'build/\ndist/\n.env\n.env.local\n'),
+    ...ignoreFile(layout, BUILT),
     pipeline(layout),
   ];
+}
+
+/**
+ * Returns the project's own `.gitignore` with the lines that it lacks, or null if it lacks none.
+ * They come first, so that the project's own exceptions still hold. Throws UsageError.
+ */
+export function webIgnoreFile({ ignoreFiles }: Layout): string | null {
+  if (!ignoreFiles.includes('.gitignore')) return null;
+  const before = readText('.gitignore', { isLenient: true });
+  const present = before.split(/\s+/);
+  const lacking = `${ENV_FILES}${BUILT}`
+    .split('\n')
+    .filter((line) => line && !present.includes(line));
+  if (lacking.length === 0) return null;
+  return [...lacking, before].join(before.includes('\r\n') ? '\r\n' : '\n');
 }
 
 /**

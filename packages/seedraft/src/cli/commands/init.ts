@@ -1,6 +1,6 @@
 /**
  * `seedraft init`: writes an example project. Writes all files or none, and never overwrites one,
- * though a template may add to `package.json`.
+ * though a template may add to `package.json` and `.gitignore`.
  */
 import {
   closeSync,
@@ -8,6 +8,7 @@ import {
   mkdirSync,
   openSync,
   readdirSync,
+  readFileSync,
   rmdirSync,
   rmSync,
   statSync,
@@ -24,6 +25,7 @@ import {
   type Layout,
   type Template,
   templates,
+  webIgnoreFile,
   webManifest,
   webTemplates,
 } from '#testbed/exports/init';
@@ -37,7 +39,7 @@ export function addInit(program: CliCommand): void {
     .description(
       'Creates machine.ts, seedraft.config.ts, seedraft.test.ts (.mts in a CommonJS project), ' +
         'scenarios/leader-crashes.yaml, and a GitHub or GitLab workflow. If any of them exists, ' +
-        'nothing is written. Also makes git ignore runs/.',
+        'nothing is written. Also makes git ignore runs/, and in a new .gitignore also .env.',
     )
     .addOption(
       new Option(
@@ -61,24 +63,20 @@ const namesOf = (all: readonly Template[]): string[] => all.map(({ file }) => fi
 function initWeb(layout: Layout): number {
   const all = webTemplates(layout);
   const { text, start } = webManifest(layout);
-  writeAll(all, () => {
-    try {
-      replaceFile('package.json', text);
-    } catch (error) {
-      throw new UsageError(`package.json ${writeProblem(error)}. Nothing was written.`);
-    }
-  });
+  const ignored = webIgnoreFile(layout);
+  const extended = [
+    { file: 'package.json', about: 'got the scripts and packages that it lacked', text },
+    ...(ignored === null
+      ? []
+      : [{ file: '.gitignore', about: 'got .env and the built files', text: ignored }]),
+  ];
+  writeAll(all, () => replaceAll(extended));
   const next: [string, string][] = [
     [start, 'installs the packages, and starts the member, the login and the page'],
     [`${layout.manager.runs} vitest run`, 'runs the tests'],
     [commandLine('fuzz'), 'searches for bugs, under crashes and network faults'],
   ];
-  report(
-    [...all, { file: 'package.json', about: 'got the scripts and packages that it lacked', text }],
-    next,
-  );
-  if (layout.ignoreFiles.includes('.gitignore'))
-    out('\nMake sure that git ignores build/ and dist/, and any .env file with a secret.');
+  report([...all, ...extended], next);
   out(`\nThe guide: ${layout.installation}/docs/applications/web-application.md`);
   return EXIT.pass;
 }
@@ -108,6 +106,21 @@ function writeAll(all: readonly Template[], finish = (): void => {}): void {
   } catch (error) {
     written.rollBack();
     throw error;
+  }
+}
+
+/** Replaces all files or none. Throws UsageError. */
+function replaceAll(all: readonly Template[]): void {
+  const replaced = new Map<string, Buffer>();
+  for (const { file, text } of all) {
+    try {
+      const before = readFileSync(file);
+      replaceFile(file, text);
+      replaced.set(file, before);
+    } catch (error) {
+      for (const [earlier, before] of replaced) writeFileSync(earlier, before);
+      throw new UsageError(`${file} ${writeProblem(error)}. Nothing was written.`);
+    }
   }
 }
 
