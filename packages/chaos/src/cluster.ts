@@ -15,6 +15,7 @@ import {
   type LocalMember,
   type LogRecord,
 } from '#server/exports/local-cluster';
+import { masked } from '#support/secrets/masked';
 import type { ChaosApi } from './apis.ts';
 import { LinkRules } from './link-rules.ts';
 import { ChaosMember } from './member.ts';
@@ -330,7 +331,7 @@ export class ChaosCluster {
       log = createWriteStream(path.join(this.#options.logs, `${local.name}.log`), { flags: 'a' });
       this.#logs.set(local, log);
     }
-    log.write(`${line}\n`);
+    log.write(`${masked(line)}\n`);
 
     // No client hears of a timer's error or of a stray one. Both repeat until the end of the run.
     const { handler = '', msg = '', code, event } = record ?? {};

@@ -3,11 +3,13 @@
  * so that anyone can check it again; logs and data directories (with the members' last-stop
  * reports) are kept after a failure, or on request.
  */
+
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { type HistoryEvent, printHistory } from 'seedraft/check';
 import type { Plan } from 'seedraft/sim';
 import { UsageError } from '#support/exit-codes';
+import { maskedValue } from '#support/secrets/masked';
 import { writeProblem } from '#support/write-problem';
 import { createFolder, runFolderName } from '#testbed/exports/runs';
 import { splitHistory } from './check.ts';
@@ -45,7 +47,8 @@ export class ChaosFolder {
     if (ring.length > 0) this.#writeOne('ring-history', ring, 'ring');
   }
 
-  writeEvents(name: string, events: readonly HistoryEvent[]): void {
+  writeEvents(name: string, given: readonly HistoryEvent[]): void {
+    const events = maskedValue(given);
     this.#write(`${name}.json`, printHistory(events, 'json'));
     this.#write(`${name}.edn`, printHistory(events, 'edn'));
   }
@@ -56,8 +59,8 @@ export class ChaosFolder {
   }
 
   writeEnd(result: Record<string, unknown>, story: readonly string[]): void {
-    this.#write('story.txt', `${story.join('\n')}\n`);
-    this.#write('result.json', `${JSON.stringify(result, null, 1)}\n`);
+    this.#write('story.txt', `${maskedValue(story).join('\n')}\n`);
+    this.#write('result.json', `${JSON.stringify(maskedValue(result), null, 1)}\n`);
   }
 
   /** Deletes logs and data, which a run that passed does not need. */

@@ -6,6 +6,7 @@
  * A bundle in a run folder can be used as a config too. It keeps its hash, and is never bundled
  * again.
  */
+
 import { createHash } from 'node:crypto';
 import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,6 +20,7 @@ import { addonPackages } from './addon-packages.ts';
 import { buildError } from './build-error.ts';
 import { UsageError } from './exit-codes.ts';
 import { readText } from './read-text.ts';
+import type { SecretFiles } from './secrets/learn.ts';
 import { shownPath } from './shell.ts';
 
 export interface Bundle {
@@ -37,10 +39,16 @@ export interface Bundle {
   readonly attachments?: Attachments;
 }
 
+export interface Attached {
+  /** Further files for the run folder of a plan, by name. */
+  readonly files: Readonly<Record<string, Uint8Array>>;
+  /** The files with secrets that programs have read, which `files` leaves out. */
+  readonly secretFiles: SecretFiles;
+}
+
 /** What a run of programs needs besides the config. */
 export interface Attachments {
-  /** Returns further files for the run folder of a plan, by name. */
-  of(plan: Plan): Readonly<Record<string, Uint8Array>>;
+  of(plan: Plan): Attached;
   /**
    * From now on programs see the files that a run folder has saved. If the project has another
    * version of one, this returns its name instead.

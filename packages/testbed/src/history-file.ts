@@ -2,8 +2,10 @@
  * Writes a run's operations as a history file, for which `seedraft check` and Jepsen's tools give
  * the same verdict.
  */
+
 import type { HistoryEvent, Operation } from 'seedraft/check';
 import { acceptedByJson } from '#simulator';
+import { maskedValue } from '#support/secrets/masked';
 
 interface Placed {
   readonly position: number;
@@ -15,6 +17,8 @@ interface Placed {
  * with numbers this far apart.
  */
 const LANE = 10_000;
+
+const written = (value: unknown): unknown => maskedValue(acceptedByJson(value));
 
 /**
  * Converts operations to events. `time` is the position in the order of invocations and
@@ -33,13 +37,13 @@ export function historyEvents(operations: readonly Operation[]): HistoryEvent[] 
     const at = (position: number, event: Omit<HistoryEvent, 'process' | 'f' | 'time'>): void => {
       placed.push({ position, event: { process, f, time: position, ...event } });
     };
-    at(invoked, { type: 'invoke', value: acceptedByJson(input) });
+    at(invoked, { type: 'invoke', value: written(input) });
     // An operation without an end may end anywhere after its invocation.
     if (returned === Infinity) at(invoked, { type: 'info', value: null });
     else
       at(returned, {
         type: 'ok',
-        value: acceptedByJson(output ?? null),
+        value: written(output ?? null),
         ...(witness && { witness }),
       });
   }

@@ -1,16 +1,12 @@
 /** Loads `.env` and `.env.local` into the environment, below the variables that `dev` was given. */
 import { statSync } from 'node:fs';
 import path from 'node:path';
-import { parseEnv } from 'node:util';
 import type { Logger } from '#server/exports/serve';
+import { type EnvFile, parseEnvFile } from '#support/env-file';
 import { readText } from '#support/read-text';
 import { shownPath } from '#support/shell';
 
 export type Variables = Readonly<Record<string, string>>;
-
-/** An assignment whose quoted value may span lines, or else any other line. */
-const STATEMENT =
-  /^[^\S\n]*(?:(?:export\s+)?([\w.-]+)[^\S\n]*=[^\S\n]*("[^"]*"|'[^']*'|`[^`]*`|.*))?(.*)/gm;
 
 export class EnvFiles {
   /** A later file overrides an earlier one. */
@@ -42,30 +38,21 @@ export class EnvFiles {
     return variables;
   }
 
-  #read(file: string): [string, string][] {
+  #read(file: string): EnvFile['entries'] {
     try {
       // Python's virtual environments are often folders of this name.
       if (!statSync(file, { throwIfNoEntry: false })?.isFile()) return [];
       const name = shownPath(file);
-      return this.#parse(name, readText(file, { name }).replace(/\r\n?/g, '\n'));
+      const { entries, invalid } = parseEnvFile(readText(file, { name }));
+      for (const { line } of invalid) {
+        this.#logger.warn(
+          `${name}:${line} is ignored. Write NAME=value or NAME='value', or begin a comment with #.`,
+        );
+      }
+      return entries;
     } catch (error) {
       this.#logger.warn(`${(error as Error).message} Its variables are not set.`);
       return [];
     }
-  }
-
-  /** Node 20 joins a line without an assignment to the next name, so it parses only the values. */
-  #parse(file: string, text: string): [string, string][] {
-    const entries: [string, string][] = [];
-    for (const { 1: name, 2: value, 3: rest, index } of text.matchAll(STATEMENT)) {
-      if (!/^\s*(#|$)/.test(rest!)) {
-        const line = text.slice(0, index).split('\n').length;
-        this.#logger.warn(
-          `${file}:${line} is ignored. Write NAME=value or NAME='value', or begin a comment with #.`,
-        );
-      } else if (name !== undefined)
-        entries.push([name, (parseEnv(`value=${value!.trim()}\n`) as Variables).value ?? '']);
-    }
-    return entries;
   }
 }

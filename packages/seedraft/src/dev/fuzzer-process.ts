@@ -1,6 +1,8 @@
 /** The child process that fuzzer.ts starts. It loads the saved code, and then fuzzes it. */
+
 import { once } from 'node:events';
 import { preload } from '#support/preload';
+import { maskedValue } from '#support/secrets/masked';
 import { SIMULATOR_FLAGS } from '#support/simulator-flags';
 import { setV8Flags } from '#support/v8-flags';
 import type { SavedCode, SearchRequest } from './fuzzer.ts';
@@ -26,4 +28,5 @@ const search = await loadForSearch(code);
 process.removeAllListeners('message');
 send('loaded');
 const [request] = (await once(process, 'message')) as [SearchRequest];
-send(await search(request));
+const { report, reads } = await search(request);
+send({ report: maskedValue(report), reads });

@@ -17,6 +17,7 @@ import { loadOn, loadsDiffer, type Read, warningOf } from './load-reads.ts';
 import { type BundledConfig, locateConfig } from './locate.ts';
 import { ownSource } from './own-source.ts';
 import { powerWarnings } from './powers.ts';
+import { notingSecrets } from './secret-reads.ts';
 
 /** The system under test: the user's, or the built-in one without a config. */
 export interface ActiveConfig extends BundledConfig {
@@ -116,7 +117,9 @@ export async function runBundle(
   setTraps();
 
   const config = configOf(
-    await loadOn(host, reads, () => importDefault({ file, module }, instance)),
+    await notingSecrets({ file, module }, () =>
+      loadOn(host, reads, () => importDefault({ file, module }, instance)),
+    ),
   );
   const problem = await validateConfig(config);
   if (problem !== null) throw new UsageError(`${file}: ${problem}.`);

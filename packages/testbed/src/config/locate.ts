@@ -1,8 +1,10 @@
 /** Finds and bundles a config without loading the simulator. load.ts runs the config. */
+
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import { type Bundle, bundleConfig } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
+import { learnAround } from '#support/secrets/learn';
 import { projectFolders } from './project.ts';
 
 const NAME = 'seedraft.config';
@@ -32,6 +34,8 @@ export async function locateConfig(given: string | boolean | undefined): Promise
   const file = typeof given === 'string' ? given : defaultFile;
   if (file === undefined) return { bundle: null, words: [] };
 
+  // Other threads may load the config and run the programs, while this one prints the results.
+  learnAround(path.dirname(file));
   const bundle = await bundleConfig(file);
   // Prefer a path that is also valid on other machines.
   const written = file.startsWith('..') ? file : bundle.file;

@@ -3,8 +3,10 @@
  * block cannot be written it is lost, but the campaign continues: its verdict does not depend on
  * the file, and the next write may succeed.
  */
+
 import { appendFileSync, existsSync, readFileSync, statSync } from 'node:fs';
 import { UsageError } from '#support/exit-codes';
+import { maskedValue } from '#support/secrets/masked';
 import { writeProblem } from '#support/write-problem';
 import { CampaignTally } from '../campaign/tally.ts';
 import type { UnitResult } from '../campaign/unit.ts';
@@ -70,7 +72,7 @@ export class CorpusRecorder {
       first: this.#first,
       last: this.#last,
       wallSeconds: Math.round(now - this.#began) / 1000,
-      tally: this.#tally.record(),
+      tally: maskedValue(this.#tally.record()),
     };
     this.#append(line);
 

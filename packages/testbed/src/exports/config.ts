@@ -13,6 +13,7 @@ export {
 } from '../config/define.ts';
 export {
   type ActiveConfig,
+  activate,
   findConfig,
   loadConfig,
   NO_CONFIG,
@@ -20,7 +21,7 @@ export {
   runBundle,
   warningsOf,
 } from '../config/load.ts';
-export { CONFIG_FILE, findDefaultConfig, subjectOf } from '../config/locate.ts';
+export { CONFIG_FILE, findDefaultConfig, locateConfig, subjectOf } from '../config/locate.ts';
 export type { DefinitionConfig } from '../machine/config.ts';
 export { type FileProblem, parseScenario, type ScenarioFile } from '../scenario-file.ts';
 export { findScenarios, loadScenario, RACES } from '../scenarios.ts';

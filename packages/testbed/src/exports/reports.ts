@@ -4,7 +4,7 @@ export { withUntested } from '../campaign/exercised.ts';
 export { ExercisedSums, untestedSteps } from '../campaign/untested.ts';
 export { historyEvents } from '../history-file.ts';
 export { recordFailure, recordRun } from '../report/record-run.ts';
-export { drawFailure, REPORT_FILE, type Written, writeReport } from '../report/write.ts';
+export { drawFailure, type Written, writeReport } from '../report/write.ts';
 export {
   type Explanation,
   explain,
@@ -21,3 +21,4 @@ export { shivizLog } from '../reporters/shiviz.ts';
 export { type ShrunkReport, shrunkJson, shrunkText } from '../reporters/shrunk.ts';
 export { untestedLines } from '../reporters/untested.ts';
 export { agreementOf } from '../run-folder/agreement.ts';
+export { REPORT_FILE } from '../run-folder/record.ts';

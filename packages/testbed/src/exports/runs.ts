@@ -1,6 +1,7 @@
 /** Saves, reads and shrinks a run. */
 
 export {
+  assertSameSecrets,
   configNeeded,
   lacksConfig,
   type RecordedRun,

@@ -2,11 +2,13 @@
  * The `files` of machines. They are read like any file of the project, so a run folder saves them,
  * and their line endings do not change the hash of the config.
  */
+
 import { accessSync, constants, readdirSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
 import type { ProgramsConfig } from 'seedraft/programs';
 import { type Copies, machinePathOf, machinesOf, type Project } from '#programs/config';
 import { UsageError } from '#support/exit-codes';
+import { isEnvFile } from '#support/secrets/sources';
 import { withSlashes } from '#support/shell';
 
 /**
@@ -58,6 +60,18 @@ function filesIn(location: string): readonly string[] {
     .filter((one) => one.isFile())
     .map((one) => withSlashes(path.relative(location, path.join(one.parentPath, one.name))))
     .sort();
+}
+
+/** Returns the project's files that the config names as `.env`, or puts on a machine as `.env`. */
+export function envFilesAmong(sources: Sources, config: ProgramsConfig): string[] {
+  return machinesOf(config)
+    .flatMap(({ files = {} }) => Object.entries(files))
+    .flatMap(([target, versions]) => [versions].flat().map((source) => ({ target, source })))
+    .flatMap(({ target, source }) =>
+      Object.entries(sources[source] ?? {}).flatMap(([below, file]) =>
+        [target, source].some((name) => isEnvFile(below || name)) ? file : [],
+      ),
+    );
 }
 
 export function readCopies(sources: Sources, project: Project): Copies {

@@ -1,4 +1,5 @@
 /** Locates the project whose files programs see, and stores what they read in run folders. */
+
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import path from 'node:path';
@@ -6,7 +7,9 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import type { ProgramsConfig } from 'seedraft/programs';
 import { machinePathOf, machinesOf, Project, Resolver, type SavedProject } from '#programs/config';
 import { UsageError } from '#support/exit-codes';
+import { projectRoot } from '../config/project.ts';
 import { PROJECT_FILE } from '../run-folder/record.ts';
+import { GuardedProject } from './guarded-project.ts';
 
 const COMMAND = /^(npm|npx|pnpm|yarn|node|tsx|ts-node|next|nest) /;
 const FILE_ADVICE = " Name the file that this command runs: program('./src/server.ts').";
@@ -25,21 +28,11 @@ export interface Layout {
   readonly files: Readonly<Record<string, string>>;
 }
 
-const LOCK_FILES = ['package-lock.json', 'pnpm-lock.yaml', 'yarn.lock', 'bun.lock', 'bun.lockb'];
 const MAX_SAVED_BYTES = 500 * 1024 ** 2;
 
-function nearestWith(names: readonly string[], folder: string): string | null {
-  for (let at = folder; at !== path.dirname(at); at = path.dirname(at)) {
-    if (names.some((name) => existsSync(path.join(at, name)))) return at;
-  }
-  return null;
-}
-
-/** The root has the lock file, so that a workspace is one project. */
 export function locationOf(configFolder: string, isRunFolder: boolean): Location {
   const folder = realpathSync(configFolder);
-  const from = isRunFolder ? process.cwd() : folder;
-  const root = nearestWith(LOCK_FILES, from) ?? nearestWith(['package.json'], from) ?? from;
+  const root = projectRoot(isRunFolder ? '.' : folder);
   return { root, runFolder: isRunFolder ? folder : null };
 }
 
@@ -131,7 +124,7 @@ export function changedSince({ root, runFolder }: Location, recorded: string): s
   return here.stat(changed) ? name : `the project, which had the file ${name}`;
 }
 
-export function projectOf({ root, runFolder }: Location, { configFolder }: Layout): Project {
+export function projectOf({ root, runFolder }: Location, { configFolder }: Layout): GuardedProject {
   const saved = runFolder === null ? undefined : readSaved(runFolder);
-  return new Project({ root, saved, hidden: [`${configFolder}/runs`] });
+  return new GuardedProject({ root, saved, hidden: [`${configFolder}/runs`] });
 }

@@ -15,7 +15,7 @@ import type {
   WorldView,
 } from 'seedraft/sim';
 import { impossibleFaults, machinesOf } from '#programs/config';
-import type { Attachments } from '#support/bundle';
+import type { Attached, Attachments } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import { type OnProgress, ProgramsThread } from './programs-thread.ts';
 import { changedSince, type Location } from './project.ts';
@@ -122,7 +122,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
     return withSplitAdvice(recorded, plan, (other) => this.play(other, { sought }));
   }
 
-  of(plan: Plan): Readonly<Record<string, Uint8Array>> {
+  of(plan: Plan): Attached {
     return this.#request({ attachmentsOf: plan });
   }
 

@@ -1,6 +1,7 @@
 /**
  * The thread in which programs run. It runs only as compiled code. The caller is in remote.ts.
  */
+
 import { performance } from 'node:perf_hooks';
 import { fileURLToPath } from 'node:url';
 import { type MessagePort, workerData } from 'node:worker_threads';
@@ -22,13 +23,14 @@ import {
   withAddonsSummarized,
 } from '#programs';
 import { identityText, Run, rangeOf } from '#simulator';
+import type { Attached } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import { importBundle } from '#support/link-bundle';
 import { ownCode } from '#support/own-code';
 import { runBundle } from '../config/load.ts';
 import { PROJECT_FILE, REPLIES_FILE, SERVERS_FILE } from '../run-folder/record.ts';
 import type { Added } from './bundle.ts';
-import { readCopies } from './copies.ts';
+import { envFilesAmong, readCopies } from './copies.ts';
 import { freshRules } from './fresh-rules.ts';
 import { encodeSaved, projectOf } from './project.ts';
 import {
@@ -83,6 +85,7 @@ async function load() {
     };
 
   const files = projectOf(added.seedraftLocation, layout);
+  for (const file of envFilesAmong(seedraftSources, config)) files.envFiles.add(file);
   const copies = { ...seedraftFiles, ...readCopies(seedraftSources, files) };
   const { replace = {}, addons = [] } = config;
   const packages = { replace, addons, configFolder: layout.configFolder };
@@ -208,13 +211,17 @@ async function valueFor(request: Request): Promise<unknown> {
   const { attachmentsOf: plan } = request;
   if (JSON.stringify(plan) !== lastPlan) await execute({ plan, options: {}, isRecorded: false });
   const saved = servers?.saved();
+  const project = files?.divide();
   return {
-    ...(files && { [PROJECT_FILE]: encodeSaved(files.save()) }),
-    ...(saved && {
-      [SERVERS_FILE]: Buffer.from(`${JSON.stringify(saved.versions, null, 2)}\n`),
-      [REPLIES_FILE]: saved.replies,
-    }),
-  };
+    files: {
+      ...(project && { [PROJECT_FILE]: encodeSaved(project.saved) }),
+      ...(saved && {
+        [SERVERS_FILE]: Buffer.from(`${JSON.stringify(saved.versions, null, 2)}\n`),
+        [REPLIES_FILE]: saved.replies,
+      }),
+    },
+    secretFiles: project?.secretFiles ?? new Map(),
+  } satisfies Attached;
 }
 
 /** Formats an event like the lines of other traces. */

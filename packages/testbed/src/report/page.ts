@@ -3,10 +3,12 @@
  * deflated base64, so that nothing in a run (keys, values, messages) can be interpreted as HTML.
  * The page is one file that loads nothing else.
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { deflateRawSync } from 'node:zlib';
 import { cutRecording, packRecording, type Recording } from 'seedraft/sim';
+import { maskedValue } from '#support/secrets/masked';
 import type { DATA_ELEMENT, PackedReport, Report } from '#viewer';
 
 /** The path is right for sources and for compiled code. */
@@ -72,7 +74,7 @@ function fillTemplate(template: string, report: Report): string {
     ...report,
     runs: report.runs.map((run) => ({ ...run, recording: packRecording(run.recording) })),
   };
-  const data = deflateRawSync(JSON.stringify(packed)).toString('base64');
+  const data = deflateRawSync(JSON.stringify(maskedValue(packed))).toString('base64');
   const block = `<script type="application/octet-stream" id="${ELEMENT}">${data}</script>\n`;
   const at = template.indexOf('<div id="app">');
   if (at < 0) throw new Error('the report template has no app element: build it again');

@@ -8,11 +8,9 @@ import { replaceFile } from '#support/replace-file';
 import { commandLine, shownPath } from '#support/shell';
 import { writeProblem } from '#support/write-problem';
 import type { Report, ReportedRun } from '#viewer';
+import { REPORT_FILE } from '../run-folder/record.ts';
 import { pageOf, readTemplate } from './page.ts';
 import { recordRun, reportedRun, type ShownRun } from './record-run.ts';
-
-/** The name of the page in a run folder. */
-export const REPORT_FILE = 'report.html';
 
 /**
  * Runs with up to this many events get a page automatically, which takes a fraction of a second;

@@ -16,6 +16,7 @@ import {
   whoWaits,
 } from 'seedraft/sim';
 import { sanitize, sanitizeLine } from '#support/escape';
+import { maskedValue } from '#support/secrets/masked';
 import { checkJson, recordedRule } from '../rules.ts';
 import { causeLines } from './failure.ts';
 import { plural, terminalWidth, withCode, wrap } from './layout.ts';
@@ -173,7 +174,7 @@ export function explanationJson(explanation: Explanation): Record<string, unknow
 
 /** One line per event. */
 export function explanationNdjson({ events, whys }: Explanation): string {
-  return events.map((event) => JSON.stringify(stepJson(event, whys))).join('\n');
+  return events.map((event) => JSON.stringify(maskedValue(stepJson(event, whys)))).join('\n');
 }
 
 function stepJson(

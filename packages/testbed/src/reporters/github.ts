@@ -6,6 +6,7 @@
 
 import { sanitize } from '#support/escape';
 import { EXIT } from '#support/exit-codes';
+import { masked } from '#support/secrets/masked';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import { byFinding } from '../campaign/unit.ts';
 import { ruleDefinition } from '../rules.ts';
@@ -60,7 +61,7 @@ const knownTexts = (report: CampaignReport): string[] => [
 ];
 
 const escapeCell = (text: string): string =>
-  text
+  masked(text)
     .replaceAll('&', '&amp;')
     .replaceAll('<', '&lt;')
     .replaceAll('|', '\\|')

@@ -4,10 +4,12 @@
  * test is named after its finding. Results of the whole campaign have a suite of their own, with a
  * skipped test for each untested part and each known finding.
  */
+
 import { stripVTControlCharacters } from 'node:util';
 import { create, type XMLElement } from 'xmlbuilder';
 import { identityText } from '#simulator';
 import { EXIT } from '#support/exit-codes';
+import { masked } from '#support/secrets/masked';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import type { ScenarioCounts } from '../campaign/tally.ts';
 import { isFinding, kindOf } from '../campaign/unit.ts';
@@ -27,11 +29,24 @@ const CAMPAIGN_FAILURES = [
 
 const NOT_IN_XML = /[^\t\n\r -\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/gu;
 
+/** Methods of xmlbuilder's stringifier. */
+type Escapes = Record<'textEscape' | 'attEscape', (text: string) => string>;
+
 export function testSuites(): XMLElement {
   // With half a surrogate pair, xmlbuilder's `invalidCharReplacement` also replaces the character
   // before it, which may be the semicolon of an entity.
   const assertLegalChar = (text: string): string => text.replace(NOT_IN_XML, '\uFFFD');
-  const options: object = { stringify: { assertLegalChar } };
+  // Secrets are masked before they are escaped.
+  const stringify = {
+    assertLegalChar,
+    text(this: Escapes, value: unknown): string {
+      return assertLegalChar(this.textEscape(masked(String(value))));
+    },
+    attValue(this: Escapes, value: unknown): string {
+      return assertLegalChar(this.attEscape(masked(String(value))));
+    },
+  };
+  const options: object = { stringify };
   return create('testsuites', { encoding: 'UTF-8' }, {}, options).att({ name: 'seedraft' });
 }
 

@@ -2,6 +2,7 @@
  * Reads run folders. A replay needs exactly the build that recorded the run; running its plan again
  * does not. Incomplete or edited folders are refused.
  */
+
 import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { isUsersSystem, type Plan, type RunResult } from 'seedraft/sim';
@@ -10,7 +11,7 @@ import type { Bundle } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import { readInput } from '#support/read-input';
 import { markedEncoding } from '#support/read-text';
-import { commandLine, shellWord, withSlashes } from '#support/shell';
+import { commandLine, shellWord, shownPath, withSlashes } from '#support/shell';
 import { readPlan } from './plan-file.ts';
 import {
   CHOICE_BYTES,
@@ -18,12 +19,14 @@ import {
   checksumOf,
   RECORD_FILE,
   REPLIES_FILE,
+  REPORT_FILE,
   RUN_FILES,
   RUN_FOLDER_FORMAT,
   type RunFile,
   type RunRecord,
   sha256,
 } from './record.ts';
+import { compareSecretFiles, decrypt } from './secret-files.ts';
 import { trappedCallText } from './trapped-call.ts';
 
 /** The contents of a folder for running its plan again. */
@@ -54,9 +57,10 @@ export function readRunFolder(folder: string, config: ConfigHere = null): RunFol
   assertSameBuild(folder, fields, config);
   const record = verifiedRecord(folder, fields);
   const parts = readParts(folder, record);
+  const key = keyOfSecretFiles(folder, record, config, 'replay');
   assertSameConfig(folder, record, parts.plan, config, 'replay');
   assertSameNode(folder, record, config);
-  useReplies(folder, record, parts.plan, config);
+  useReplies(folder, record, parts.plan, config, key);
   return { record, ...parts };
 }
 
@@ -73,15 +77,60 @@ export function readRecordedRun(
   const record = verifiedRecord(folder, fields);
   const otherBuild = describeOtherBuild(fields);
   const { plan } = readParts(folder, record);
-  if (otherBuild === null) assertSameConfig(folder, record, plan, config, command);
-  // Another build would ask the servers something else.
-  if (otherBuild === null) useReplies(folder, record, plan, config);
+  // Another build would ask the servers something else, so their replies are of no use.
+  if (otherBuild !== null) return { record, plan, otherBuild };
+  const key = keyOfSecretFiles(folder, record, config, command);
+  assertSameConfig(folder, record, plan, config, command);
+  useReplies(folder, record, plan, config, key);
   return { record, plan, otherBuild };
 }
 
-function useReplies(folder: string, record: RunRecord, plan: Plan, config: ConfigHere): void {
-  if (record.files[REPLIES_FILE] === undefined) return;
-  config?.attachments?.useReplies(plan, verifiedPart(folder, REPLIES_FILE, record));
+function useReplies(
+  folder: string,
+  record: RunRecord,
+  plan: Plan,
+  config: ConfigHere,
+  key: Buffer | null,
+): void {
+  if (record.files[REPLIES_FILE] === undefined || config?.attachments === undefined) return;
+  const stored = verifiedPart(folder, REPLIES_FILE, record);
+  config.attachments.useReplies(plan, key === null ? stored : decrypt(stored, key));
+}
+
+/** Throws UsageError if this build recorded the folder with other secrets than the project has. */
+export function assertSameSecrets(folder: string, config: ConfigHere, command: string): void {
+  if (!existsSync(path.join(folder, RECORD_FILE))) return;
+  const fields = readFields(folder);
+  if (describeOtherBuild(fields) === null)
+    keyOfSecretFiles(folder, verifiedRecord(folder, fields), config, command);
+}
+
+/**
+ * Returns the key that the run's files with secrets give, or null if the run has read none. Throws
+ * UsageError unless the project has the recorded version of each.
+ */
+function keyOfSecretFiles(
+  folder: string,
+  record: RunRecord,
+  here: ConfigHere,
+  command: string,
+): Buffer | null {
+  if (record.secretFiles === undefined) return null;
+  const found = compareSecretFiles(record.secretFiles, record.hash, here?.file);
+  if ('key' in found) return found.key;
+
+  const file = shownPath(found.file);
+  const problem = found.isMissing ? `${file}, which is missing here` : `another version of ${file}`;
+  const again = commandLine(command, folder, ...configWords(here?.file));
+  const page = path.join(folder, REPORT_FILE);
+  throw new UsageError(
+    `${folder} was recorded with ${problem}. A run folder keeps only a hash of a file with secrets. ` +
+      `Put the recorded version at ${file}, then: ${again}\n` +
+      `To test with the files that you have, ${freshRunAdvice(record, here)}` +
+      (existsSync(page)
+        ? `\nThe report of the recorded run needs no other file: ${shownPath(page)}`
+        : ''),
+  );
 }
 
 function readParts(folder: string, record: RunRecord): Pick<RunFolder, 'plan' | 'choices'> {

@@ -22,6 +22,8 @@ export const PROJECT_FILE = 'project.json.gz';
 /** The versions of real servers, and their replies, which take their place in a replay. */
 export const SERVERS_FILE = 'servers.json';
 export const REPLIES_FILE = 'replies.bin';
+/** The page of a run, for a browser. */
+export const REPORT_FILE = 'report.html';
 /** The bundled config. */
 export const CONFIG_FILE = 'config.mjs';
 
@@ -43,6 +45,8 @@ export interface RunRecord extends Pick<RunResult, 'verdict' | 'rule' | 'hash' |
   readonly node?: string;
   /** Which of the run's findings was saved. Absent in folders written by 0.7.0 or earlier. */
   readonly finding?: FindingIdentity;
+  /** The hashes of the files with secrets that the run has read, if any (secret-files.ts). */
+  readonly secretFiles?: Readonly<Record<string, string>>;
   readonly sentence: string | null;
   readonly simulatedMicros: number;
   /** SHA-256 of each other file, by name. */

@@ -1,6 +1,6 @@
 /** Writes run folders. Each one is new, and is complete only when run.json exists. */
 
-import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { printHistory } from 'seedraft/check';
 import { isUsersSystem, type Plan, type RunResult } from 'seedraft/sim';
@@ -8,8 +8,10 @@ import { withFound } from '#simulator';
 import { buildIdentity } from '#support/build-identity';
 import type { Bundle } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
+import { masked } from '#support/secrets/masked';
 import { safeName } from '#support/shell';
 import { writeProblem } from '#support/write-problem';
+import { secretFilesReadBy } from '../config/secret-reads.ts';
 import { historyEvents } from '../history-file.ts';
 import type { ShrunkRun } from '../shrink/shrink-run.ts';
 import {
@@ -17,14 +19,20 @@ import {
   choiceBytes,
   encodeRecord,
   RECORD_FILE,
+  REPLIES_FILE,
   RUN_FILES,
   RUN_FOLDER_FORMAT,
   type RunFile,
   sha256,
 } from './record.ts';
+import { encrypt, type Fingerprints, fingerprintsOf, repeatsEnvironment } from './secret-files.ts';
 
 export interface SavedBundle extends Pick<Bundle, 'text' | 'hash'> {
   readonly file?: string;
+  /** Set if this thread has loaded the config. */
+  readonly module?: string;
+  /** The files with secrets that the config has read in another process. */
+  readonly secretFiles?: readonly string[];
   readonly attachments?: Pick<NonNullable<Bundle['attachments']>, 'of'>;
 }
 
@@ -111,6 +119,29 @@ export function createFolder(parent: string, name: string): string {
   }
 }
 
+interface OwnParts {
+  readonly parts: Readonly<Record<string, string | Uint8Array>>;
+  /** Null if the run has read no file with secrets. */
+  readonly hashes: Fingerprints['hashes'] | null;
+}
+
+/** Returns the files that a replay of the user's system needs, without their secrets. */
+function ownParts(bundle: SavedBundle, plan: Plan, { hash }: RunResult): OwnParts {
+  const attached = bundle.attachments?.of(plan);
+  const secretFiles = new Map([
+    ...(bundle.secretFiles ?? []).map((file) => [file, readFileSync(file)] as const),
+    ...(bundle.module === undefined ? [] : secretFilesReadBy(bundle.module)),
+    ...(attached?.secretFiles ?? []),
+  ]);
+  const prints = secretFiles.size === 0 ? null : fingerprintsOf(secretFiles, hash, bundle.file);
+  const { [REPLIES_FILE]: replies, ...others } = attached?.files ?? {};
+  const parts: Record<string, string | Uint8Array> = { [CONFIG_FILE]: bundle.text, ...others };
+  // Without the replies, a replay starts the real servers.
+  if (replies !== undefined && !repeatsEnvironment(replies, secretFiles))
+    parts[REPLIES_FILE] = prints === null ? replies : encrypt(replies, prints.key);
+  return { parts, hashes: prints?.hashes ?? null };
+}
+
 function writeParts(folder: string, { source, plan, result, bundle }: KeptRun): void {
   const contents: Record<RunFile, string | Uint8Array> = {
     'plan.json': `${JSON.stringify(withFound(plan, result), null, 1)}\n`,
@@ -124,15 +155,14 @@ function writeParts(folder: string, { source, plan, result, bundle }: KeptRun): 
   }
 
   const own = isUsersSystem(plan.workload.kind) ? (bundle ?? null) : null;
-  if (own !== null) {
-    writeFileSync(path.join(folder, CONFIG_FILE), own.text, { flag: 'wx' });
-    files[CONFIG_FILE] = sha256(own.text);
-    for (const [file, bytes] of Object.entries(own.attachments?.of(plan) ?? {})) {
-      writeFileSync(path.join(folder, file), bytes, { flag: 'wx' });
-      files[file] = sha256(bytes);
-    }
+  const { parts, hashes } =
+    own === null ? { parts: {}, hashes: null } : ownParts(own, plan, result);
+  for (const [file, bytes] of Object.entries(parts)) {
+    writeFileSync(path.join(folder, file), bytes, { flag: 'wx' });
+    files[file] = sha256(bytes);
   }
 
+  const sentence = result.sentence ?? result.reason;
   const text = encodeRecord({
     format: RUN_FOLDER_FORMAT,
     identity: buildIdentity(),
@@ -145,7 +175,8 @@ function writeParts(folder: string, { source, plan, result, bundle }: KeptRun): 
     verdict: result.verdict,
     rule: result.rule,
     ...(result.identity && { finding: result.identity }),
-    sentence: result.sentence ?? result.reason,
+    ...(hashes && { secretFiles: hashes }),
+    sentence: sentence && masked(sentence),
     hash: result.hash,
     events: result.events,
     simulatedMicros: result.simulatedMicros,

@@ -12,6 +12,7 @@ import {
   type Scenario,
   scenarioToPlan,
 } from 'seedraft/sim';
+import { masked } from '#support/secrets/masked';
 import { safeName } from '#support/shell';
 import { loadYaml } from '#yaml';
 import { recordFailure } from '../report/record-run.ts';
@@ -52,7 +53,7 @@ export function artifactsOf(
   own: RunOptions['own'],
   sample?: SeedSample,
 ): Artifacts {
-  const story = `Shrunk from ${origin.scenario}, seed ${origin.seed}. It breaks ${result.rule}: ${result.sentence}.`;
+  const story = `Shrunk from ${origin.scenario}, seed ${origin.seed}. It breaks ${result.rule}: ${masked(String(result.sentence))}.`;
   const input = scenarioOf(plan, own, story);
   const scenario = scenarioText(input, plan.seed);
   const parsed = parseScenario(scenario, membersOf(own));

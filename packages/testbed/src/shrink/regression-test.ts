@@ -1,6 +1,8 @@
 /** Generates the regression test for a shrunk failure. The test calls testing/assert-fixed.ts. */
+
 import { isUsersSystem, type Plan, type RunResult, type ScenarioInput } from 'seedraft/sim';
 import { entryFor, identityText } from '#simulator';
+import { masked } from '#support/secrets/masked';
 import { type SeedSample, seedsFor, WANTED_FAILURES } from './seeds.ts';
 
 export interface ShrunkFailure {
@@ -46,7 +48,7 @@ export function regressionTest(failure: ShrunkFailure): string {
   const scenarios = [...runs, ...(original ? [{ name: 'original', ...original }] : [])];
   const title = `${plan.scenario}: ${identityText(result.identity!)} is fixed`;
   const header = [
-    `${result.sentence?.replace(/\.$/, '')}.`,
+    masked(`${result.sentence?.replace(/\.$/, '')}.`),
     `${methodText(failure)}${isOfUser ? ' If you move this file, update its imports.' : ''}`,
   ];
 

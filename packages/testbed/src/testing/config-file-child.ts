@@ -53,6 +53,7 @@ async function tryFile(file: string, wanted: Wanted): Promise<SearchResult | nul
   const { run } = await import('seedraft/sim');
   const { systemOf } = await import('../config/define.ts');
   const { findConfig } = await import('../config/load.ts');
+  const { secretFilesReadBy } = await import('../config/secret-reads.ts');
   const { trappedCallText } = await import('../run-folder/trapped-call.ts');
   const { config, bundle, words } = await findConfig(file);
   const result = run(wanted.plan, { own: systemOf(config, wanted.identity) });
@@ -61,7 +62,9 @@ async function tryFile(file: string, wanted: Wanted): Promise<SearchResult | nul
     const cause = trappedCallText(file, result);
     return cause === null ? null : { cause };
   }
-  return { bundle: { file: bundle!.file, text: bundle!.text, hash: bundle!.hash }, words };
+  const { file: shown, text, hash: configHash, module } = bundle!;
+  const secretFiles = [...secretFilesReadBy(module).keys()];
+  return { bundle: { file: shown, text, hash: configHash, secretFiles }, words };
 }
 
 const wanted = (await json(process.stdin)) as Wanted;

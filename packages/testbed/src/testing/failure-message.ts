@@ -8,6 +8,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { explain, type Model, type Verdict } from 'seedraft/check';
 import type { Diagnosis, RunResult } from 'seedraft/sim';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
+import { masked } from '#support/secrets/masked';
 import { lastEvent } from '../reporters/last-event.ts';
 import { linesOfOutcome } from '../reporters/outcomes.ts';
 import { raceText } from '../reporters/races.ts';
@@ -18,7 +19,7 @@ import { brokenRule } from '../rules.ts';
 export class SimulationFailure extends Error {
   readonly result: RunResult | null;
   constructor(message: string, result: RunResult | null = null) {
-    super(message);
+    super(masked(message));
     this.name = 'SimulationFailure';
     this.result = result;
     // Test runners print an error's enumerable fields, and the counters would bury the message.

@@ -7,6 +7,7 @@ import * as fc from 'fast-check';
 import { checkLinearizability, explain, type Operation } from 'seedraft/check';
 import type { UserDraw, UserSystem } from 'seedraft/sim';
 import { knownEntryOf, MachineFailure, RunFindings, withHandlerLogs } from '#simulator';
+import { masked } from '#support/secrets/masked';
 import { configOf, type MachineConfig, machineSystemOf } from '../config/define.ts';
 import { withTestLimit } from '../endless/in-test.ts';
 import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
@@ -14,6 +15,7 @@ import { runAlone, type SoloStep } from '../machine/replayed/run-alone.ts';
 import { playDrawnSteps } from '../machine/runner/drawn-steps.ts';
 import { RunsWithoutCluster } from '../machine/without-cluster.ts';
 import { SimulationFailure } from './failure-message.ts';
+import { learnSecretsOfTest } from './learn-secrets.ts';
 
 /**
  * One step of a test with `runCommands`: an operation of a client, or a snapshot with a restore.
@@ -75,12 +77,13 @@ export function runCommands(
   config: MachineConfig | DefinitionConfig | AnyDefinition,
   commands: readonly MachineCommand[],
 ): Operation[] {
+  learnSecretsOfTest();
   const user = machineSystemOf(config);
   const limit = { subject: configOf(config), lookAfter: LOOK_AFTER };
   const { known } = limit.subject;
   const ended = withTestLimit(limit, () =>
     withHandlerLogs(
-      (line) => console.log(line),
+      (line) => console.log(masked(line)),
       () => new RunFindings({ known }).during(() => play(user, commands, known)),
     ),
   );

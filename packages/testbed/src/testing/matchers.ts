@@ -2,8 +2,10 @@
  * Matchers for vitest's `expect`. An undecided run or history satisfies neither a matcher nor its
  * `.not`.
  */
+
 import { checkLinearizability, explain, type Model, type Operation } from 'seedraft/check';
 import type { RunResult } from 'seedraft/sim';
+import { masked } from '#support/secrets/masked';
 import { describeAndSave } from './failure-message.ts';
 import { runningTest } from './vitest-state.ts';
 
@@ -53,7 +55,7 @@ export const matchers = {
   toBeLinearizable(this: MatcherState, history: readonly Operation[], model: Model): Matched {
     const verdict = checkLinearizability(history, model);
     const pass = verdict.verdict === 'unknown' ? this.isNot === true : verdict.verdict === 'ok';
-    return { pass, message: () => explain(verdict, model) };
+    return { pass, message: () => masked(explain(verdict, model)) };
   },
 } as const;
 

@@ -16,6 +16,7 @@ import {
 import { knownEntryOf, searchPlan, withFound } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { UsageError } from '#support/exit-codes';
+import { masked } from '#support/secrets/masked';
 import { exercisedBy } from '../campaign/exercised.ts';
 import { parseSeeds, type SeedRange, seedsIn, seedText } from '../campaign/seeds.ts';
 import { isFailure, isFinding, type UnitResult } from '../campaign/unit.ts';
@@ -38,6 +39,7 @@ import { untestedText } from '../reporters/untested.ts';
 import { loadScenario, sourcesOf } from '../scenarios.ts';
 import { Evidence, type FailedRun } from './evidence.ts';
 import { assertPass, type FailureDetails, SimulationFailure } from './failure-message.ts';
+import { learnSecretsOfTest } from './learn-secrets.ts';
 
 export interface ScenarioRunOptions {
   /**
@@ -139,6 +141,7 @@ export function scenarioRuns(
   { seeds, root = '', config: tested, failOnUntested, out = 'runs', timeout }: ScenarioRunOptions,
   wanted?: FindingIdentity,
 ): readonly ScenarioRuns[] {
+  learnSecretsOfTest();
   const config = configOf(tested);
   return sourcesOf(scenario, config).map((source) => {
     const { file } = source;
@@ -223,7 +226,7 @@ interface Ran extends FailedRun {
 
 function runSeed(scenario: Scenario, seed: string, own: RunOptions['own']): Ran {
   const options = planOptionsOf(own);
-  const debugging = options.own ? { onLog: (line: string) => console.log(line) } : {};
+  const debugging = options.own ? { onLog: (line: string) => console.log(masked(line)) } : {};
   const search = searchPlan(scenario, seed, options);
   const searched = search && run(search, { own });
   if (searched !== null && searched.verdict !== 'pass') {

@@ -1,6 +1,8 @@
 /** Runs one scenario in this process, for tests. */
+
 import { type RunResult, run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
 import { NO_SUCCESS, withFound } from '#simulator';
+import { masked } from '#support/secrets/masked';
 import { withUntested } from '../campaign/exercised.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
 import type { JudgedResult } from '../campaign/untested.ts';
@@ -11,6 +13,7 @@ import { runWithStory } from '../reporters/recent-events.ts';
 import { loadScenario, sourcesOf } from '../scenarios.ts';
 import { Evidence, type FailedRun } from './evidence.ts';
 import { type LaterDetails, rememberDetails } from './failure-message.ts';
+import { learnSecretsOfTest } from './learn-secrets.ts';
 
 /**
  * Runs one scenario with one seed in this process, and returns the result. The same arguments
@@ -31,6 +34,7 @@ export function simulate(
   scenario: string | ScenarioInput,
   seed: string | number,
 ): JudgedResult {
+  learnSecretsOfTest();
   const config = configOf(tested);
   const [source] = sourcesOf(scenario, config);
   const parsed = loadScenario(source!);
@@ -38,7 +42,7 @@ export function simulate(
   const ended = run(plan, {
     own: systemOf(config),
     record: { history: true, choices: true },
-    debugging: { onLog: (line) => console.log(line) },
+    debugging: { onLog: (line) => console.log(masked(line)) },
   });
   const result = withConfigProblem(ended, config);
   const { choices: _, ...judged } = withUntested(parsed, plan, result);

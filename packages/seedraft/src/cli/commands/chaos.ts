@@ -2,6 +2,7 @@
  * `seedraft chaos`: runs a cluster of real processes with faults and a workload, and checks the
  * history.
  */
+
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
@@ -25,6 +26,7 @@ import { UserMistake } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { didYouMean } from '#support/nearest-names';
+import { learnWhileLoading } from '#support/secrets/learn';
 import { shownPath } from '#support/shell';
 import { wholeNumber } from '#support/whole-number';
 import {
@@ -39,7 +41,7 @@ import { columns } from '#testbed/exports/terminal';
 import { statusLine } from '#testbed/reporters/status-line';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
-import { note, out } from '../output.ts';
+import { note, out, outObject } from '../output.ts';
 import { givenMachine, type MachineFlag } from '../shared/machine-flag.ts';
 import { parseTime } from '../shared/time.ts';
 
@@ -121,7 +123,7 @@ interface ChaosInput {
 async function chaos(names: readonly string[], flags: ChaosFlags): Promise<number> {
   const seed = flags.seed ?? randomBytes(4).toString('hex');
   if (seed === '') throw new UsageError('--seed: give some text, such as --seed 1.');
-  const loaded = await givenMachine(flags);
+  const loaded = await learnWhileLoading(flags.machine ?? '.', () => givenMachine(flags));
   const inputs =
     names.length === 0
       ? [randomRun(seed, flags, loaded?.form === 'tables')]
@@ -145,7 +147,7 @@ async function chaos(names: readonly string[], flags: ChaosFlags): Promise<numbe
     return done;
   });
 
-  if (flags.json) out(JSON.stringify(combinedJson(reports)));
+  if (flags.json) outObject(combinedJson(reports));
   return worstExitCode(reports);
 }
 

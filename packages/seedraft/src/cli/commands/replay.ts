@@ -8,7 +8,7 @@ import { withEveryCheck } from '#simulator';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';
 import { wholeNumber } from '#support/whole-number';
-import { findConfig, subjectOf, systemOf } from '#testbed/exports/config';
+import { subjectOf, systemOf } from '#testbed/exports/config';
 import { agreementOf, recordFailure, runJson, runText } from '#testbed/exports/reports';
 import {
   CONFIG_FILE,
@@ -23,6 +23,7 @@ import { out, outObject } from '../output.ts';
 import { awaitDebugger, isInDebugger } from '../shared/debugging.ts';
 import { followRun } from '../shared/follow-run.ts';
 import { addScenarioFlags, addVerboseFlag, type ScenarioFlags } from '../shared/scenario-flags.ts';
+import { configForRun } from '../shared/select-run.ts';
 import { assertNoMistake, verdictExit } from './run.ts';
 
 interface ReplayFlags extends ScenarioFlags {
@@ -61,7 +62,7 @@ function breakpointOf(text: string | undefined, { plan, record }: RunFolder): nu
 }
 
 async function replay(path: string, flags: ReplayFlags): Promise<number> {
-  const activeConfig = await findConfig(flags.config);
+  const activeConfig = await configForRun(path, flags.config, 'replay');
   const { config, bundle, words } = activeConfig;
   const kept = readRunFolder(path, bundle);
 

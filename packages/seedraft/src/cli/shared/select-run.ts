@@ -5,8 +5,9 @@ import path from 'node:path';
 import { type FindingIdentity, type Plan, type RunResult, run } from 'seedraft/sim';
 import { sanitizeBlock } from '#support/escape';
 import { UsageError } from '#support/exit-codes';
-import { type ActiveConfig, findConfig, systemOf } from '#testbed/exports/config';
+import { type ActiveConfig, activate, locateConfig, systemOf } from '#testbed/exports/config';
 import {
+  assertSameSecrets,
   configNeeded,
   lacksConfig,
   RECORD_FILE,
@@ -42,13 +43,28 @@ export interface SelectedRun {
   readonly recordedElsewhere: RecordedRun | null;
 }
 
+/** Loads the config for a run. If that fails, a `.env` that the run needs is the likely cause. */
+export async function configForRun(
+  name: string,
+  given: ScenarioFlags['config'],
+  command: string,
+): Promise<ActiveConfig> {
+  const located = await locateConfig(given);
+  try {
+    return await activate(located);
+  } catch (error) {
+    assertSameSecrets(name, located.bundle, command);
+    throw error;
+  }
+}
+
 /** Resolves the <run> argument of a command. Throws UsageError. */
 export async function selectRun(
   name: string,
   { seed, config }: SelectRunFlags,
   command: 'explain' | 'report' | 'shrink',
 ): Promise<SelectedRun> {
-  const activeConfig = await findConfig(config);
+  const activeConfig = await configForRun(name, config, command);
   if (existsSync(path.join(name, RECORD_FILE))) {
     if (seed !== undefined) {
       throw new UsageError('--seed is for scenarios; a run folder has its own.');

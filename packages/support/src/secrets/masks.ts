@@ -1,0 +1,120 @@
+/** Replaces secrets in a text with the names of their variables: `<STRIPE_KEY>`. */
+
+/** A shorter value, such as `3000` or `production`, also occurs by chance. */
+export const MIN_LENGTH = 12;
+
+/** One way in which a secret may be written. */
+export interface Spelling {
+  readonly name: string;
+  readonly text: string;
+  /** True for a URL, whose scheme and host are no secret on their own. */
+  readonly isOnlyWhole: boolean;
+}
+
+interface Position {
+  readonly spelling: Spelling;
+  readonly offset: number;
+}
+
+interface Found {
+  readonly name: string;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** A part of a secret that is this long is masked, even if the part consists of words. */
+const LONG_PART = 24;
+/** What a preview has left of a secret is masked from this length on. */
+const MIN_REMAINDER = 4;
+/** Where a preview has left something out. */
+const CUT = /['"]? ?(?:…|\.\.\.) ?['"]?/g;
+
+const looksRandom = (part: string): boolean =>
+  /\d/.test(part) && /[a-z]/i.test(part) && !/\s/.test(part);
+
+/** A cheap hash of the text from `at` on, which rules most positions out. */
+const slotAt = (text: string, at: number): number =>
+  ((text.charCodeAt(at) << 9) ^ (text.charCodeAt(at + 5) << 5) ^ text.charCodeAt(at + 11)) & 0xffff;
+
+export class Masks {
+  readonly #texts = new Set<string>();
+  /** The names of the secrets, by their short beginnings and by their short ends. */
+  readonly #heads = new Map<string, string>();
+  readonly #tails = new Map<string, string>();
+  /** Where each sequence of `MIN_LENGTH` characters occurs in the spellings. */
+  readonly #positions = new Map<string, Position[]>();
+  readonly #usedSlots = new Uint8Array(0x10000);
+
+  constructor(spellings: readonly Spelling[] = []) {
+    this.add(spellings);
+  }
+
+  add(spellings: readonly Spelling[]): void {
+    for (const spelling of spellings) {
+      const { name, text, isOnlyWhole } = spelling;
+      if (text.length < MIN_LENGTH || this.#texts.has(text)) continue;
+      this.#texts.add(text);
+      for (let length = MIN_REMAINDER; length < LONG_PART && !isOnlyWhole; length += 1) {
+        this.#heads.set(text.slice(0, length), name);
+        this.#tails.set(text.slice(-length), name);
+      }
+      for (let offset = 0; offset <= (isOnlyWhole ? 0 : text.length - MIN_LENGTH); offset += 1) {
+        const key = text.slice(offset, offset + MIN_LENGTH);
+        if (!this.#positions.has(key)) this.#positions.set(key, []);
+        this.#positions.get(key)!.push({ spelling, offset });
+        this.#usedSlots[slotAt(key, 0)] = 1;
+      }
+    }
+  }
+
+  occursIn(text: string): boolean {
+    return this.#occurrences(text).length > 0;
+  }
+
+  apply(text: string): string {
+    const found = [...this.#occurrences(text), ...this.#remainders(text)];
+    let [result, done] = ['', 0];
+    for (const { name, from, to } of found.sort((a, b) => a.from - b.from || b.to - a.to)) {
+      if (to <= done) continue;
+      result += `${text.slice(done, Math.max(done, from))}<${name}>`;
+      done = to;
+    }
+    return result + text.slice(done);
+  }
+
+  /** Finds whole secrets, and parts that cannot be ordinary words. */
+  #occurrences(text: string): Found[] {
+    const found: Found[] = [];
+    for (let from = 0; from + MIN_LENGTH <= text.length; from += 1) {
+      if (this.#usedSlots[slotAt(text, from)] === 0) continue;
+      const positions = this.#positions.get(text.slice(from, from + MIN_LENGTH)) ?? [];
+      for (const { spelling, offset } of positions) {
+        const { name, text: secret, isOnlyWhole } = spelling;
+        // The part began earlier, and has been judged there.
+        if (offset > 0 && text[from - 1] === secret[offset - 1]) continue;
+        let length = MIN_LENGTH;
+        while (offset + length < secret.length && text[from + length] === secret[offset + length])
+          length += 1;
+        const isTelling = length >= LONG_PART || looksRandom(text.slice(from, from + length));
+        if (length === secret.length || (isTelling && !isOnlyWhole))
+          found.push({ name, from, to: from + length });
+      }
+    }
+    return found;
+  }
+
+  /** Finds the beginning of a secret before a cut, and the end of a secret after a cut. */
+  #remainders(text: string): Found[] {
+    const found: Found[] = [];
+    for (const { 0: cut, index: before } of text.matchAll(CUT)) {
+      const after = before + cut.length;
+      for (let length = MIN_REMAINDER; length < LONG_PART; length += 1) {
+        const head = this.#heads.get(text.slice(Math.max(0, before - length), before));
+        if (head && length <= before) found.push({ name: head, from: before - length, to: before });
+        const tail = this.#tails.get(text.slice(after, after + length));
+        if (tail) found.push({ name: tail, from: after, to: after + length });
+      }
+    }
+    return found;
+  }
+}

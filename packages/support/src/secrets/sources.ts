@@ -1,0 +1,59 @@
+/** Decides which files and which variables of the environment hold secrets. */
+import path from 'node:path';
+import { parseEnvFile } from '../env-file.ts';
+import { markedEncoding } from '../read-text.ts';
+import { passwordIn, type Secret } from './spellings.ts';
+
+const ENV_FILE = /^\.env([._-].*|rc)?$|\.env$/i;
+/** Such a file is committed, and shows which variables to set. */
+const EXAMPLE = /(^|[._-])(example|sample|template|dist)([._-]|$)/i;
+const LOGIN_FILE = /^\.(npmrc|netrc|pgpass)$|\.(p12|pfx)$/i;
+/** In JSON, as in the key of a service account, the line breaks are escaped. */
+const PRIVATE_KEY = /PRIVATE KEY-----((?:[\w\s+/=:,\\]|-(?!-)){60,})-----END /g;
+const CREDENTIAL_NAME = /(SECRET|TOKEN|PASS(WORD|WD|PHRASE)?|(^|_|API)KEY|CREDENTIALS|_DSN)$/i;
+
+export function isEnvFile(file: string): boolean {
+  const name = path.basename(file);
+  return ENV_FILE.test(name) && !EXAMPLE.test(name);
+}
+
+export const isLoginFile = (file: string): boolean => LOGIN_FILE.test(path.basename(file));
+
+/** Parsers disagree about a line that is no plain assignment, so all after its name counts. */
+export function variablesIn(file: string, bytes: Uint8Array): Secret[] {
+  const { entries, invalid } = parseEnvFile(new TextDecoder(markedEncoding(bytes)).decode(bytes));
+  return [
+    ...entries.map(([name, value]) => ({ name, value })),
+    // For a shell and for Docker, a `#` within a word begins no comment.
+    ...entries.flatMap(([name, , written]) => {
+      const [value] = /^[^\s'"`#]+#\S+/.exec(written) ?? [];
+      return value === undefined ? [] : { name, value };
+    }),
+    ...invalid.map(({ line, text }) => ({
+      name: `${path.basename(file)}:${line}`,
+      value: text.replace(/^[^=]*?(=|: )/, '').trim(),
+    })),
+  ];
+}
+
+export function privateKeysIn(file: string, bytes: Buffer): Secret[] {
+  if (!bytes.includes('PRIVATE KEY-----')) return [];
+  const name = path.basename(file);
+  return [...bytes.toString().matchAll(PRIVATE_KEY)].map(([, key]) => ({
+    name,
+    value: key!.replaceAll('\\n', '\n').trim(),
+  }));
+}
+
+/** Returns the variables whose names promise a secret, and the passwords in URLs. */
+export function credentialsAmong(variables: readonly Secret[]): Secret[] {
+  return variables.flatMap(({ name, value }) => {
+    // Some of these variables name the file that has the secret.
+    if (CREDENTIAL_NAME.test(name) && !/^[./].*\.\w{2,4}$/.test(value)) return { name, value };
+    const password = passwordIn(value);
+    return password ? { name, value: password } : [];
+  });
+}
+
+export const credentialsOfEnvironment = (): Secret[] =>
+  credentialsAmong(Object.entries(process.env).map(([name, value = '']) => ({ name, value })));

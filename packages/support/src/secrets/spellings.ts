@@ -1,0 +1,62 @@
+/** Lists the ways in which programs send and print a secret. */
+import { unescape as percentDecoded } from 'node:querystring';
+import { MIN_LENGTH, type Spelling } from './masks.ts';
+
+export interface Secret {
+  /** The variable, or else the file, that a mask names. */
+  readonly name: string;
+  readonly value: string;
+}
+
+/** `URL` refuses the several hosts of a database's URL, and changes how a password is written. */
+const URL_PARTS = /^[a-z][a-z\d+.:-]*:\/\/(?:([^:/@]*)(?::(.*))?@)?[^/?#]*(.*)$/is;
+
+/** The password of a URL as it is written there, or undefined. */
+export const passwordIn = (value: string): string | undefined => URL_PARTS.exec(value)?.[2];
+
+export function spellingsOf({ name, value }: Secret): Spelling[] {
+  const spell = (text: string, isOnlyWhole: boolean): Spelling[] =>
+    text.length < MIN_LENGTH
+      ? []
+      : encodingsOf(text).map((one) => ({ name, text: one, isOnlyWhole }));
+  const [url, user = '', password, rest = ''] = URL_PARTS.exec(value) ?? [];
+  if (url === undefined) return spell(value, false);
+
+  // A client sends the parts of a URL separately. The path of a webhook is its secret.
+  const parts = [password ?? user, rest, ...rest.split(/[?&][^=&]*=/)];
+  return [
+    ...spell(url, true),
+    ...parts.flatMap((part) => [...spell(part, false), ...spell(percentDecoded(part), false)]),
+    // Beside its user, even a short password can be recognised.
+    ...(password ? spell(`//${user}:${password}@`, true) : []),
+  ];
+}
+
+const jsonEscaped = (text: string): string => JSON.stringify(text).slice(1, -1);
+
+function encodingsOf(text: string): string[] {
+  const bytes = Buffer.from(text);
+  const asLatin1 = bytes.toString('latin1');
+  const all = [
+    text,
+    jsonEscaped(text),
+    jsonEscaped(jsonEscaped(text)),
+    encodeURIComponent(bytes.toString()),
+    encodeURI(bytes.toString()),
+    new URLSearchParams({ '': text }).toString().slice(1),
+    asLatin1,
+    // As in the preview of a network message.
+    asLatin1.replace(/[^ -~]+/g, ' '),
+    bytes.toString('hex'),
+    ...base64Of(bytes),
+  ];
+  return [...new Set(all)];
+}
+
+/** Within a longer text, such as `user:password`, a secret may begin at three offsets. */
+function base64Of(bytes: Buffer): string[] {
+  return [0, 1, 2].flatMap((skipped) => {
+    const groups = bytes.subarray(skipped, bytes.length - ((bytes.length - skipped) % 3));
+    return [groups.toString('base64'), groups.toString('base64url')];
+  });
+}

@@ -1,0 +1,57 @@
+/** A project that notices which of the files that programs read hold secrets, and saves none. */
+import { Project, type SavedProject } from '#programs/config';
+import {
+  isOfPackage,
+  learnedCredentials,
+  learnFile,
+  type SecretFiles,
+} from '#support/secrets/learn';
+import { MIN_LENGTH } from '#support/secrets/masks';
+import { isEnvFile } from '#support/secrets/sources';
+
+export class GuardedProject extends Project {
+  /** The files that programs know as `.env`, although the project has them under another name. */
+  readonly envFiles = new Set<string>();
+  /** For each file that was read, whether its kind holds secrets. */
+  readonly #isSecret = new Map<string, boolean>();
+
+  override stat(path: string): ReturnType<Project['stat']> {
+    const entry = super.stat(path);
+    if (entry?.target !== undefined && isEnvFile(path)) {
+      // Programs may have read the target under its own name before.
+      if (!this.envFiles.has(entry.target)) this.#isSecret.delete(entry.target);
+      this.envFiles.add(entry.target);
+    }
+    return entry;
+  }
+
+  override read(path: string): Buffer {
+    const bytes = super.read(path);
+    if (!this.#isSecret.has(path)) {
+      const isEnv = isEnvFile(path) || this.envFiles.has(path);
+      this.#isSecret.set(path, learnFile(this.realPath(path)!, bytes, isEnv));
+    }
+    return bytes;
+  }
+
+  /** Divides what was read into the part that a run folder may keep, and the files with secrets. */
+  divide(): { readonly saved: SavedProject; readonly secretFiles: SecretFiles } {
+    const { entries, folders, files } = this.save();
+    const credentials = learnedCredentials().filter(({ value }) => value.length >= MIN_LENGTH);
+    const holdsSecret = (path: string): boolean => {
+      const bytes = this.read(path);
+      if (this.#isSecret.get(path)) return true;
+      // A bundler may have written a variable's value into the code.
+      const isOwn = !isOfPackage(this.realPath(path)!);
+      return isOwn && credentials.some(({ value }) => bytes.includes(value));
+    };
+    const secret = new Set(Object.keys(files).filter(holdsSecret));
+    const others = <T>(all: Readonly<Record<string, T>>): Record<string, T> =>
+      Object.fromEntries(Object.entries(all).filter(([path]) => !secret.has(path)));
+    return {
+      // An entry has the size of its file, which tells the length of a password.
+      saved: { entries: others(entries), folders, files: others(files) },
+      secretFiles: new Map([...secret].map((path) => [this.realPath(path)!, this.read(path)])),
+    };
+  }
+}

@@ -1,0 +1,75 @@
+/** Proves: a secret is masked however it is written, and ordinary text stays as it is. */
+import { createHash } from 'node:crypto';
+import { expect, test } from 'vitest';
+import { learnFile } from '../../packages/support/src/secrets/learn.ts';
+import { masked, maskedValue } from '../../packages/support/src/secrets/masked.ts';
+import { isEnvFile } from '../../packages/support/src/secrets/sources.ts';
+
+const KEY = 'sk_live_4eC39HqLy/jWDar+jtT1zdp7dc';
+const PHRASE = 'the "operation" failed für\\now';
+
+learnFile(
+  '/nowhere/.env',
+  Buffer.from(`KEY=${KEY}
+    PHRASE='${PHRASE}'
+    SHORT=production
+    DB=postgres://shop:p%40ssw0rd-of-shop@localhost:5432/shop
+    CACHE=redis://default:tiny@cache:6379
+    HOOK=https://hooks.example.com/services/T0123/B0456/abcDEF789
+    APP=my-little-shop`),
+);
+
+test.for([
+  [`Bearer ${KEY}.`, 'Bearer <KEY>.'],
+  [JSON.stringify(PHRASE), '"<PHRASE>"'],
+  [JSON.stringify(JSON.stringify(PHRASE)), '"\\"<PHRASE>\\""'],
+  [`?a=${encodeURIComponent(PHRASE)}&b`, '?a=<PHRASE>&b'],
+  [`${new URLSearchParams({ a: PHRASE })}`, 'a=<PHRASE>'],
+  [Buffer.from(KEY).toString('hex'), '<KEY>'],
+  [`Basic ${btoa(`user:${KEY}`)}`, 'Basic dXNlcjpz<KEY>'],
+  [`got ${KEY.slice(0, 6)}…`, 'got <KEY>…'],
+  [`${KEY.slice(0, 9)} … ${KEY.slice(-5)}"`, '<KEY> … <KEY>"'],
+  [`"${KEY.slice(0, 10)}"... is not valid JSON`, '"<KEY>"... is not valid JSON'],
+  [`(${KEY.slice(9, 22)})`, '(<KEY>)'],
+  ['postgres://shop:p%40ssw0rd-of-shop@localhost:5432/shop', '<DB>'],
+  ['password p@ssw0rd-of-shop refused', 'password <DB> refused'],
+  ['redis://default:tiny@other', 'redis:<CACHE>other'],
+  ['POST /services/T0123/B0456/abcDEF789', 'POST <HOOK>'],
+])('%s is masked', ([text, shown]) => expect(masked(text)).toBe(shown));
+
+test.for([
+  'NODE_ENV is production',
+  'connect ECONNREFUSED localhost:5432',
+  'the "operation" succeeded',
+  'Replay it: npx seedraft replay runs/a-seed-1 --config apps/my-little-shop/seedraft.config.ts',
+])('%s stays', (text) => expect(masked(text)).toBe(text));
+
+test('keys, items and bytes of a value are masked in a copy', () => {
+  const value = { [KEY]: [KEY, 1, null, new TextEncoder().encode(KEY)] };
+  expect(maskedValue(value)).toEqual({
+    '<KEY>': ['<KEY>', 1, null, new TextEncoder().encode('<KEY>')],
+  });
+  expect(value[KEY][0]).toBe(KEY);
+});
+
+test.for([
+  ['\ufeffA=VALUE\r\nB=1\r\n', 'utf8'],
+  ['\ufeffA=VALUE\r\n', 'utf16le'],
+  ['stray\nexport A = "VALUE" # note', 'utf8'],
+  ["B=1\rA='VALUE'\r", 'utf8'],
+  ['A="first line\nVALUE"', 'utf8'],
+  ['A: VALUE', 'utf8'],
+  ['A=x#VALUE', 'utf8'],
+] as const)('the value in %j (%s) is masked', ([text, encoding]) => {
+  const value = createHash('sha1')
+    .update(text + encoding)
+    .digest('hex');
+  learnFile('/nowhere/.env', Buffer.from(text.replace('VALUE', value), encoding));
+  expect(masked(value)).toMatch(/^<(A|\.env:1)>$/);
+});
+
+test('an example is no file with secrets', () => {
+  const secret = ['.env', 'api/.env.production.local', 'prod.env', '.envrc'];
+  const others = ['.env.example', '.env.local.sample', 'env.js', '.environment'];
+  expect([...secret, ...others].filter(isEnvFile)).toEqual(secret);
+});
