@@ -85,8 +85,14 @@ test('no command prints or keeps a secret of a .env that only a program reads', 
       'api/.env.local': `API_KEY=${secret('fuzz').repeat(8)}\n`,
     },
     `app: program('./app.js')`,
+    `if (process.env.CI_TOKEN) console.log(process.env.CI_TOKEN);`,
   );
-  const env = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: 'runs/summary.md', COLUMNS: '40' };
+  const env = {
+    GITHUB_ACTIONS: 'true',
+    GITHUB_STEP_SUMMARY: 'runs/summary.md',
+    COLUMNS: '40',
+    CI_TOKEN: secret('printed'),
+  };
   const fuzz = 'fuzz --seeds 2 --workers 2 --verbose --junit junit.xml --results results.ndjson';
   // In a new process, only the thread of the programs sees the file.
   expect(await seedraft(folder, fuzz, env, runSeedraft)).toEqual(failing('::error.*<API_KEY>'));

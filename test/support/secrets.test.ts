@@ -41,6 +41,7 @@ test.for([
   'NODE_ENV is production',
   'connect ECONNREFUSED localhost:5432',
   'the "operation" succeeded',
+  'npx seedraft replay runs/a-seed-1 \\\n  --config my-little-shop.ts',
   'Replay it: npx seedraft replay runs/a-seed-1 --config apps/my-little-shop/seedraft.config.ts',
 ])('%s stays', (text) => expect(masked(text)).toBe(text));
 

@@ -4,12 +4,12 @@
  * reports) are kept after a failure, or on request.
  */
 
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { type HistoryEvent, printHistory } from 'seedraft/check';
 import type { Plan } from 'seedraft/sim';
 import { UsageError } from '#support/exit-codes';
-import { maskedValue } from '#support/secrets/masked';
+import { hasSecret, maskedValue } from '#support/secrets/masked';
 import { writeProblem } from '#support/write-problem';
 import { createFolder, runFolderName } from '#testbed/exports/runs';
 import { splitHistory } from './check.ts';
@@ -67,6 +67,16 @@ export class ChaosFolder {
   dropEvidence(): void {
     rmSync(this.logs, { recursive: true, force: true });
     if (this.#ownsData) rmSync(this.data, { recursive: true, force: true });
+  }
+
+  /** Deletes the members' data if it is in this folder and holds a secret. Returns whether it did. */
+  dropSecretData(): boolean {
+    if (!this.#ownsData) return false;
+    const holdsSecret = readdirSync(this.data, { recursive: true, withFileTypes: true }).some(
+      (one) => one.isFile() && hasSecret(readFileSync(path.join(one.parentPath, one.name))),
+    );
+    if (holdsSecret) rmSync(this.data, { recursive: true, force: true });
+    return holdsSecret;
   }
 
   #write(name: string, text: string): void {

@@ -3,10 +3,12 @@
  * to stdout, this is reported once on stderr. The verdict stays, but a command that would have
  * succeeded ends with an error.
  */
+
 import { fstatSync, writeFileSync } from 'node:fs';
 import pc from 'picocolors';
 import { sanitize, sanitizeJson } from '#support/escape';
 import { EXIT } from '#support/exit-codes';
+import { maskedValue } from '#support/secrets/masked';
 import { writeProblem } from '#support/write-problem';
 import { terminalWidth, wrap } from '#testbed/exports/terminal';
 
@@ -66,8 +68,18 @@ function onOutputError(error: NodeJS.ErrnoException): void {
   warn(`standard output ${writeProblem(error)}. The exit code says how it ended.`);
 }
 
-/** Ensures that the exit code is right, whatever happens to the output. */
+/** Tested code may print by itself, as a config does while it loads. */
+function maskWrites(stream: NodeJS.WriteStream): void {
+  stream.write = new Proxy(stream.write.bind(stream), {
+    apply: (write, _, [chunk, ...rest]: unknown[]): unknown =>
+      Reflect.apply(write, stream, [maskedValue(chunk), ...rest]),
+  });
+}
+
+/** Keeps secrets out of the output, and the exit code right whatever happens to the output. */
 export function guardOutput(): void {
+  maskWrites(process.stdout);
+  maskWrites(process.stderr);
   process.stdout.on('error', onOutputError);
   // Errors of stderr cannot be reported.
   process.stderr.on('error', () => {});

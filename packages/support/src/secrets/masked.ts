@@ -6,7 +6,7 @@ import type { Masks } from './masks.ts';
 
 /** A command must work as it is printed, even if a folder has the same name as a database. */
 const COMMAND =
-  /(\bseedraft (?:run|replay|explain|report|shrink|races|fuzz|chaos|check)(?: [\w./:+@-]+)+)/;
+  /(\bseedraft (?:run|replay|explain|report|shrink|races|fuzz|chaos|check)(?: (?:\\\n +)?[\w./:+@-]+)+)/;
 
 let currentMasks: () => Masks | null = () => null;
 
@@ -24,6 +24,9 @@ export function masked(text: string): string {
   const masks = currentMasks();
   return masks === null ? text : maskedWith(masks, text);
 }
+
+export const hasSecret = (bytes: Buffer): boolean =>
+  currentMasks()?.occursIn(bytes.toString('latin1')) === true;
 
 /** Masks each text in a value that is going to be written as JSON. The value stays unchanged. */
 export function maskedValue<T>(value: T): T {

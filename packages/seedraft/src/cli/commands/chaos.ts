@@ -189,6 +189,10 @@ async function execute(
   const report = { scenario, seed, result, folder: shownPath(folder.path), histories, machine };
   folder.writeEnd(chaosJson(report), result.story);
   if (result.verdict === 'pass' && !flags.save) folder.dropEvidence();
+  else if (folder.dropSecretData())
+    note(
+      "The members' data holds a secret, so it is not kept. To keep it outside of the run folder, add --data chaos-data.",
+    );
   return report;
 }
 
