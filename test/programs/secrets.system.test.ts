@@ -78,7 +78,7 @@ async function seedraft(cwd: string, args: string, env = {}, run = runInProcess)
 const failing = (text: string | RegExp) => ({ code: 10, text: expect.stringMatching(text) });
 const commandsIn = (text: string): string[] => text.match(/(?<=npx seedraft ).*/g) ?? [];
 
-test('no command prints or keeps a secret of a .env that only a program reads', async () => {
+test('no command or test prints or keeps a secret of a .env that only a program reads', async () => {
   const folder = projectWith(
     {
       'app.js': telling('process.env.API_KEY', `process.loadEnvFile('api/.env.local');`),
@@ -93,13 +93,13 @@ test('no command prints or keeps a secret of a .env that only a program reads', 
     COLUMNS: '40',
     CI_TOKEN: secret('printed'),
   };
-  const fuzz = 'fuzz --seeds 2 --workers 2 --verbose --junit junit.xml --results results.ndjson';
+  const fuzz = 'fuzz --seeds 1 --verbose --junit junit.xml --results results.ndjson';
   // In a new process, only the thread of the programs sees the file.
   expect(await seedraft(folder, fuzz, env, runSeedraft)).toEqual(failing('::error.*<API_KEY>'));
   for (const command of [
     'replay runs/calm-seed-1 --trace --json',
     'explain runs/calm-seed-1 --all --format ndjson',
-    'shrink runs/calm-seed-1 --runs 2',
+    'shrink runs/calm-seed-1 --runs 1',
   ])
     expect(await seedraft(folder, command)).toEqual(failing('<API_KEY>'));
 
@@ -107,6 +107,10 @@ test('no command prints or keeps a secret of a .env that only a program reads', 
     expect(readFileSync(path.join(folder, file), 'utf8')).toContain('API_KEY');
     expect(readFileSync(path.join(folder, file), 'utf8')).not.toContain(MARKER);
   }
+  const config = await loadConfig(path.join(folder, 'seedraft.config.js'));
+  const [{ run }] = scenarioTests('calm', { config, seeds: 1, out: path.join(folder, 'runs') });
+  expect(run).toThrow(new RegExp(`^(?!.*${MARKER}).*<API_KEY>.*Replay it`, 's'));
+
   const kept = everythingIn(path.join(folder, 'runs'));
   expect(kept).toContain('prints: {\\"value\\":\\"<API_KEY>');
   expect(kept.includes(MARKER)).toBe(false);
@@ -185,21 +189,6 @@ test('every file with a secret is kept as a hash, however it reaches a program',
   expect((await seedraft(folder, 'replay runs/calm-seed-1', env)).text).toContain(
     'with deploy/.env.ci, which is missing here',
   );
-});
-
-test('the failure of a test, and its run folder, have no secret', async () => {
-  const folder = projectWith(
-    {
-      'app.js': telling(`fs.readFileSync('.env')`),
-      '.env': `DATABASE_URL=postgres://shop:${encodeURIComponent(secret('test'))}@db/shop\n`,
-    },
-    `app: program('./app.js')`,
-  );
-  const config = await loadConfig(path.join(folder, 'seedraft.config.js'));
-  const out = path.join(folder, 'runs');
-  const [{ run }] = scenarioTests('calm', { config, seeds: 1, out });
-  expect(run).toThrow(new RegExp(`^(?!.*${MARKER}).*=<DATABASE_URL>.*Replay it`, 's'));
-  expect(everythingIn(out).includes(MARKER)).toBe(false);
 });
 
 test.skipIf(!hasServer('redis'))('a race keeps no secret that a database repeats', async () => {

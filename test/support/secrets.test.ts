@@ -60,6 +60,7 @@ test.for([
   ["B=1\rA='VALUE'\r", 'utf8'],
   ['A="first line\nVALUE"', 'utf8'],
   ['A: VALUE', 'utf8'],
+  ['"A": "VALUE",', 'utf8'],
   ['A=x#VALUE', 'utf8'],
 ] as const)('the value in %j (%s) is masked', ([text, encoding]) => {
   const value = createHash('sha1')

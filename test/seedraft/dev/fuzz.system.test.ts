@@ -26,7 +26,7 @@ test('a save gets a verdict, and a finding has its calls and a command that repe
   // At 50 ms for each call of this query, a whole seed would take minutes.
   const slow = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50) && GREETING';
   dev.edit('() => GREETING', `() => ${slow}`);
-  dev.write('.env', 'WORD=hello');
+  dev.write('.env', 'WORD=hello\nKEY=a-secret-of-the-project');
   dev.write(
     'words.ts',
     "process.send?.('ready'); export const GREETING = process.env.WORD.trim();",
@@ -42,8 +42,8 @@ test('a save gets a verdict, and a finding has its calls and a command that repe
   );
   await dev.printed(/cannot run.*rules/);
   for (const name of ['first', 'second']) {
-    dev.write('rules.ts', `export default { ${name}: () => false };`);
-    await dev.printed(new RegExp(`fuzz: FAIL.*${name}`));
+    dev.write('rules.ts', `export default { ['${name} ' + process.env.KEY]: () => false };`);
+    await dev.printed(new RegExp(`fuzz: FAIL.*${name} <KEY>`));
   }
   dev.write('rules.ts', 'export default {};');
   const [finding, line] = await dev.save(

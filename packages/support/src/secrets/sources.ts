@@ -31,7 +31,7 @@ export function variablesIn(file: string, bytes: Uint8Array): Secret[] {
     }),
     ...invalid.map(({ line, text }) => ({
       name: `${path.basename(file)}:${line}`,
-      value: text.replace(/^[^=]*?(=|: )/, '').trim(),
+      value: text.replace(/^[^=]*?(=|: )[\s'"]*|[\s'",]*$/g, ''),
     })),
   ];
 }
