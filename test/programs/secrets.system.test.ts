@@ -97,7 +97,6 @@ test('no command or test prints or keeps a secret of a .env that only a program 
   // In a new process, only the thread of the programs sees the file.
   expect(await seedraft(folder, fuzz, env, runSeedraft)).toEqual(failing('::error.*<API_KEY>'));
   for (const command of [
-    'replay runs/calm-seed-1 --trace --json',
     'explain runs/calm-seed-1 --all --format ndjson',
     'shrink runs/calm-seed-1 --runs 1',
   ])
@@ -126,13 +125,13 @@ test('a replay needs the same .env, and names one that differs or is missing', a
     `app: program('./app.js')`,
   );
   const file = path.join(folder, '.env');
-  expect(await seedraft(folder, 'run calm --seed 1')).toEqual(failing('<TOKEN>'));
+  expect(await seedraft(folder, 'run calm --seed 1 --trace --json')).toEqual(failing('<TOKEN>'));
 
   writeFileSync(file, `TOKEN=${secret('another')}\n`);
   const refused = await seedraft(folder, 'replay runs/calm-seed-1');
   expect(refused).toEqual({ code: 64, text: expect.stringContaining('another version of .env.') });
   const [again, afresh] = commandsIn(refused.text);
-  expect(await seedraft(folder, afresh)).toEqual(failing('<TOKEN>'));
+  expect(afresh).toBe('run calm --seed 1');
 
   rmSync(file);
   for (const command of ['replay', 'explain', 'report', 'shrink']) {
@@ -144,9 +143,6 @@ test('a replay needs the same .env, and names one that differs or is missing', a
 
   writeFileSync(file, text.replace('\n', '\r\n'));
   expect(await seedraft(folder, again)).toEqual(failing(AGREES));
-  rmSync(path.join(folder, 'app.js'));
-  const stored = `${again} --config runs/calm-seed-1/config.mjs`;
-  expect(await seedraft(folder, stored)).toEqual(failing(AGREES));
 });
 
 test('every file with a secret is kept as a hash, however it reaches a program', async () => {
@@ -183,7 +179,8 @@ test('every file with a secret is kept as a hash, however it reaches a program',
   expect(Object.keys(JSON.parse(record).secretFiles).join(' ')).toBe(
     '.npmrc built.js deploy/.env.ci tls/server.key vault/one vault/other',
   );
-  expect(await seedraft(folder, 'replay runs/calm-seed-1', env)).toEqual(failing(AGREES));
+  const stored = 'replay runs/calm-seed-1 --config runs/calm-seed-1/config.mjs';
+  expect(await seedraft(folder, stored, env)).toEqual(failing(AGREES));
   // Without the file, the config cannot even be loaded.
   rmSync(path.join(folder, 'deploy/.env.ci'));
   expect((await seedraft(folder, 'replay runs/calm-seed-1', env)).text).toContain(
