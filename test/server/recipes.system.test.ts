@@ -225,8 +225,7 @@ test.skipIf(isMissing('redis-cli'))('runs with the settings of security.md', asy
     `seedraft serve --config member.yaml --bootstrap --cluster secured --data secured ${listening('s')}`,
   );
   await members.get('s')!.said(/serves redis/);
-  const words = onThisMachine(line).trim().split(' ').slice(1);
-  expect(await runProgram('redis-cli', ['--no-auth-warning', ...words])).toBe('OK\n');
+  expect(await runProgram('sh', ['-c', onThisMachine(line)])).toBe('OK\n');
 });
 
 test('no documented line was left out', () => {

@@ -19,6 +19,7 @@ import { Session } from '../machine/runner/session.ts';
 import type { RunnerStep, Taken } from '../machine/runner/steps.ts';
 import { TableApplication } from '../machine/tables/application.ts';
 import { SimulationFailure } from './failure-message.ts';
+import { learnSecretsOfTest } from './learn-secrets.ts';
 import { replayCalls } from './replay-calls.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: these values have types only at run time.
@@ -114,6 +115,7 @@ export function testMachine(
   tested: AnyDefinition | DefinitionConfig,
   { before = false } = {},
 ): TestMachine {
+  learnSecretsOfTest();
   const runner = createRunner(tested, before);
   const { application, parts } = runner.session;
   let skew = 0;
