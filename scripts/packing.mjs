@@ -5,7 +5,7 @@
 // registry, or npm's cache, for the dependencies. pnpm, yarn and Jest are tried too.
 // If PACKED_TARBALL is set, the script tests that tarball instead of packing the checkout itself.
 //
-//   --keep DIR         keeps the tested tarballs, for publishing
+//   --keep DIR         keeps the tested tarball, for publishing
 //   --with PACKAGE...  tests only the tools, in these versions (give it last)
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
@@ -25,7 +25,6 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import './dev-tools.mjs';
-import { writeOldNames } from './old-names.mjs';
 
 // A static import would be resolved before dev-tools.mjs has installed these.
 const { checkPackage, createPackageFromTarballData } = await import('@arethetypeswrong/core');
@@ -155,10 +154,9 @@ function after(flag) {
 }
 
 function pack() {
-  const folders = writeOldNames(root, path.join(scratch, 'names'));
-  if (process.env.PACKED_TARBALL === undefined) folders.push(root);
+  if (process.env.PACKED_TARBALL === undefined)
+    run(root, 'npm', 'pack', '--pack-destination', tarballs, root);
   else cpSync(process.env.PACKED_TARBALL, mainTarball);
-  run(root, 'npm', 'pack', '--pack-destination', tarballs, ...folders);
 }
 
 /** Unpacks a tarball into a new folder, and returns that. */
@@ -182,7 +180,7 @@ function expectListedModules(folder) {
   assert.deepEqual(withMap, []);
 }
 
-async function checkContents(packed) {
+async function checkContents() {
   await step('it has the licence and what its pages link to, and no sources or maps', () => {
     const files = run(root, 'tar', 'tzf', mainTarball);
     expectText(files, /^package\/LICENSE$/m);
@@ -199,16 +197,15 @@ async function checkContents(packed) {
     }
   });
   await step('manifests are right, types resolve (publint, attw)', async () => {
-    for (const file of packed) {
-      // Inside a tarball, publint would scan all files for each path that it looks up.
-      const { messages } = await publint({ pkgDir: unpack(file), pack: false, strict: true });
-      const problems = [...messages, ...(await typeProblems(new Uint8Array(readFileSync(file))))];
-      if (problems.length > 0) throw new Error(`${file}: ${JSON.stringify(problems, null, 2)}`);
-    }
+    // Inside a tarball, publint would scan all files for each path that it looks up.
+    const { messages } = await publint({ pkgDir: unpack(mainTarball), pack: false, strict: true });
+    const bytes = new Uint8Array(readFileSync(mainTarball));
+    const problems = [...messages, ...(await typeProblems(bytes))];
+    if (problems.length > 0) throw new Error(JSON.stringify(problems, null, 2));
   });
 }
 
-async function testTools(packed, others) {
+async function testTools(others) {
   await step('install into an empty project', () => {
     writeFileSync(
       path.join(project, 'package.json'),
@@ -220,7 +217,7 @@ async function testTools(packed, others) {
       '--no-audit',
       '--no-fund',
     ];
-    run(project, 'npm', 'install', ...quiet, ...packed, ...others);
+    run(project, 'npm', 'install', ...quiet, mainTarball, ...others);
     const versionOf = (name) =>
       JSON.parse(readFileSync(path.join(project, 'node_modules', name, 'package.json'))).version;
     console.log(`     ${TOOLS.map((name) => `${name} ${versionOf(name)}`).join(', ')}`);
@@ -314,12 +311,6 @@ async function testUsage() {
     run(project, 'esbuild', 'program.ts', ...flags, '--outfile=program.mjs');
     expectText(run(project, 'node', 'program.mjs'), /^49\n$/);
   });
-  await step('the former names give the same modules', () => {
-    const both = ['@seedraft/client/engine', 'seedraft/client/engine'];
-    const [former, present] = both.map((name) => `(await import('${name}')).Engine`);
-    const check = `if (!${present} || ${former} !== ${present}) throw new Error('two copies');`;
-    run(project, 'node', '--input-type=module', '-e', check);
-  });
 }
 
 /** The template needs a project that has nothing but seedraft, which the install from git leaves. */
@@ -411,13 +402,12 @@ try {
   mkdirSync(project);
   await step('pack', pack);
   if (after('--with') !== null) {
-    await testTools([mainTarball], after('--with'));
+    await testTools(after('--with'));
     // Yarn ignores our lock file, and so builds with the newest indirect dependencies.
     await testFromGit('yarn', (folder, url) => run(folder, 'npx', '--yes', YARN, 'add', url));
   } else {
-    const packed = readdirSync(tarballs).map((name) => path.join(tarballs, name));
-    await checkContents(packed);
-    await testTools(packed, PINNED);
+    await checkContents();
+    await testTools(PINNED);
     await testUsage();
     await testOtherPackageManagers();
     await testFromGit('npm', (folder, url) => {

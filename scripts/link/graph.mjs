@@ -5,10 +5,11 @@ import { parseSync } from 'rolldown/utils';
 
 /**
  * Returns the path of an imported module, or undefined if the import stays as it is. That includes
- * `seedraft/NAME`, since simulated machines share modules by such names, and an import that leads
- * bundlers to another file than Node.
+ * the manifest's `sharedImports`, since simulated machines share modules by these names, and an
+ * import that leads bundlers to another file than Node.
  */
 export function resolve(manifest, specifier, importer) {
+  if (manifest.sharedImports?.includes(specifier)) return undefined;
   if (manifest.imports[specifier]?.module !== undefined) return undefined;
   if (specifier.startsWith('#')) return posix.normalize(imports(manifest, specifier)[0]);
   return specifier.startsWith('.') ? posix.join(importer, '..', specifier) : undefined;
@@ -16,10 +17,12 @@ export function resolve(manifest, specifier, importer) {
 
 /**
  * Returns `{ imports, exports, usesImportMeta, isEntry }` for each module. An entry is exported by
- * the package, imported dynamically, or not imported at all, like the main file of a thread.
+ * the package, shared, imported dynamically, or not imported at all, like the main file of a thread.
  */
 export function graphOf(manifest, modules) {
-  const entries = new Set(Object.values(manifest.exports).map((one) => one.default?.slice(2)));
+  const shared = (manifest.sharedImports ?? []).map((name) => manifest.imports[name]);
+  const targets = [...Object.values(manifest.exports), ...shared];
+  const entries = new Set(targets.map((one) => one.default?.slice(2)));
   const parsed = new Map();
   for (const [name, { code }] of modules) {
     const { staticImports, staticExports, dynamicImports, importMetas } = parseSync(

@@ -27,6 +27,9 @@ function pathOf(manifest, specifier, importer, conditions) {
 export function shippedModules(manifest, code, facades) {
   const hasCode = (name) => name.endsWith('.js') && code.get(name).trim() !== '';
   const shipped = new Set([...code.keys()].filter(hasCode));
+  // A subpath that exports only types has no code, but may still be imported.
+  for (const { default: file } of Object.values(manifest.exports))
+    if (file !== undefined) shipped.add(file.slice(2));
   for (const name of [...shipped]) {
     for (const [, specifier] of code.get(name).matchAll(MODULE_NAME)) {
       const file = pathOf(manifest, specifier, name, []);

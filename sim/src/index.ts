@@ -1,267 +1,243 @@
 /**
  * The simulator: plans, runs, rules, faults, recordings, shrinking and exhaustive exploration.
- *
- * @module seedraft/sim
  */
 
+export { Pace } from './clients/pace.ts';
+export { createByteDisk } from './disk/byte.ts';
+export type { Disk, DiskHost, Recovery } from './disk/disk.ts';
+export { resolveCrash, TransientFault } from './disk/disk-faults.ts';
+export { type Fate, Inode as FileBytes, SECTOR_BYTES } from './disk/inode.ts';
+export type { KeyCoding } from './disk/level-format.ts';
+export { type LevelFiles, SimulatedLevel } from './disk/leveldb.ts';
+export { createObjectDisk } from './disk/object.ts';
+export { Engine, LimitReached } from './engine/engine.ts';
 export type {
+  CLIENTS,
+  described,
   Fault,
-  FaultGroup,
   FaultWorld,
+  HandlerFault,
   Injected,
+  RaftFaultWorld,
 } from './engine/fault.ts';
+export { HeldFinding, RunFindings, seeking, soughtBy } from './engine/findings.ts';
+export { Injector } from './engine/injector.ts';
+export type { Flight, Link } from './engine/link.ts';
+export { linkWaitText } from './engine/link-wait.ts';
+export { withConsole } from './engine/log-lines.ts';
+export { Network } from './engine/network.ts';
+export { NO_SUCCESS, type OperationOutcomes, OutcomeSums } from './engine/outcomes.ts';
+export { Process } from './engine/process.ts';
 export type { SimulatedPrograms } from './engine/programs.ts';
+export { isPrograms } from './engine/programs.ts';
 export type { RaceFinding, RaceReport, RaceStatement } from './engine/races.ts';
-export type { PlayOptions, RunResult, RunVerdict, TraceRange } from './engine/result.ts';
-export type { OperationCounts } from './engine/tally.ts';
-export { type Bounds, DEFAULT_BOUNDS } from './explore/bounds.ts';
+export type { KnownCrash, PlayOptions, RunResult } from './engine/result.ts';
+export { type HandlerCount, type MissedFault, rangeOf } from './engine/result.ts';
 export {
+  errorText,
+  expected,
+  inconclusive,
+  locationOf,
+  outcomeOfError,
+  PASS,
+  type RunOutcome,
+  UserMistake,
+} from './engine/stop-reason.ts';
+export type { Phase, System, Wait } from './engine/system.ts';
+export type { OperationCounts } from './engine/tally.ts';
+export { SLICE, sliceBytes, transmissionTime } from './engine/transmitter.ts';
+export { askRule } from './engine/user-rule.ts';
+export type { Wire } from './engine/wire.ts';
+export { type Bounds, DEFAULT_BOUNDS, validateBounds } from './explore/bounds.ts';
+export { explainCounterexample } from './explore/counterexample.ts';
+export {
+  EXPLORED_RULES,
   Exploration,
-  type ExplorationOptions,
   type ExplorationStatus,
   type Found,
 } from './explore/exploration.ts';
-export { FAULTS } from './faults/index.ts';
+export { Atlas } from './faults/atlas.ts';
+export {
+  classesOf,
+  DRAWN_FAULTS,
+  FAULT_CLASSES,
+  FAULTS,
+  faultNamed,
+  faultsFor,
+  KNOB_CLASSES,
+} from './faults/index.ts';
+export type {
+  Database,
+  DnsFault,
+  OpenConnection,
+  ProgramFaultWorld,
+  ResetSide,
+  StruckMessage,
+  TrafficCut,
+} from './faults/programs/world.ts';
+export { currentVoters, isNamed, resolve as resolveTarget } from './faults/target.ts';
+export type {
+  Backlog,
+  ClockReading,
+  HandlerTime,
+  HostedMachine,
+  InternalCommand,
+  LiveClient,
+  MachineHost,
+} from './machine/application.ts';
+export { type Directories, keepingOpen } from './machine/directories.ts';
+export { asHandler, firstExecution, withHandlerLogs } from './machine/handler-logs.ts';
+export { callerOf, culpritOf, HOST_ADVICE, HostUses, isFromNode } from './machine/host-uses.ts';
+export { askInMix } from './machine/in-mix.ts';
 export type {
   UserClient,
-  /** @deprecated Use `UserClient`. */
-  UserClient as OwnClient,
   UserDraw,
-  /** @deprecated Use `UserDraw`. */
-  UserDraw as OwnDraw,
   UserOperation,
-  /** @deprecated Use `UserOperation`. */
-  UserOperation as OwnOperation,
   UserSystem,
-  /** @deprecated Use `UserSystem`. */
-  UserSystem as OwnSystem,
 } from './machine/system.ts';
+export {
+  type CheckedRun,
+  type MachineView,
+  NEWER_MACHINE,
+  NO_DIGEST,
+  type PlacedOperation,
+  type RunSetting,
+  runUserCode,
+  type SampledMachine,
+  type Sampling,
+  snapshotOf,
+  type WithoutCluster,
+  withoutClusterFor,
+  withTimeOf,
+} from './machine/system.ts';
+export { UNSENT, unsentNotes } from './machine/written-calls.ts';
 export type {
   ClientOperation,
+  CrashFate,
   Digest,
   DiskFault,
-  FaultFacts,
   MemberView,
   Observer,
-  RowStep,
-  StorePart,
   WorldView,
 } from './plan/observer.ts';
 export type {
   DiskKnobs,
   FaultPlan,
-  MemberPlan,
-  MixedSettings,
   NetworkKnobs,
   Plan,
   RaceKind,
   RacePlan,
   WorkloadPlan,
+  WrittenCall,
 } from './plan/plan.ts';
-export { LINEARIZABILITY } from './properties/history.ts';
+export {
+  type PlannedCall,
+  type SearchDepth,
+  searchBudget,
+  seriesSeed,
+  withCalls,
+} from './plan/search.ts';
+export { largestDrift } from './plan/settings.ts';
+export { isSoloSeed, soloSeeds } from './plan/solo-seeds.ts';
+export { FIRST_DATE } from './plan/wall-clocks.ts';
+export { ARCHIVE_RULE } from './properties/archive-rule.ts';
+export { DrivenGroup } from './properties/driver/driven-group.ts';
+export type { DrivenMember } from './properties/driver/driven-member.ts';
+export {
+  assertHistory,
+  type HistoryVerdict,
+  LINEARIZABILITY,
+} from './properties/history.ts';
 export { RULES } from './properties/index.ts';
-export type { RuleDefinition } from './properties/rule.ts';
+export type { Rule } from './properties/rule.ts';
+export { seconds } from './properties/rule.ts';
+export { Rulebook, type RulebookOptions } from './properties/rulebook.ts';
+export { unhandledError } from './properties/s22-bounds.ts';
+export { SOMETIMES } from './properties/sometimes.ts';
+export { TABLE_RULES } from './properties/table-rules.ts';
+export { lossLimitOf, maxDriftOf } from './protocol/assumptions.ts';
+export { MAX_VALUE_BYTES, tooLarge } from './protocol/carried.ts';
+export { checkAgainstModel } from './protocol/checked-history.ts';
+export { isProtocol } from './protocol/contract.ts';
+export { describeEvent } from './protocol/describe-event.ts';
+export type { Invocation } from './protocol/early-observer.ts';
+export { memberFailure } from './protocol/effects.ts';
+export { classesFor } from './protocol/fault-classes.ts';
+export { CLIENT_IDS, counterOfDate, ID_STEP, IdCounter } from './protocol/ids.ts';
 export { logsAgree } from './protocol/logs-agree/rule.ts';
+export { validateProtocol } from './protocol/options.ts';
+export { Outbox, type OutboxHost } from './protocol/outbox.ts';
 export {
   defineProtocol,
   type MemberPorts,
   type Protocol,
   type ProtocolClient,
   type ProtocolEffects,
-  type ProtocolEvent,
   type ProtocolInput,
   type ProtocolMember,
-  type ProtocolMemberView,
   type ProtocolMessage,
   type ProtocolOperation,
-  type ProtocolOutcome,
   type ProtocolPorts,
   type ProtocolReply,
   type ProtocolRequest,
   type ProtocolRule,
-  type ProtocolView,
-  type ProtocolWatcher,
   violation,
 } from './protocol/protocol.ts';
-export { LIVENESS_RULES } from './raft/liveness.ts';
-export { causalPast } from './recording/explanation/causal-past.ts';
+export { type Roster, roleOf, rosterOf, sizesOf } from './protocol/roster.ts';
+export { parseProtocolStep } from './protocol/schedule/step.ts';
+export { notingSharedState } from './protocol/shared-state.ts';
 export {
-  type RelevantPast,
-  type RelevantStep,
-  relevantPast,
-} from './recording/explanation/relevant-past.ts';
+  LIVENESS_RULES,
+  type LivenessVerdict,
+  type LivenessWorld,
+  runLiveness,
+} from './raft/liveness.ts';
+export { USE_TIME } from './recording/diagnosis/clock-skew.ts';
+export { causalPast } from './recording/explanation/causal-past.ts';
+export { cutRecording, type Range } from './recording/explanation/cut.ts';
+export { type RelevantPast, relevantPast } from './recording/explanation/relevant-past.ts';
+export { type Waiting, waitingOperations, whoWaits } from './recording/explanation/waiting.ts';
 export type {
-  About,
   Action,
+  Diagnosis,
   Endpoint,
   EventNumber,
   FaultBar,
+  HistoryBar,
   LeftOut,
-  LogPatch,
   LogRun,
   MemberState,
-  MessageFacts,
   RecordedEvent,
   RecordedMessage,
   RecordedOperation,
   Recording,
   RecordingHeader,
-  StateChange,
+  StateComparison,
   Texts,
-  UserPatch,
-  /** @deprecated Use `UserPatch`. */
-  UserPatch as OwnPatch,
-  UserState,
-  /** @deprecated Use `UserState`. */
-  UserState as OwnState,
 } from './recording/format/recording.ts';
 export { stateAt } from './recording/format/state-at.ts';
-export { type Recorded, record } from './recording/recorder/record.ts';
-export { CHECKS } from './run/checks.ts';
-export { type Divergence, runTwice, type TwiceResult } from './run/divergence.ts';
-export type { RunOptions } from './run/run.ts';
-export { run } from './run/run.ts';
-export { planToBriefScenario } from './scenario/brief.ts';
-export { type PlanOptions, planOptionsOf, scenarioToPlan } from './scenario/draw-plan.ts';
-export { scenarioJsonSchema } from './scenario/json-schema.ts';
-export { planToScenario, UnprintablePlan } from './scenario/print.ts';
-export type { Problem } from './scenario/problems.ts';
-export {
-  defineScenario,
-  readScenario,
-  ScenarioError,
-  type ScenarioResult,
-} from './scenario/scenario.ts';
-export type { Scenario, ScenarioInput } from './scenario/schema.ts';
-export {
-  type FailingRun as Trial,
-  type Failure,
-  failureOf,
-  type SameFailure,
-  sameFailureAs,
-} from './shrink/same-failure.ts';
-export {
-  type PlanShrink,
-  type ShrinkBudget,
-  type ShrinkProgress,
-  shrinkPlan,
-} from './shrink/shrink-plan.ts';
-export { type ScheduleShrink, shrinkSchedule } from './shrink/shrink-steps.ts';
-export type { Checkpoint } from './time/choices.ts';
-export type { Micros } from './time/clock.ts';
-export type { LatencyKnobs } from './time/latency.ts';
-export type { Draw } from './time/random.ts';
-export { STREAM_VERSION } from './time/random.ts';
-export type { CheckDefinition } from './violations/checks.ts';
-export type { MachineFinding } from './violations/machine.ts';
-export { Violation } from './violations/violation.ts';
-
-// Other packages of seedraft use the exports below. They are not part of its interface.
-
-/** @internal */
-export { createByteDisk } from './disk/byte.ts';
-/** @internal */
-export {
-  type DISK_FAULT_MESSAGES,
-  /** @deprecated Use `DISK_FAULT_MESSAGES`. */
-  DISK_FAULT_MESSAGES as DISK_FAULT_SENTENCES,
-  type Disk,
-  type DiskHost,
-  type DiskOptions,
-  type describeDiskFault,
-  type Recovery,
-} from './disk/disk.ts';
-/** @internal */
-export { createObjectDisk } from './disk/object.ts';
-/** @internal */
-export type {
-  CLIENTS,
-  described,
-  RaftFaultWorld,
-} from './engine/fault.ts';
-/** @internal */
-export { type Flight, LINK_TYPES } from './engine/link.ts';
-/** @internal */
-export { linkWaitText } from './engine/link-wait.ts';
-/** @internal */
-export { Network } from './engine/network.ts';
-/** @internal */
-export { isPrograms } from './engine/programs.ts';
-/** @internal */
-export { validateBounds } from './explore/bounds.ts';
-/** @internal */
-export {
-  explainCounterexample,
-  type Line as CounterexampleLine,
-} from './explore/counterexample.ts';
-/** @internal */
-export { EXPLORED_RULES } from './explore/exploration.ts';
-/** @internal */
-export { Atlas } from './faults/atlas.ts';
-/** @internal */
-export { classesOf, FAULT_CLASSES, faultNamed, KNOB_CLASSES } from './faults/index.ts';
-/** @internal */
-export { currentVoters, resolve as resolveTarget } from './faults/target.ts';
-/** @internal */
-export {
-  type CrashFate,
-  ROW_STEPS,
-  STORE_PARTS,
-} from './plan/observer.ts';
-/** @internal */
-export type { WORKLOAD_KINDS } from './plan/plan.ts';
-/** @internal */
-export {
-  assertHistory,
-  /** @deprecated Use `assertHistory`. */
-  assertHistory as judgeHistory,
-  type HistoryVerdict,
-} from './properties/history.ts';
-/** @internal */
-export type { Rule } from './properties/rule.ts';
-/** @internal */
-export { MESSAGE_TYPES, Rulebook, type RulebookOptions } from './properties/rulebook.ts';
-/** @internal */
-export { unhandledError } from './properties/s22-bounds.ts';
-/** @internal */
-export { SOMETIMES, type SometimesPoint } from './properties/sometimes.ts';
-/** @internal */
-export { isProtocol } from './protocol/contract.ts';
-/** @internal */
-export {
-  validateProtocol,
-  /** @deprecated Use `validateProtocol`. */
-  validateProtocol as protocolFlaw,
-} from './protocol/options.ts';
-/** @internal */
-export { RECOVERS } from './protocol/protocol.ts';
-/** @internal */
-export { type LivenessVerdict, type LivenessWorld, runLiveness } from './raft/liveness.ts';
-/** @internal */
-export { formatEntries, formatMessage } from './raft/trace.ts';
-/** @internal */
-export { cutRecording, type Range } from './recording/explanation/cut.ts';
-/** @internal */
-export { type Waiting, whoWaits } from './recording/explanation/waiting.ts';
-/** @internal */
-export type {
-  Deed,
-  Diagnosis,
-  HistoryBar,
-  RECORDING_FORMAT,
-  StateComparison,
-} from './recording/format/recording.ts';
-/** @internal */
 export { thinned } from './recording/format/thinned.ts';
-/** @internal */
+export { userPatch } from './recording/format/user-state.ts';
+export { EventNotes } from './recording/recorder/event-notes.ts';
+export { eventRecorder, messageLine } from './recording/recorder/events.ts';
+export { FaultLog } from './recording/recorder/fault-log.ts';
+export { headerOf } from './recording/recorder/header.ts';
+export { type Contents, MessageLog, type Moment } from './recording/recorder/message-log.ts';
 export { type PackedRecording, packRecording, unpackRecording } from './recording/recorder/pack.ts';
-/** @internal */
+export { changeOf, wholeState } from './recording/recorder/raft-state.ts';
 export type { RecordingPrograms } from './recording/recorder/record.ts';
-/** @internal */
-export { firstDivergence, type Runner } from './run/divergence.ts';
-/** @internal */
+export { type Recorded, record } from './recording/recorder/record.ts';
+export { StateLog } from './recording/recorder/state-log.ts';
+export { withSubject } from './recording/subject/about.ts';
+export { fieldsIn, fieldValue, mentions, wordsOf } from './recording/subject/matcher.ts';
+export { stopInDebugger } from './run/breakpoint.ts';
+export { CHECKS } from './run/checks.ts';
+export { type Divergence, firstDivergence, type Runner, runTwice } from './run/divergence.ts';
+export { withFound } from './run/found.ts';
+export type { RunOptions } from './run/run.ts';
+export { NO_COUNTS, Run, run } from './run/run.ts';
+export { withEveryCheck } from './run/sampled.ts';
 export {
-  type CampaignCounts,
   EVERYTHING,
   type Expected,
   expectedOf,
@@ -270,43 +246,95 @@ export {
   VACUITY_RUNS,
   vacuityGaps,
 } from './run/vacuity.ts';
-/** @internal */
+export { planToBriefScenario, withNames } from './scenario/brief.ts';
+export { CALM_NETWORK } from './scenario/defaults.ts';
+export { type PlanOptions, planOptionsOf, scenarioToPlan } from './scenario/draw-plan.ts';
+export { WHOLE_EXAMPLE } from './scenario/examples.ts';
+export { withoutFaults, writtenFaultsOf } from './scenario/expand-faults.ts';
+export { kindNamed } from './scenario/fault-line.ts';
+export { scenarioJsonSchema } from './scenario/json-schema.ts';
 export { knobClassesOf } from './scenario/knob-classes.ts';
-/** @internal */
+export type { OwnOperations } from './scenario/mix.ts';
+export { derived, isFullyRandom } from './scenario/plan-common.ts';
+export { planToScenario } from './scenario/print.ts';
+export type { Problem } from './scenario/problems.ts';
 export { formatPath } from './scenario/problems.ts';
-/** @internal */
-export { SWARM_GROUPS } from './scenario/schema.ts';
-/** @internal */
+export { defineScenario, readScenario, ScenarioError } from './scenario/scenario.ts';
+export type { Scenario, ScenarioInput } from './scenario/schema.ts';
+export { hasSearch, searchPlan } from './scenario/search.ts';
+export { ENTRY_BYTES } from './scenario/tables.ts';
+export { WARM_UP } from './scenario/time-scale.ts';
 export { variedSeed } from './scenario/variation.ts';
-/** @internal */
-export { startOf } from './shrink/shrink-plan.ts';
-/** @internal */
-export { formatStep, type ScheduleStep } from './steps/step.ts';
-/** @internal */
-export { setTraps } from './time/ambient.ts';
-/** @internal */
+export { ddmin } from './shrink/ddmin.ts';
+export { withoutSplitWrites } from './shrink/edits.ts';
 export {
-  CHECKPOINT_EVERY,
-  ChainedHash,
+  type Failure,
+  failureOf,
+  isFailure,
+  type SameFailure,
+  sameFailureAs,
+} from './shrink/same-failure.ts';
+export {
+  type ShrinkBudget,
+  type ShrinkProgress,
+  shrinkPlan,
+  startOf,
+} from './shrink/shrink-plan.ts';
+export { shrinkProtocol } from './shrink/shrink-protocol.ts';
+export { type ScheduleShrink, shrinkSchedule } from './shrink/shrink-steps.ts';
+export { formatStep, type ScheduleStep } from './steps/step.ts';
+export {
+  AmbientAccess,
+  type Substitutes,
+  setTraps,
+  withAmbient,
+  withoutAmbient,
+  withSubstitutes,
+} from './time/ambient.ts';
+export type { Checkpoint } from './time/choices.ts';
+export {
   type Choice,
   ChoiceLog,
   decodeChoices,
   EventKind,
-  eventKindName,
   firstDifference,
 } from './time/choices.ts';
-/** @internal */
+export type { Micros } from './time/clock.ts';
 export { Clock } from './time/clock.ts';
-/** @internal */
+export { type DatedTimers, type FarDeadlines, TIMER_HORIZON } from './time/deadlines.ts';
 export { formatDuration } from './time/format-duration.ts';
-/** @internal */
+export { current, HOSTS, type Host, type HostUse, onHost, setHostTraps } from './time/host.ts';
+export type { LatencyKnobs } from './time/latency.ts';
 export { sampleLatency } from './time/latency.ts';
-/** @internal */
 export { EventQueue } from './time/queue.ts';
-/** @internal */
+export type { Draw } from './time/random.ts';
 export { expandSeed, Randomness, type Root, Stream, scale } from './time/random.ts';
-/** @internal */
 export { formatRatio, parseDuration, parseRatio } from './time/units.ts';
+export {
+  type Difference,
+  differencesOf,
+  firstDifferingPart,
+  isSame,
+  type Path,
+  stepOf,
+} from './values/compare.ts';
+export { encodedOr, frozen, isRecord, sorted } from './values/copy.ts';
+export { hasSameBytes } from './values/equality.ts';
+export { acceptedByJson, asTable, shown } from './values/show.ts';
+export type { CheckDefinition } from './violations/checks.ts';
 export type { FindingIdentity, KnownFinding } from './violations/identity.ts';
-/** @internal */
+export {
+  entryFor,
+  exceptionOf,
+  IDENTITY_FIELDS,
+  identityText,
+  isKnownByFormerName,
+  isSameFinding,
+  knownEntryOf,
+} from './violations/identity.ts';
+export { BrokenRule, MachineFailure, type MachineFinding } from './violations/machine.ts';
+export type { MachineCheckId } from './violations/machine-checks.ts';
+export { join, msg, ref } from './violations/text.ts';
+export { Violation, violated } from './violations/violation.ts';
 export { builtInSystem, isBuiltInSystem, isUsersSystem } from './workloads/built-in.ts';
+export { fitsLog, StreamDraw, WorkloadDraw } from './workloads/user-workload.ts';

@@ -1,8 +1,8 @@
 /** Proves: in a cluster with tokens, each protocol grants and refuses access in its own format. */
 import { once } from 'node:events';
-import type { Access, ProtocolName } from 'seedraft/api';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
+import type { Access, ProtocolName } from '#api';
 import { ApiCluster } from '../tools/members.ts';
 import { ask } from './http-client.ts';
 import { exchange } from './raftnode-client.ts';

@@ -2,9 +2,9 @@
  * Proves the gateway's time limits, in virtual time. All protocols use these limits and no others.
  */
 import { setImmediate } from 'node:timers/promises';
-import { MemberGateway } from 'seedraft/api';
-import { get, put } from 'seedraft/kv';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { MemberGateway } from '#api';
+import { get, put } from '#kv';
 
 const WRITE = { type: 'Command', command: put('', 'k', 1) } as const;
 const READ = { type: 'Query', mode: 'linearizable', query: get('', 'k') } as const;

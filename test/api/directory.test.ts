@@ -2,9 +2,10 @@
  * Proves which addresses are given to clients. A restored backup holds the protocol addresses of
  * the old cluster's members, under ids that the new cluster reuses. No client may be sent there.
  */
-import { type OpenedApi, openApi, type ProtocolName } from 'seedraft/api';
-import type { KvValue } from 'seedraft/kv';
+
 import { afterEach, expect, test } from 'vitest';
+import { type OpenedApi, openApi, type ProtocolName } from '#api';
+import type { KvValue } from '#kv';
 import { GatewayDouble, member } from './gateway-double.ts';
 import { ask } from './http-client.ts';
 import { exchange } from './raftnode-client.ts';
@@ -28,7 +29,7 @@ async function following(protocol: ProtocolName, announced: KvValue, incarnation
     return { type: 'Ok', index: 1, term: 1, value } as never;
   }, members);
   gateway.leader = 2;
-  api = await openApi({ protocol, door: gateway, listen: { host: '127.0.0.1', port: 0 } });
+  api = await openApi({ protocol, gateway, listen: { host: '127.0.0.1', port: 0 } });
   return gateway;
 }
 
@@ -75,7 +76,7 @@ test('an unused id has no address when all members serve the protocol on their c
   const gateway = await following('raftnode', null);
   await api.stop();
   const listen = { host: '127.0.0.1', port: 0 };
-  api = await openApi({ protocol: 'raftnode', door: gateway, listen, isClientAddress: true });
+  api = await openApi({ protocol: 'raftnode', gateway, listen, isClientAddress: true });
   const peers = ['127.0.0.1:8001'];
   const port = Number(api.address.split(':')[1]);
   expect(await exchange(port, { type: 'peers' })).toEqual({ type: 'peers', peers });

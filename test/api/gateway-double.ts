@@ -1,8 +1,9 @@
 /** A gateway over a scripted member, for replies that a real cluster does not give on demand. */
-import type { Gateway, GatewayRequest } from 'seedraft/api';
+
 import type { Member } from 'seedraft/core';
-import type { ClientReply } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
+import type { Gateway, GatewayRequest } from '#api';
+import type { ClientReply } from '#replica';
 
 export function member(id: number, incarnation: string, known: Partial<Member> = {}): Member {
   return {

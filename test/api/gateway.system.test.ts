@@ -2,10 +2,11 @@
  * Proves that the gateway applies a request to any member at most once across leader changes, and
  * that every request ends in time.
  */
-import { MemberGateway } from 'seedraft/api';
-import { get, increment, type KvResult, put } from 'seedraft/kv';
-import type { ClientReply } from 'seedraft/replica';
+
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { MemberGateway } from '#api';
+import { get, increment, type KvResult, put } from '#kv';
+import type { ClientReply } from '#replica';
 import { NodeCluster } from '../tools/members.ts';
 
 let cluster: NodeCluster;

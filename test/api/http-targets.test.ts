@@ -2,8 +2,8 @@
  * Proves that no request target can lead to another host when a redirect appends it to an address.
  */
 import { connect } from 'node:net';
-import { type OpenedApi, openApi } from 'seedraft/api';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { type OpenedApi, openApi } from '#api';
 import { GatewayDouble, member } from './gateway-double.ts';
 
 let api: OpenedApi;
@@ -14,7 +14,7 @@ beforeAll(async () => {
   api = await openApi({
     protocol: 'distraft',
     listen: { host: '127.0.0.1', port: 0 },
-    door: gateway,
+    gateway,
   });
 });
 

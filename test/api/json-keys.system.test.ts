@@ -3,8 +3,8 @@
  * it, and CI runs this file on that version too.
  */
 import * as fc from 'fast-check';
-import { parseJson } from 'seedraft/api';
 import { expect, test } from 'vitest';
+import { parseJson } from '#api';
 import { parseJsonText } from '#parse-json';
 
 test('the key of an earlier request does not replace a similar one', () => {

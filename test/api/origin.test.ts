@@ -4,9 +4,9 @@
  */
 import dns from 'node:dns';
 import { once } from 'node:events';
-import { type OpenedApi, openApi } from 'seedraft/api';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
+import { type OpenedApi, openApi } from '#api';
 import { GatewayDouble, member } from './gateway-double.ts';
 import { raw, send as sendLine } from './http-client.ts';
 
@@ -25,7 +25,7 @@ const open = async (origins?: readonly string[], more = {}): Promise<void> => {
   api = await openApi({
     protocol: 'uring',
     listen,
-    door: gateway,
+    gateway,
     ...(origins && { origins }),
     ...more,
   });

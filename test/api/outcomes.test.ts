@@ -3,10 +3,10 @@
  * consistency it requests, and which membership events uring pushes.
  */
 import { once } from 'node:events';
-import { type OpenedApi, openApi, type ProtocolName } from 'seedraft/api';
-import type { ClientReply } from 'seedraft/replica';
 import { afterEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
+import { type OpenedApi, openApi, type ProtocolName } from '#api';
+import type { ClientReply } from '#replica';
 import { GatewayDouble, member } from './gateway-double.ts';
 import { ask } from './http-client.ts';
 import { exchange } from './raftnode-client.ts';
@@ -21,7 +21,7 @@ afterEach(() => api.stop());
 async function at(protocol: ProtocolName, reply: ClientReply): Promise<GatewayDouble> {
   const gateway = new GatewayDouble(() => reply, [member(1, 'one')]);
   const listen = { host: '127.0.0.1', port: 0 };
-  api = await openApi({ protocol, door: gateway, listen, isClientAddress: true });
+  api = await openApi({ protocol, gateway, listen, isClientAddress: true });
   return gateway;
 }
 
@@ -72,7 +72,7 @@ test('a member of uring that has no cluster yet says so without waiting for a le
   const membership = { add: async () => null, waiting: () => reason };
   api = await openApi({
     protocol: 'uring',
-    door: gateway,
+    gateway,
     listen: { host: '127.0.0.1', port: 0 },
     isClientAddress: true,
     membership,

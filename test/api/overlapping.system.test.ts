@@ -6,10 +6,10 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { connect } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type GatewayRequest, type OpenedApi, openApi, type ProtocolName } from 'seedraft/api';
-import type { ClientReply } from 'seedraft/replica';
 import { afterEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
+import { type GatewayRequest, type OpenedApi, openApi, type ProtocolName } from '#api';
+import type { ClientReply } from '#replica';
 import { GatewayDouble, member } from './gateway-double.ts';
 import { encoded } from './redis-peer.ts';
 
@@ -83,7 +83,7 @@ afterEach(() => api.stop(0));
 
 test.each(LINES)('%s', async (_, protocol, open, request, answer) => {
   const listen = { host: '127.0.0.1', port: 0 };
-  api = await openApi({ protocol, listen, door: new SlowGateway() });
+  api = await openApi({ protocol, listen, gateway: new SlowGateway() });
   let heard = '';
   const line = await open(Number(api.address.split(':')[1]), (text) => {
     heard += text;
@@ -102,7 +102,7 @@ test.each(LINES)(
   '%s, in pieces that arrive at once',
   async (_, protocol, open, request, answer) => {
     const listen = { host: '127.0.0.1', port: 0 };
-    api = await openApi({ protocol, listen, door: new SlowGateway() });
+    api = await openApi({ protocol, listen, gateway: new SlowGateway() });
     const port = Number(api.address.split(':')[1]);
     // A socket that was paused delivers its chunks like this, without a microtask between them.
     let cut = 0;

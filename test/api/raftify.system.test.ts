@@ -66,7 +66,7 @@ test('/leave_joint at any member leaves an explicit joint configuration', async 
     return [configuration.members.find((one) => one.id === id)?.role, configuration.outgoing];
   };
   const change = (type: 'demote' | 'promote', mode: 'explicit' | 'single') =>
-    follower.door.ask({ type: 'ChangeMembership', mode, changes: [{ type, id }] });
+    follower.gateway.ask({ type: 'ChangeMembership', mode, changes: [{ type, id }] });
   expect(await change('demote', 'explicit')).toMatchObject({ type: 'Ok' });
   expect(await roleOf()).toEqual(['learner', [1, 2, 3]]);
   expect(await change('promote', 'single')).toMatchObject({ code: 'CHANGE_IN_FLIGHT' });

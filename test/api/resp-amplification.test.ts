@@ -3,8 +3,8 @@
  * gateway answers everything, so only the protocol is tested.
  */
 import { connect } from 'node:net';
-import { type OpenedApi, openApi } from 'seedraft/api';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { type OpenedApi, openApi } from '#api';
 import { GatewayDouble, member } from './gateway-double.ts';
 
 let gateway: GatewayDouble;
@@ -13,7 +13,7 @@ let api: OpenedApi;
 beforeEach(async () => {
   const ok = { type: 'Ok', index: 1, value: { status: 'stored', revision: 1 } } as const;
   gateway = new GatewayDouble(() => ok, [member(1, 'a')]);
-  api = await openApi({ protocol: 'redis', listen: { host: '127.0.0.1', port: 0 }, door: gateway });
+  api = await openApi({ protocol: 'redis', listen: { host: '127.0.0.1', port: 0 }, gateway });
 });
 
 afterEach(() => api.stop());

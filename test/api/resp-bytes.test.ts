@@ -1,8 +1,8 @@
 /** Proves the byte level of RESP: parsing, key encoding, glob patterns and replies. */
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
-import { isWellFormed } from 'seedraft/codec';
 import { expect, test } from 'vitest';
+import { isWellFormed } from '#codec';
 import { matches } from '../../packages/api/src/resp/codec/glob.ts';
 import { wordsOf } from '../../packages/api/src/resp/codec/inline-command.ts';
 import { bytesOf, textOf } from '../../packages/api/src/resp/codec/redis-key.ts';

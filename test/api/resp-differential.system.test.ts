@@ -4,8 +4,9 @@
  * 1,000 commands; RESP_COMMANDS=10000 runs more. Documented differences (sketches read as values)
  * are not drawn.
  */
-import { expandSeed, Stream } from 'seedraft/sim';
+
 import { expect, onTestFinished, test } from 'vitest';
+import { expandSeed, Stream } from '#simulator';
 import { ApiCluster } from '../tools/members.ts';
 import { CommandDraws, type DrawnCommand, type Sameness } from './redis-commands.ts';
 import { RedisPeer } from './redis-peer.ts';

@@ -4,8 +4,8 @@
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { put } from 'seedraft/kv';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { put } from '#kv';
 import { ApiCluster } from '../tools/members.ts';
 import { type Argument, bulk, encoded, RedisPeer } from './redis-peer.ts';
 
@@ -143,7 +143,7 @@ test('HyperLogLog and Bloom commands work, and commands of other types refuse th
 
 test('databases are namespaces; database 0 is the one that other protocols use', async () => {
   const member = await cluster.leader();
-  await member.door.ask({ type: 'Command', command: put('default', 'from', { json: [1] }) });
+  await member.gateway.ask({ type: 'Command', command: put('default', 'from', { json: [1] }) });
   await expectAll([
     [['GET', 'from'], bulk('{"json":[1]}')],
     [['SELECT', '3'], OK],
@@ -383,7 +383,7 @@ test('a client that does not read is limited, then disconnected and its work dro
   await greedy.ask('SET', 'large', 'x'.repeat(500_000));
   greedy.socket.pause();
   const gone = once(greedy.socket, 'close');
-  const asked = vi.spyOn(member.door, 'ask');
+  const asked = vi.spyOn(member.gateway, 'ask');
   greedy.socket.write(Buffer.concat(new Array(500).fill(encoded(['GET', 'large']))));
   const calm = await RedisPeer.connect(member);
   expect(await calm.ask('GET', 'nothing')).toBe(NIL);

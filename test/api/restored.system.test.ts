@@ -6,12 +6,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { MemberGateway, type OpenedApi, openApi } from 'seedraft/api';
 import { connect, openBackup } from 'seedraft/client';
-import { KvMachine } from 'seedraft/kv';
-import { type FirstMember, type RunningNode, startNode } from 'seedraft/node';
-import { encodeBackup, readBackup, writeBackup } from 'seedraft/store/level';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { MemberGateway, type OpenedApi, openApi } from '#api';
+import { KvMachine } from '#kv';
+import { type FirstMember, type RunningNode, startNode } from '#node';
+import { encodeBackup, readBackup, writeBackup } from '#store/level';
 import { restoreMember } from '../../packages/server/src/restore.ts';
 import { freePort } from '../node/free-ports.ts';
 import { RawClient } from '../node/raw.ts';
@@ -36,7 +36,7 @@ const restored: Restored[] = [];
 beforeAll(async () => {
   old = await ApiCluster.start('distraft', 3);
   for (const member of old.members) await old.also(member, 'raftnode', {});
-  for (const { door: gateway } of old.members) await old.announced('raftnode', gateway);
+  for (const { gateway } of old.members) await old.announced('raftnode', gateway);
   const write = inOld('POST', '/colour', form('old'));
   await old.nodes.until('it is written', async () => {
     return ((await write()) as { value?: unknown }).value === 'old';
@@ -91,11 +91,11 @@ async function start({ id, peerAddress, clientAddress }: FirstMember): Promise<R
   if (!started.ok) throw new Error(started.sentence);
   const { node } = started;
   const gateway = new MemberGateway(node);
-  const distraft = await openApi({ protocol: 'distraft', door: gateway, listen });
+  const distraft = await openApi({ protocol: 'distraft', gateway, listen });
   return {
     node,
     distraft,
-    raftnode: await openApi({ protocol: 'raftnode', door: gateway, listen }),
+    raftnode: await openApi({ protocol: 'raftnode', gateway, listen }),
   };
 }
 

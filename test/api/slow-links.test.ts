@@ -1,9 +1,9 @@
 /** Proves, in virtual time, that the APIs serve slow clients but cut off those that barely send. */
 import { Duplex } from 'node:stream';
 import { defineMachine, table } from 'seedraft';
-import { defaultApiLimits } from 'seedraft/api';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
+import { defaultApiLimits } from '#api';
 import { waitForDrain } from '../../packages/api/src/backpressure.ts';
 import { RedisConnection } from '../../packages/api/src/resp/connection.ts';
 import { UringSocket } from '../../packages/api/src/uring/socket.ts';

@@ -5,8 +5,8 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { connect as connectClient } from 'seedraft/client';
-import { encodeClient, FrameDecoder, readClientFrame, WIRE_VERSION } from 'seedraft/wire';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { encodeClient, FrameDecoder, readClientFrame, WIRE_VERSION } from '#wire';
 import { ApiCluster } from '../tools/members.ts';
 import { exchange } from './raftnode-client.ts';
 

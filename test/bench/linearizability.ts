@@ -4,7 +4,7 @@
  * and highly concurrent, but nothing tells the checker the order.
  */
 import { checkLinearizability, type HistoryEvent, pairHistory, register } from 'seedraft/check';
-import { expandSeed, Randomness } from 'seedraft/sim';
+import { expandSeed, Randomness } from '#simulator';
 
 export interface CheckResults {
   readonly operations: number;

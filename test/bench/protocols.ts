@@ -2,7 +2,7 @@
  * `npm run bench -- protocols` measures how soon each bug that is planted in a protocol is found,
  * with `search: steps`, with ordinary runs in simulated time, and with the default mix of both.
  */
-import { defineScenario, type Protocol, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
+import { defineScenario, type Protocol, planOptionsOf, run, scenarioToPlan } from '#simulator';
 import { SIMULATOR_FLAGS } from '#support/simulator-flags';
 import { setV8Flags } from '#support/v8-flags';
 import { loadProtocols } from '../soak/protocol-catalog.ts';

@@ -90,7 +90,7 @@ async function measureSpeed(campaigns: readonly Campaign[], say: Say): Promise<o
   );
   for (let seed = -SPEED_SEEDS.warmUp; seed < SPEED_SEEDS.measured; seed += 1) {
     for (const pair of pairs.values()) {
-      const sim = await importFrom<typeof import('seedraft/sim')>(pair.build, 'sim/dist/index.js');
+      const sim = await importFrom<typeof import('#simulator')>(pair.build, 'sim/dist/index.js');
       const read = parseScenario(targetOf(pair.name, []).text);
       if (!read.ok) throw new Error(`${pair.name}: ${read.problems[0]?.message}`);
       const before = process.cpuUsage();

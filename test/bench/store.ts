@@ -12,8 +12,8 @@ import path from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { crc32c } from 'seedraft/codec';
 import type { Entry, SnapshotMetadata } from 'seedraft/core';
-import type { StoreEvents } from 'seedraft/store';
-import { createDirectory, type OpenDirectory, openDirectory } from 'seedraft/store/level';
+import type { StoreEvents } from '#store';
+import { createDirectory, type OpenDirectory, openDirectory } from '#store/level';
 import { interleaveAsync, median } from './rounds.ts';
 
 export interface StoreMetrics {

@@ -2,6 +2,8 @@
  * Proves: the black-box check gives the expected verdict on the golden histories, and blames the
  * right operation.
  */
+
+import { expect, test } from 'vitest';
 import {
   casRegister,
   checkLinearizability,
@@ -11,8 +13,7 @@ import {
   namespacedKv,
   parseOperations,
   register,
-} from 'seedraft/check';
-import { expect, test } from 'vitest';
+} from '#check';
 import { bruteForce } from './brute-force.ts';
 import { readGoldens } from './golden.ts';
 

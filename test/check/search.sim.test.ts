@@ -5,6 +5,7 @@
  */
 
 import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
 import {
   casRegister,
   checkHistory,
@@ -19,8 +20,7 @@ import {
   pairHistory,
   register,
   settle,
-} from 'seedraft/check';
-import { describe, expect, test } from 'vitest';
+} from '#check';
 import {
   casRegisterShape,
   counterShape,

@@ -4,6 +4,7 @@
  */
 
 import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
 import {
   canonical,
   type HistoryEvent,
@@ -13,8 +14,7 @@ import {
   plain,
   printHistory,
   readEdn,
-} from 'seedraft/check';
-import { describe, expect, test } from 'vitest';
+} from '#check';
 import { anyCharacter } from '../tools/any-character.ts';
 
 const name = fc.oneof(

@@ -6,9 +6,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { connect } from 'seedraft/client';
-import { KvMachine } from 'seedraft/kv';
-import { startNode } from 'seedraft/node';
 import { expect, test } from 'vitest';
+import { KvMachine } from '#kv';
+import { startNode } from '#node';
 
 test('writes reach a member whose configuration names port 0', async () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'seedraft-any-port-'));

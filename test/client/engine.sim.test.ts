@@ -5,8 +5,8 @@
  */
 
 import fc from 'fast-check';
-import { type Ask, Call, Engine, type Outcome } from 'seedraft/client/engine';
 import { describe, expect, test } from 'vitest';
+import { type Ask, Call, Engine, type Outcome } from '#client/engine';
 import { type Knobs, MODEL_ADDRESSES, ModelCluster } from './model.ts';
 
 interface Asked {

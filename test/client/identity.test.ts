@@ -3,8 +3,9 @@
  * replaced it. The client never reuses a session after the log was replaced or rolled back, and
  * never rejects its cluster for good. A "stranger" is a member of another cluster of the same name.
  */
-import { Call, Engine } from 'seedraft/client/engine';
+
 import { describe, expect, test } from 'vitest';
+import { Call, Engine } from '#client/engine';
 
 const ABC = ['a:1', 'b:1', 'c:1'];
 /** In ms. */

@@ -7,8 +7,8 @@ import { readFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer, type Server } from 'node:net';
 import { connect, openBackup, SeedraftError } from 'seedraft/client';
-import { encodeClient, encodeRefusal } from 'seedraft/wire';
 import { afterEach, expect, test } from 'vitest';
+import { encodeClient, encodeRefusal } from '#wire';
 import { TestServer } from './server.ts';
 
 const open: (() => unknown)[] = [];

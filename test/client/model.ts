@@ -5,9 +5,9 @@
  * outcomes are checked against what it executed.
  */
 
-import type { Engine, Port } from 'seedraft/client/engine';
-import type { ClientRefusalCode, ClientReply, ClientRequest } from 'seedraft/replica';
-import type { ClientFrame, NodeRequest } from 'seedraft/wire';
+import type { Engine, Port } from '#client/engine';
+import type { ClientRefusalCode, ClientReply, ClientRequest } from '#replica';
+import type { ClientFrame, NodeRequest } from '#wire';
 
 export interface Knobs {
   readonly seed: number;

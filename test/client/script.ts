@@ -9,9 +9,9 @@ import {
   type EngineOptions,
   encodeWithin,
   type Outcome,
-} from 'seedraft/client/engine';
-import type { ClientReply } from 'seedraft/replica';
-import type { ClientFrame, RequestFrame } from 'seedraft/wire';
+} from '#client/engine';
+import type { ClientReply } from '#replica';
+import type { ClientFrame, RequestFrame } from '#wire';
 
 export interface Sent extends RequestFrame {
   readonly connection: number;

@@ -5,15 +5,15 @@
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import tls from 'node:tls';
-import { KvMachine } from 'seedraft/kv';
-import type { ClientReply, ClientRequest } from 'seedraft/replica';
+import { KvMachine } from '#kv';
+import type { ClientReply, ClientRequest } from '#replica';
 import {
   type ClientFrame,
   encodeClient,
   FrameDecoder,
   type RequestFrame,
   readClientFrame,
-} from 'seedraft/wire';
+} from '#wire';
 
 export interface Tls {
   readonly cert: string;

@@ -11,8 +11,8 @@ import {
   type KvEvent,
   SeedraftError,
 } from 'seedraft/client';
-import type { ClientReply } from 'seedraft/replica';
 import { afterEach, describe, expect, test } from 'vitest';
+import type { ClientReply } from '#replica';
 import { TestServer, type Tls } from './server.ts';
 
 const open: { close(): Promise<void> }[] = [];

@@ -5,10 +5,10 @@
  */
 
 import fc from 'fast-check';
-import { Deadline, join, requestId, SeedraftError, type TicketDesk } from 'seedraft/client';
 import { type Configuration, firstConfiguration } from 'seedraft/core';
 import type { MemberStatus } from 'seedraft/wire';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { Deadline, join, requestId, SeedraftError, type TicketDesk } from '#client';
 import { addMember } from '../../packages/client/src/tickets.ts';
 import { type ChangeRefusal, changeSingle } from '../../packages/core/src/configuration.ts';
 

@@ -9,8 +9,8 @@ import path from 'node:path';
 import { createNode, type NodeHandle } from 'seedraft';
 import { type Client, connect, type Ticket } from 'seedraft/client';
 import type { Configuration } from 'seedraft/core';
-import { KvMachine, put } from 'seedraft/kv';
 import { afterEach, expect, test } from 'vitest';
+import { KvMachine, put } from '#kv';
 import { freePort } from '../node/free-ports.ts';
 import { NodeCluster, untilBound } from '../tools/members.ts';
 

@@ -1,8 +1,9 @@
 /**
  * Proves: every input bit of hash64 affects every output bit, and structured inputs do not collide.
  */
-import { Hash64, hash64 } from 'seedraft/codec';
+
 import { describe, expect, test } from 'vitest';
+import { Hash64, hash64 } from '#codec';
 import { show } from './show.ts';
 
 describe('hash64', () => {

@@ -4,8 +4,8 @@
  */
 
 import fc from 'fast-check';
-import { crc32c, crc32cChange, Hash64, hash64 } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
+import { crc32c, crc32cChange, Hash64, hash64 } from '#codec';
 import { show } from './show.ts';
 
 /** One bit at a time, straight from the definition. */

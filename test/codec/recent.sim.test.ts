@@ -1,6 +1,6 @@
 import fc from 'fast-check';
-import { PackedMap, Recent, SizedMap } from 'seedraft/codec';
 import { expect, test } from 'vitest';
+import { PackedMap, Recent, SizedMap } from '#codec';
 
 test('an item that grows counts with its new size', () => {
   const recent = new Recent(() => new SizedMap<number>(500, (_, size) => size));

@@ -6,6 +6,7 @@
 
 import { Decoder as TwinDecoder, Encoder as TwinEncoder } from 'cbor-x/index-no-eval';
 import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
 import {
   allocate,
   CodecError,
@@ -22,8 +23,7 @@ import {
   utf8Decode,
   utf8Encode,
   utf8Length,
-} from 'seedraft/codec';
-import { describe, expect, test } from 'vitest';
+} from '#codec';
 import { anyCharacter } from '../tools/any-character.ts';
 
 const hex = (bytes: Uint8Array) =>

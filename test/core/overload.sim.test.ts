@@ -2,8 +2,9 @@
  * Proves what a leader does when its links cannot carry the load: which entries it refuses, when it
  * transfers leadership and when it must not, and how it backs off after a transfer.
  */
-import { defaultConfig, entrySize, Raft } from 'seedraft/core';
+
 import { describe, expect, test } from 'vitest';
+import { defaultConfig, entrySize, Raft } from '#core';
 import { append, Subject } from './subject.ts';
 
 /**

@@ -4,8 +4,9 @@
  * receipts determine how much the leader sends at once, and that neither of the two acknowledges
  * entries or confirms a read.
  */
-import { forPeerVersion } from 'seedraft/wire';
+
 import { describe, expect, it } from 'vitest';
+import { forPeerVersion } from '#wire';
 import { append, only, Subject, snapshotAt } from './subject.ts';
 
 const RATE = 100;

@@ -8,9 +8,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { PROBLEMS } from 'seedraft/node';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { PROBLEMS } from '#node';
 import { hasProgram } from './required.ts';
 
 const RULES = fileURLToPath(new URL('../../deploy/prometheus-rules.yaml', import.meta.url));

@@ -4,8 +4,8 @@
  * exactly one owner at every index, and that only its owner worked on it or handed it off.
  */
 import { once } from 'node:events';
-import { type KvChange, type KvRing, watch } from 'seedraft/kv';
 import { afterAll, expect, test } from 'vitest';
+import { type KvChange, type KvRing, watch } from '#kv';
 import { ask } from '../api/http-client.ts';
 import { ApiCluster } from '../tools/members.ts';
 import { ExamplePrograms } from './example-program.ts';

@@ -16,7 +16,7 @@ import {
   run,
   type ScenarioInput,
   scenarioToPlan,
-} from 'seedraft/sim';
+} from '#simulator';
 import { ROOT } from '../mutants/root.ts';
 import { echo, hasty } from '../sim/counter-protocol.ts';
 import { ELECTION, type Played, SCHEDULES } from './schedules.ts';

@@ -1,6 +1,6 @@
 /** Schedules whose runs are pinned: each goes on after the election of n1. */
-import { KvMachine } from 'seedraft/kv';
-import type { RunOptions, ScenarioInput } from 'seedraft/sim';
+import { KvMachine } from '#kv';
+import type { RunOptions, ScenarioInput } from '#simulator';
 
 export interface Played extends Pick<RunOptions, 'machine'> {
   readonly cluster: ScenarioInput['cluster'];

@@ -7,6 +7,7 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { decodeOrThrow, encode, hash64 } from 'seedraft/codec';
+import { describe, expect, test } from 'vitest';
 import {
   bloomAdd,
   bloomHas,
@@ -29,8 +30,7 @@ import {
   scan,
   transact,
   watch,
-} from 'seedraft/kv';
-import { describe, expect, test } from 'vitest';
+} from '#kv';
 import { DiskTable } from '../../packages/kv/src/storage/disk-table.ts';
 import { HashFilter } from '../../packages/kv/src/storage/hash-filter.ts';
 import { RowTable } from '../../packages/replica/src/rows/row-table.ts';

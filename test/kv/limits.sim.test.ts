@@ -6,6 +6,7 @@
 
 import fc from 'fast-check';
 import { encode } from 'seedraft/codec';
+import { describe, expect, test } from 'vitest';
 import {
   append,
   cas,
@@ -24,8 +25,7 @@ import {
   scan,
   smallWriteBytes,
   transact,
-} from 'seedraft/kv';
-import { describe, expect, test } from 'vitest';
+} from '#kv';
 import { countEntryVisits } from './entry-visits.ts';
 
 const at = (index: number, time = 0) => ({ index, time, sessionId: 0 });

@@ -4,8 +4,8 @@
  */
 
 import fc from 'fast-check';
-import { type KvCommand, KvMachine } from 'seedraft/kv';
 import { describe, expect, test } from 'vitest';
+import { type KvCommand, KvMachine } from '#kv';
 import { KvModel, withoutReasons } from '../../sim/src/properties/kv-model.ts';
 import { command } from './commands.ts';
 import { at, digestText, drain, restored, stateOf } from './states.ts';

@@ -6,8 +6,8 @@
 
 import fc from 'fast-check';
 import { decodeOrThrow, encode } from 'seedraft/codec';
-import { get, KvMachine, type KvResult, put, remove, scan } from 'seedraft/kv';
 import { describe, expect, test } from 'vitest';
+import { get, KvMachine, type KvResult, put, remove, scan } from '#kv';
 import { command, key, MALFORMED, space } from './commands.ts';
 import { countEntryVisits } from './entry-visits.ts';
 import { at, digestText, drain, restored, stateOf } from './states.ts';

@@ -5,6 +5,7 @@
  */
 
 import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
 import {
   KvMachine,
   type KvRelocation,
@@ -15,8 +16,7 @@ import {
   ringRemove,
   ringSize,
   watch,
-} from 'seedraft/kv';
-import { describe, expect, test } from 'vitest';
+} from '#kv';
 import { ringAfter } from '../../sim/src/properties/ring-model.ts';
 
 class Rings {

@@ -7,6 +7,7 @@
 
 import fc from 'fast-check';
 import { decodeOrThrow, encode } from 'seedraft/codec';
+import { describe, expect, test } from 'vitest';
 import {
   bloomAdd,
   bloomHas,
@@ -23,8 +24,7 @@ import {
   type KvResult,
   put,
   ringSize,
-} from 'seedraft/kv';
-import { describe, expect, test } from 'vitest';
+} from '#kv';
 
 class Machine extends KvMachine {
   #index = 0;

@@ -5,6 +5,7 @@
  */
 
 import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
 import {
   cas,
   expire,
@@ -20,8 +21,7 @@ import {
   remove,
   scan,
   watch,
-} from 'seedraft/kv';
-import { describe, expect, test } from 'vitest';
+} from '#kv';
 
 const SPACES = ['', 'a'];
 const KEYS = ['', 'a', 'ab', 'abc', 'b', '😀'];

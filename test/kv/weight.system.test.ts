@@ -10,7 +10,7 @@ import { describe, expect, test } from 'vitest';
  * beside the size that the machine reports.
  */
 const MEASURED = `
-  import { KvMachine, put } from 'seedraft/kv';
+  import { KvMachine, put } from '#kv';
   const used = () => {
     gc();
     gc();

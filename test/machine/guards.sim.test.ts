@@ -4,9 +4,9 @@
  * must trigger none of the safeguards.
  */
 import { defineModel } from 'seedraft/check';
-import { readScenario, run, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
 import { encodeRequest } from '#machine';
+import { readScenario, run, scenarioToPlan } from '#simulator';
 import { configOf, planOptions, systemOf } from '../../packages/testbed/src/config/define.ts';
 import { SHORT, seatsWith } from './fixtures.ts';
 

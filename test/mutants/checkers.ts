@@ -6,9 +6,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type * as Check from 'seedraft/check';
 import type { Operation } from 'seedraft/check';
-import type * as Sim from 'seedraft/sim';
+import type * as Check from '#check';
+import type * as Sim from '#simulator';
 import { type Golden, readGoldens } from '../check/golden.ts';
 import { CHECKERS } from '../check/mutants.ts';
 import { buildWith } from './build.ts';

@@ -2,7 +2,7 @@
  * The program of a hunt process, bundled with a mutant or with none. It runs scenarios until the
  * expected rule fires. It also shrinks failures, which only reproduce in a build with the bug.
  */
-import { type Plan, type RunResult, run, scenarioToPlan } from 'seedraft/sim';
+import { type Plan, type RunResult, run, scenarioToPlan } from '#simulator';
 import { SIMULATOR_FLAGS } from '#support/simulator-flags';
 import { setV8Flags } from '#support/v8-flags';
 // Importing these from `seedraft` would make the bundler read twice as many files for each mutant.

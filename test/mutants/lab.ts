@@ -4,4 +4,4 @@
  */
 
 export { shrinkRun } from 'seedraft';
-export * from 'seedraft/sim';
+export * from '#simulator';

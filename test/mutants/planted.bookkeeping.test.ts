@@ -5,8 +5,8 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { LINEARIZABILITY, LIVENESS_RULES, RULES } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
+import { LINEARIZABILITY, LIVENESS_RULES, RULES } from '#simulator';
 import { CHECKERS } from '../check/mutants.ts';
 import { applyMutant, patchesOf, reversed } from './mutant.ts';
 import { MUTANTS, SMOKE } from './mutants.ts';

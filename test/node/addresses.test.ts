@@ -2,8 +2,9 @@
  * Proves that wildcard and loopback addresses, which other hosts cannot use, are refused for a new
  * member and warned of for an existing one.
  */
-import { type FirstMember, type NodeOptions, startNode } from 'seedraft/node';
+
 import { afterEach, describe, expect, test } from 'vitest';
+import { type FirstMember, type NodeOptions, startNode } from '#node';
 import { doubtfulAddresses } from '../../packages/node/src/join/advertised-addresses.ts';
 import { NodeCluster } from '../tools/members.ts';
 import { MemoryStorage } from './memory-storage.ts';

@@ -7,9 +7,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { type Backup, openBackup } from 'seedraft/client';
 import { crc32c } from 'seedraft/codec';
-import { put } from 'seedraft/kv';
-import { backupHeaderTuple, encodeClient, WIRE_VERSION } from 'seedraft/wire';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { put } from '#kv';
+import { backupHeaderTuple, encodeClient, WIRE_VERSION } from '#wire';
 import { command, DEFAULT_TIMES, NodeCluster, type Overrides } from '../tools/members.ts';
 import { RawClient } from './raw.ts';
 

@@ -1,7 +1,7 @@
 /** Proves that a member warns of a certificate before and after it expires. */
 import { readFileSync } from 'node:fs';
-import { expiryOf } from 'seedraft/node';
 import { expect, test } from 'vitest';
+import { expiryOf } from '#node';
 import { expiringCertificate } from '../../packages/node/src/health/certificate-expiry.ts';
 import { listExpiries } from '../../packages/node/src/net/secure-context.ts';
 

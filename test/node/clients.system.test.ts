@@ -3,10 +3,10 @@
  * client.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { get, KvMachine, put, watch } from 'seedraft/kv';
-import type { RunningNode } from 'seedraft/node';
-import { encodeClient, encodeFrame, FLOW_OFFER, FRAME_KIND } from 'seedraft/wire';
 import { afterEach, expect, test } from 'vitest';
+import { get, KvMachine, put, watch } from '#kv';
+import type { RunningNode } from '#node';
+import { encodeClient, encodeFrame, FLOW_OFFER, FRAME_KIND } from '#wire';
 import { command, DEFAULT_TIMES, NodeCluster, type Overrides } from '../tools/members.ts';
 import { RawClient } from './raw.ts';
 

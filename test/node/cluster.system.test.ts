@@ -3,9 +3,9 @@
  * leadership, stop and restart without losing acknowledged writes.
  */
 import { readFileSync } from 'node:fs';
-import { get, KvMachine, put } from 'seedraft/kv';
-import type { ApplyContext } from 'seedraft/replica';
 import { afterEach, expect, test, vi } from 'vitest';
+import { get, KvMachine, put } from '#kv';
+import type { ApplyContext } from '#replica';
 import { command, DEFAULT_TIMES, NodeCluster } from '../tools/members.ts';
 
 let cluster: NodeCluster | null = null;

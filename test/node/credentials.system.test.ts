@@ -7,15 +7,9 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { connect as connectTls, createServer as createTlsServer, type TLSSocket } from 'node:tls';
-import {
-  Credentials,
-  expiryOf,
-  type RunningNode,
-  type TlsMaterial,
-  validateTls,
-} from 'seedraft/node';
-import { encodeClient, WIRE_VERSION } from 'seedraft/wire';
 import { afterEach, expect, test } from 'vitest';
+import { Credentials, expiryOf, type RunningNode, type TlsMaterial, validateTls } from '#node';
+import { encodeClient, WIRE_VERSION } from '#wire';
 import { dial } from '../../packages/node/src/net/frame-socket.ts';
 import { NodeCluster } from '../tools/members.ts';
 import { Raw, RawClient } from './raw.ts';

@@ -111,16 +111,6 @@ test("each of a joiner's requests on one connection has a timeout", async () => 
   expect(await second).toMatchObject({ ok: false, code: 'TIMEOUT' });
 });
 
-test('takePart, the earlier form of setIsolated, cuts a leader off and brings it back', async () => {
-  const cluster = await NodeCluster.start(2);
-  onTestFinished(() => cluster.stop());
-  const leader = await cluster.leader();
-  leader.takePart(false);
-  await cluster.until('it steps down', () => leader.status().role !== 'leader');
-  leader.takePart(true);
-  await cluster.put('k', 'v');
-});
-
 const RESET = new Error('ECONNRESET');
 
 test('a connection beyond the limit is closed and counted, and its reset is ignored', () => {
@@ -128,7 +118,6 @@ test('a connection beyond the limit is closed and counted, and its reset is igno
   const [first, second] = [new Socket(), new Socket()];
   expect([limit.admit(first), limit.admit(second), second.destroyed]).toEqual([true, false, true]);
   expect(() => second.emit('error', RESET)).not.toThrow();
-  expect(limit.figures).toEqual(limit.metrics);
 });
 
 test.each(['error', 'timeout'])('a refused connection is closed at its %s', (event) => {

@@ -2,8 +2,9 @@
  * Proves that a member reports when it has reached its limit of client connections, and still
  * answers an operator's commands.
  */
-import { encodeClient, WIRE_VERSION } from 'seedraft/wire';
+
 import { expect, onTestFinished, test } from 'vitest';
+import { encodeClient, WIRE_VERSION } from '#wire';
 import { listen } from '../../packages/api/src/listener.ts';
 import { connectionGate } from '../../packages/server/src/serve/connection-gate.ts';
 import { metricsText } from '../../packages/server/src/serve/metrics.ts';

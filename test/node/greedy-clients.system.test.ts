@@ -3,8 +3,9 @@
  * it does. Slow clients are imitated by withholding flow control receipts, so that nothing depends
  * on real time.
  */
-import { get, KvMachine, put, watch } from 'seedraft/kv';
+
 import { expect, onTestFinished, test } from 'vitest';
+import { get, KvMachine, put, watch } from '#kv';
 import { ClientOutput } from '../../packages/node/src/clients/client-output.ts';
 import { ReplyMemory } from '../../packages/node/src/clients/reply-memory.ts';
 import { metricsText } from '../../packages/server/src/serve/metrics.ts';

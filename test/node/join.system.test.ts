@@ -3,9 +3,9 @@
  * catches up as a learner and becomes a voter.
  */
 
-import { startNode } from 'seedraft/node';
-import { HIGHEST_LEVEL } from 'seedraft/replica';
 import { afterEach, expect, test } from 'vitest';
+import { startNode } from '#node';
+import { HIGHEST_LEVEL } from '#replica';
 import { TestServer } from '../client/server.ts';
 import { NodeCluster } from '../tools/members.ts';
 import { MemoryStorage } from './memory-storage.ts';

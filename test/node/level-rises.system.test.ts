@@ -3,8 +3,8 @@
  * there, and a member that has disconnected holds it back until it returns.
  */
 import { connect } from 'seedraft/client';
-import { HIGHEST_LEVEL } from 'seedraft/replica';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { HIGHEST_LEVEL } from '#replica';
 import { DEFAULT_TIMES, NodeCluster } from '../tools/members.ts';
 
 let cluster: NodeCluster;

@@ -5,9 +5,9 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { get, KvMachine, put } from 'seedraft/kv';
-import { type NodeEvent, type NodeOptions, type RunningNode, startNode } from 'seedraft/node';
 import { afterEach, expect, test } from 'vitest';
+import { get, KvMachine, put } from '#kv';
+import { type NodeEvent, type NodeOptions, type RunningNode, startNode } from '#node';
 import { command, startAgain } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 import { freePort } from './free-ports.ts';

@@ -3,8 +3,8 @@
  * loses what was not durable.
  */
 import type { Configuration } from 'seedraft/core';
-import type { Identity, Made, Opening, Storage } from 'seedraft/node';
-import type { RecoveredMember, Store } from 'seedraft/replica';
+import type { Identity, Made, Opening, Storage } from '#node';
+import type { RecoveredMember, Store } from '#replica';
 import {
   createDirectory,
   type Engine,
@@ -12,7 +12,7 @@ import {
   MemoryEngine,
   recover,
   type StoreEvents,
-} from 'seedraft/store';
+} from '#store';
 
 export class MemoryStorage implements Storage {
   identity: Identity | null = null;

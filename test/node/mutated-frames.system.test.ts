@@ -3,8 +3,9 @@
  * or rejected, a working client notices nothing, and no data or memory is left behind. `npm run
  * soak -- frames` sends a million.
  */
-import { get, put } from 'seedraft/kv';
+
 import { afterEach, expect, test } from 'vitest';
+import { get, put } from '#kv';
 import { fire } from '../soak/fire.ts';
 import { command, NodeCluster } from '../tools/members.ts';
 import { RawClient } from './raw.ts';

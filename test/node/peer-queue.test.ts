@@ -4,8 +4,8 @@
  */
 
 import fc from 'fast-check';
-import type { MemberMessage } from 'seedraft/replica';
 import { expect, test } from 'vitest';
+import type { MemberMessage } from '#replica';
 import { PeerQueue } from '../../packages/node/src/peers/peer-queue.ts';
 
 const beat = (round: number): MemberMessage => ({

@@ -5,7 +5,8 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
-import { type RunningNode, startNode, type TlsMaterial } from 'seedraft/node';
+import { afterEach, describe, expect, test } from 'vitest';
+import { type RunningNode, startNode, type TlsMaterial } from '#node';
 import {
   encodeAddressUpdate,
   encodeHandshake,
@@ -19,8 +20,7 @@ import {
   readHandshakeFrame,
   readPeerFrame,
   readRefusalFrame,
-} from 'seedraft/wire';
-import { afterEach, describe, expect, test } from 'vitest';
+} from '#wire';
 import { NodeCluster, type Overrides, untilBound } from '../tools/members.ts';
 import { MemoryStorage } from './memory-storage.ts';
 import { TcpProxy } from './proxy.ts';

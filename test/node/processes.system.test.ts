@@ -5,10 +5,10 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { checkHistory, type HistoryEvent, kv } from 'seedraft/check';
-import { get, put } from 'seedraft/kv';
-import type { ClientReply } from 'seedraft/replica';
-import type { MemberStatus, RequestFrame } from 'seedraft/wire';
 import { afterAll, expect, test } from 'vitest';
+import { get, put } from '#kv';
+import type { ClientReply } from '#replica';
+import type { MemberStatus, RequestFrame } from '#wire';
 import { command, ProcessCluster } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 import { RawClient } from './raw.ts';

@@ -12,7 +12,7 @@ import {
   PartDecoder,
   readClientFrame,
   WIRE_VERSION,
-} from 'seedraft/wire';
+} from '#wire';
 
 export class Raw {
   readonly socket: Socket;

@@ -3,8 +3,8 @@
  * reach the sockets before the write reaches the store. The store gets each call once and in order.
  */
 import type { Persist } from 'seedraft/core';
-import type { Store } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';
+import type { Store } from '#replica';
 import { StoreOutbox } from '../../packages/node/src/driver/store-outbox.ts';
 import { Turn } from '../../packages/node/src/runtime/turn.ts';
 

@@ -2,8 +2,8 @@
 
 import dns from 'node:dns';
 import { readFileSync } from 'node:fs';
-import type { TlsMaterial } from 'seedraft/node';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import type { TlsMaterial } from '#node';
 import { describeFailure } from '../../packages/node/src/net/dial-failure.ts';
 import { NodeCluster, type Overrides } from '../tools/members.ts';
 import { freePort } from './free-ports.ts';

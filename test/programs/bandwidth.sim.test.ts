@@ -3,8 +3,8 @@
  * back-pressure on writers, and changes of the limit during a transfer.
  */
 import fc from 'fast-check';
-import { EventKind } from 'seedraft/sim';
 import { expect, test } from 'vitest';
+import { EventKind } from '#simulator';
 import { property } from '../tools/property.ts';
 import { simulated } from './simulated.ts';
 

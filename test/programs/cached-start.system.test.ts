@@ -9,16 +9,12 @@ function projectWith(app: string): string {
   return writeProject({
     'package.json': '{ "type": "module" }',
     'seedraft.config.js': `import { program } from 'seedraft/programs';
-      import { setTraps } from 'seedraft/sim';
-      // A second copy of the simulator would not know that the traps are set.
-      const { random } = Math;
-      const undo = setTraps();
-      const copies = Math.random === random ? 'one copy' : 'two copies';
-      undo();
+      import { violation } from 'seedraft';
+      // The simulator would not recognise the violation of a second copy of itself.
       export default {
         programs: { app: program('./app.js') },
         scenarios: [{ name: 'calm', workload: { for: '1s' } }],
-        always: { quiet: ({ log }) => log.length === 0 || \`\${copies} \${log[0].line}\` },
+        always: { quiet: ({ log }) => log.length === 0 || violation('quiet', \`one copy \${log[0].line}\`) },
       };`,
     'app.js': app,
     'node_modules/word/index.js': "module.exports = 'old';",

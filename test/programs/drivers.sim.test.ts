@@ -5,8 +5,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { loadConfig, simulate } from 'seedraft';
-import { CHECKS, defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { expect, onTestFinished, test } from 'vitest';
+import { CHECKS, defineScenario, scenarioToPlan } from '#simulator';
 import { TempProject } from '../tools/temp-project.ts';
 import { plannerOf } from './recorded.ts';
 import { inThisThread } from './this-thread.ts';

@@ -1,8 +1,8 @@
 /** A program that has nothing left to do ends with the same code as in Node. */
 import { spawnSync } from 'node:child_process';
-import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
 import { drive, Program, ProgramWorld } from '#programs';
+import { defineScenario, scenarioToPlan } from '#simulator';
 
 async function simulatedCode(text: string): Promise<number> {
   let code = -1;

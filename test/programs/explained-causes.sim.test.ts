@@ -1,8 +1,8 @@
 /** Proves that the explanation of a failed service shows its cause, and says nothing untrue. */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { record, relevantPast, whoWaits } from 'seedraft/sim';
 import { afterAll, expect, test } from 'vitest';
+import { record, relevantPast, whoWaits } from '#simulator';
 import { outcomeLines } from '../../packages/testbed/src/reporters/outcomes.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { recorderOf } from './recorded.ts';

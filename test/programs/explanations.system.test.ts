@@ -5,8 +5,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
-import { run } from 'seedraft/sim';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { run } from '#simulator';
 import { ROOT } from '../mutants/root.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { inSimulator } from './project.ts';

@@ -2,8 +2,9 @@
  * Proves what the faults of programs do and leave alone, which of them a seed draws, that a spared
  * program is spared, and how a load balancer chooses.
  */
-import { defineScenario, planToScenario, readScenario, run, scenarioToPlan } from 'seedraft/sim';
+
 import { describe, expect, test } from 'vitest';
+import { defineScenario, planToScenario, readScenario, run, scenarioToPlan } from '#simulator';
 import { recorderOf } from './recorded.ts';
 
 const { planOf, play, system } = await recorderOf('probes/seedraft.config.ts');

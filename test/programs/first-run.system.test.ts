@@ -4,11 +4,10 @@
  */
 import { readFileSync } from 'node:fs';
 import { postgres, program } from 'seedraft/programs';
-import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import { drive, Program, ProgramsSystem } from '#programs';
 import { validatePrograms } from '#programs/config';
-import { Run } from '#simulator';
+import { defineScenario, Run, scenarioToPlan } from '#simulator';
 import { loginAdvice } from '../../packages/programs/src/run/causes/causes.ts';
 import { logExcerpt, responseExcerpt } from '../../packages/programs/src/run/causes/excerpts.ts';
 

@@ -1,6 +1,7 @@
 /** Proves which known crashes end their run. */
-import { Violation } from 'seedraft/sim';
+
 import { expect, test } from 'vitest';
+import { Violation } from '#simulator';
 import { KnownCrashes } from '../../packages/programs/src/run/known-crashes.ts';
 import { RunFindings } from '../../sim/src/engine/findings.ts';
 

@@ -4,8 +4,8 @@
  */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { VERSION } from 'seedraft/node';
 import { afterAll, expect, test } from 'vitest';
+import { VERSION } from '#node';
 import { PREVIOUS, releasedBuild } from '../released/build.ts';
 import { simulate } from '../tools/struck.ts';
 import { TempProject } from '../tools/temp-project.ts';

@@ -2,9 +2,9 @@
  * Proves, with `seedraft fuzz members`: full members keep every guarantee after network failures,
  * and planted bugs that were once real break one.
  */
-import { defineScenario, scenarioToPlan } from 'seedraft/sim';
+
 import { expect, test } from 'vitest';
-import { checkAgainstModel } from '#simulator';
+import { checkAgainstModel, defineScenario, scenarioToPlan } from '#simulator';
 import members from '../../packages/chaos/src/members/config.ts';
 import { membersWith } from '../mutants/members.ts';
 import { PROGRAMS } from '../mutants/planted/programs.ts';

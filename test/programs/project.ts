@@ -3,9 +3,9 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { onTestFinished } from 'vitest';
 import { drive, ProgramWorld, Project, ProjectCode } from '#programs';
+import { defineScenario, scenarioToPlan } from '#simulator';
 
 /** Contents by path. `{ link }` makes a symbolic link. The first file is the entry. */
 export type Files = Record<string, string | Uint8Array | { link: string }>;

@@ -1,7 +1,7 @@
 /** Runs ordinary programs, each on a simulated machine of its own, until one prints `done`. */
 import path from 'node:path';
-import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { bundleProgram, drive, Program, ProgramWorld } from '#programs';
+import { defineScenario, scenarioToPlan } from '#simulator';
 import { ROOT } from '../mutants/root.ts';
 
 const scenario = defineScenario({ name: 'services', workload: { kind: 'none', for: '1s' } });

@@ -1,6 +1,7 @@
 /** Runs a function as the program of a simulated machine. */
-import { defineScenario, scenarioToPlan } from 'seedraft/sim';
+
 import { drive, Program, ProgramWorld } from '#programs';
+import { defineScenario, scenarioToPlan } from '#simulator';
 
 const scenario = defineScenario({ name: 'programs', workload: { kind: 'none', for: '1s' } });
 

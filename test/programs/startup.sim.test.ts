@@ -4,9 +4,9 @@
  */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { planToScenario, readScenario, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, describe, expect, test } from 'vitest';
 import { validatePrograms } from '#programs/config';
+import { planToScenario, readScenario, scenarioToPlan } from '#simulator';
 import { program } from '../../packages/programs/src/define.ts';
 import { assertStruck } from '../tools/struck.ts';
 import { TempProject } from '../tools/temp-project.ts';

@@ -8,9 +8,8 @@
 import { realpathSync } from 'node:fs';
 import path from 'node:path';
 import { loadConfig } from 'seedraft';
-import { type Plan, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
 import { drive, ProgramRecorder, ProgramsSystem, Project, ProjectCode } from '#programs';
-import { Run } from '#simulator';
+import { type Plan, Run, type ScenarioInput, scenarioToPlan } from '#simulator';
 import { withUntested } from '../../packages/testbed/src/campaign/exercised.ts';
 import { layoutOf } from '../../packages/testbed/src/programs/project.ts';
 import { findScenarios, loadScenario } from '../../packages/testbed/src/scenarios.ts';

@@ -4,8 +4,8 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { defineScenario, relevantPast, run, scenarioToPlan } from 'seedraft/sim';
 import { expect, onTestFinished, test } from 'vitest';
+import { defineScenario, relevantPast, run, scenarioToPlan } from '#simulator';
 import { readPlan } from '../../packages/testbed/src/run-folder/plan-file.ts';
 import { scenarioOf } from '../../packages/testbed/src/shrink/scenario.ts';
 import { TempProject } from '../tools/temp-project.ts';

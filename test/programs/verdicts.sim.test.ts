@@ -2,8 +2,9 @@
  * Proves: a service that does not work gets no pass, and an explanation follows the operations that
  * the rule names, down to the file that was not synced.
  */
-import { relevantPast } from 'seedraft/sim';
+
 import { afterAll, describe, expect, test } from 'vitest';
+import { relevantPast } from '#simulator';
 import { caveatLines, outcomeLines } from '../../packages/testbed/src/reporters/outcomes.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { TempProject } from '../tools/temp-project.ts';

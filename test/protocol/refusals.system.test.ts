@@ -8,8 +8,8 @@ import path from 'node:path';
 import fc from 'fast-check';
 import { createNode } from 'seedraft';
 import { encode } from 'seedraft/codec';
-import { encodeFrame, FRAME_KIND } from 'seedraft/wire';
 import { expect, test } from 'vitest';
+import { encodeFrame, FRAME_KIND } from '#wire';
 import { until } from '../tools/until.ts';
 import { clusterOf } from './cluster.ts';
 

@@ -1,8 +1,8 @@
 /** Proves that the sound backups and rows of every release pass the checks of their digests. */
 import path from 'node:path';
 import * as current from 'seedraft';
-import { Replica } from 'seedraft/replica';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { Replica } from '#replica';
 import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';

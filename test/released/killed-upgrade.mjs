@@ -2,10 +2,10 @@
  * Moves the state of a directory to the disk, and is killed when the given number of durable steps
  * have completed. Arguments: directory, number of steps.
  */
-import { KvMachine } from 'seedraft/kv';
-import { startNode } from 'seedraft/node';
-import { MemberStore } from 'seedraft/store';
-import { DurableFiles } from 'seedraft/store/level';
+import { KvMachine } from '#kv';
+import { startNode } from '#node';
+import { MemberStore } from '#store';
+import { DurableFiles } from '#store/level';
 import { DirectoryNames } from '../../packages/store/dist/level/directory-names.js';
 
 const [, , directory, steps] = process.argv;

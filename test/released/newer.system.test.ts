@@ -1,8 +1,8 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { HIGHEST_LEVEL } from 'seedraft/replica';
 import { afterAll, expect, test } from 'vitest';
+import { HIGHEST_LEVEL } from '#replica';
 import { encodePiece, HEADER } from '../../packages/replica/src/contract/snapshot-stream.ts';
 import { encodeBackup, writeBackup } from '../../packages/store/src/level/backup-file.ts';
 import { runInProcess } from '../tools/in-process.ts';

@@ -2,8 +2,8 @@
  * A member of the released version for replica tests. It runs its own code, and its messages pass
  * through version 1 of the peer protocol.
  */
-import { aboutOldMember, type MemberMessage, type Replica } from 'seedraft/replica';
-import { decodePeer, encodePeer, MAX_PAYLOAD_BYTES, type PeerDecoded } from 'seedraft/wire';
+import { aboutOldMember, type MemberMessage, type Replica } from '#replica';
+import { decodePeer, encodePeer, MAX_PAYLOAD_BYTES, type PeerDecoded } from '#wire';
 import { importReleased } from './build.ts';
 
 export async function releasedReplica(folder: string): Promise<typeof Replica> {

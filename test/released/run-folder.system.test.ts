@@ -1,8 +1,8 @@
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { run } from 'seedraft/sim';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { run } from '#simulator';
 import { readRecordedRun } from '../../packages/testbed/src/run-folder/read.ts';
 import { runInProcess } from '../tools/in-process.ts';
 

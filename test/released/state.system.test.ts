@@ -7,8 +7,8 @@
 import path from 'node:path';
 import fc from 'fast-check';
 import { crc32c } from 'seedraft/codec';
-import { KvMachine } from 'seedraft/kv';
 import { expect, test } from 'vitest';
+import { KvMachine } from '#kv';
 import { encodeRequest } from '../../packages/replica/src/contract/envelope.ts';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';

@@ -1,7 +1,7 @@
 /** Proves: the version is the same everywhere it appears. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { VERSION } from 'seedraft/node';
 import { expect, test } from 'vitest';
+import { VERSION } from '#node';
 import { LEVELS } from '../../packages/replica/src/contract/levels.ts';
 import { PREVIOUS } from './build.ts';
 

@@ -4,8 +4,8 @@
  * refused if it is damaged or belongs to another cluster history.
  */
 import fc from 'fast-check';
-import { crc32c, encodeAfter } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
+import { crc32c, encodeAfter } from '#codec';
 import { ArchiveCatalog } from '../../packages/replica/src/archive/catalog.ts';
 import { ArchiveError } from '../../packages/replica/src/archive/errors.ts';
 import { MomentSearch } from '../../packages/replica/src/archive/moment.ts';

@@ -153,12 +153,6 @@ describe("if the members' clocks are right, a restore by time works despite", ()
   });
 });
 
-test('the deprecated segmentAfter and indexAt still find the entry for a time', () => {
-  const { catalog, entriesOf } = catalogOf([[{ at: 1000 }], [{ at: 2000 }, { at: 4000 }]]);
-  const date = START + 3000;
-  expect(catalog.indexAt(date, entriesOf.get(catalog.segmentAfter(date)))).toBe(3);
-});
-
 describe('a restore by time, with tables', () => {
   test('the log entry of a pause, which has no date of its own, is archived with an estimated one', () => {
     const data = pause(5);

@@ -1,6 +1,7 @@
 /** Proves what members upload, and when they fork, in cases that seeds seldom reach. */
-import { decodeSegment, formatSegmentName, logFolder, parseSegmentName } from 'seedraft/replica';
+
 import { expect, test } from 'vitest';
+import { decodeSegment, formatSegmentName, logFolder, parseSegmentName } from '#replica';
 import { TestCluster } from './cluster.ts';
 
 const INTERVAL = 101;

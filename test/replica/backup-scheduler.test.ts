@@ -2,8 +2,9 @@
  * Proves, on a store in memory and a virtual clock, when a leader makes backups, what it reports,
  * and that it deletes only its own objects, and only if intact ones replace them.
  */
-import { BackupScheduler, formatSegmentName, isUpToDate } from 'seedraft/replica';
+
 import { describe, expect, test } from 'vitest';
+import { BackupScheduler, formatSegmentName, isUpToDate } from '#replica';
 
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 const FIRST_DATE = 1000 * DAY;

@@ -6,8 +6,8 @@
 
 import fc from 'fast-check';
 import { firstConfiguration } from 'seedraft/core';
-import type { Meet, MemberMessage, RecoveredMember } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';
+import type { Meet, MemberMessage, RecoveredMember } from '#replica';
 import { Bootstrap } from '../../packages/replica/src/membership/bootstrap.ts';
 import { incarnationOf, TestCluster } from './cluster.ts';
 
@@ -230,7 +230,7 @@ describe('cluster bootstrap', () => {
     cluster.run(2000);
     for (const id of [1, 2]) {
       const replica = cluster.replica(id);
-      expect(replica.founding?.waitingFor).toEqual([3]);
+      expect(replica.bootstrap?.waitingFor).toEqual([3]);
       expect(replica.raft.currentTerm).toBe(0);
       replica.campaign(cluster.clockOf(cluster.member(id)));
       expect(replica.raft.currentTerm).toBe(0);
@@ -242,7 +242,7 @@ describe('cluster bootstrap', () => {
     cluster.start(3);
     expect(cluster.leader()).toBeGreaterThan(0);
     cluster.run(100);
-    for (const { replica } of cluster.members) expect(replica?.founding).toBeNull();
+    for (const { replica } of cluster.members) expect(replica?.bootstrap).toBeNull();
   });
 });
 

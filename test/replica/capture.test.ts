@@ -3,8 +3,8 @@
  * it is no longer read.
  */
 import { crc32c } from 'seedraft/codec';
-import type { Capture, ClientReply } from 'seedraft/replica';
 import { expect, test } from 'vitest';
+import type { Capture, ClientReply } from '#replica';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
 import { OwnSnapshots } from '../../packages/replica/src/snapshots/own-snapshots.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';

@@ -3,8 +3,9 @@
  * default, messages take 1 ms and disk operations 0.5 ms, in order. Unlike the simulator, it has
  * only the faults that a test injects.
  */
-import { tryEncode } from 'seedraft/codec';
+
 import type { Configuration, Entry, RaftConfig } from 'seedraft/core';
+import { tryEncode } from '#codec';
 import {
   type AskedRequest,
   type ClientReply,
@@ -15,7 +16,7 @@ import {
   type ReplicaOptions,
   type StateMachine,
   type Tracer,
-} from 'seedraft/replica';
+} from '#replica';
 import { FakeDisk } from './fake-disk.ts';
 import { Ledger } from './ledger.ts';
 

@@ -5,8 +5,8 @@
  */
 import fc from 'fast-check';
 import { EMPTY_CONFIGURATION, type Entry } from 'seedraft/core';
-import type { ClientReply, ClientRequest } from 'seedraft/replica';
 import { expect } from 'vitest';
+import type { ClientReply, ClientRequest } from '#replica';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
 import { property } from '../tools/property.ts';

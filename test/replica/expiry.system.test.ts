@@ -3,9 +3,10 @@
  * its ttl and goes soon after, whichever member takes it and however members restart. Also beside
  * the real members of 0.2.0.
  */
-import { KvMachine } from 'seedraft/kv';
-import { HIGHEST_LEVEL } from 'seedraft/replica';
+
 import { describe, expect, test } from 'vitest';
+import { KvMachine } from '#kv';
+import { HIGHEST_LEVEL } from '#replica';
 import { importReleased, releasedBuild } from '../released/build.ts';
 import { CONFIG, TestCluster } from './cluster.ts';
 

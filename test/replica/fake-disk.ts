@@ -10,7 +10,7 @@ import type {
   Persist,
   SnapshotMetadata,
 } from 'seedraft/core';
-import type { RecoveredMember, Replica, Store } from 'seedraft/replica';
+import type { RecoveredMember, Replica, Store } from '#replica';
 
 /** What a completed operation does to the disk, and then tells the replica. */
 interface Pending {

@@ -2,9 +2,10 @@
  * Proves: members of a user's machine stop at what they cannot read, at a replay that differs, and
  * when a majority contradicts their state; and healthy ones do not. Time is virtual.
  */
-import { KvMachine } from 'seedraft/kv';
+
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
+import { KvMachine } from '#kv';
 import {
   decodeAnswer,
   defineMachine,

@@ -4,8 +4,9 @@
  * a command, despite crashes, lost messages and full disks. The jump preserves the state. No
  * cluster jumps twice, or after it has accepted a command since the restore.
  */
-import { MIN_JUMP } from 'seedraft/replica';
+
 import { expect, test } from 'vitest';
+import { MIN_JUMP } from '#replica';
 import { type ClusterOptions, TestCluster } from './cluster.ts';
 
 const ADD = {

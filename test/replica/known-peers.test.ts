@@ -1,6 +1,7 @@
 /** Proves when a member may rely on all others to run 0.9.0 or later. */
-import { aboutOldMember } from 'seedraft/replica';
+
 import { expect, test } from 'vitest';
+import { aboutOldMember } from '#replica';
 import { incarnationOf, TestCluster } from './cluster.ts';
 
 test('the latest announcement of each member decides, also after it has disconnected', () => {

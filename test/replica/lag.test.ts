@@ -2,9 +2,10 @@
  * Proves when a member that lags behind the committed entries ends its clients' watches, and when
  * it must keep them.
  */
-import { KvMachine, put, watch } from 'seedraft/kv';
-import { ClientWatches } from 'seedraft/replica';
+
 import { expect, test } from 'vitest';
+import { KvMachine, put, watch } from '#kv';
+import { ClientWatches } from '#replica';
 import { CONFIG, incarnationOf, TestCluster } from './cluster.ts';
 
 const TIMEOUT = CONFIG.electionTimeoutMax;

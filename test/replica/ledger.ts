@@ -3,8 +3,8 @@
  * reordered executions show. `{ add: amount, to: name }` returns the new total; `{ hold: name,
  * until: time }` stores an item that expires at that cluster time.
  */
-import { Hash64 } from 'seedraft/codec';
-import type { ApplyContext, StateMachine } from 'seedraft/replica';
+import { Hash64 } from '#codec';
+import type { ApplyContext, StateMachine } from '#replica';
 
 type Command =
   | { readonly add: number; readonly to: string }

@@ -5,8 +5,8 @@
  * those of the first release.
  */
 import { crc32c } from 'seedraft/codec';
-import { HIGHEST_LEVEL } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';
+import { HIGHEST_LEVEL } from '#replica';
 import { encodeRequest } from '../../packages/replica/src/contract/envelope.ts';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';

@@ -3,9 +3,9 @@
  * that sessions work end to end through the log.
  */
 
-import { expire, type KvCommand, KvMachine, put, remove, transact } from 'seedraft/kv';
-import { MachineError, MemberStopped, refusalMessage } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';
+import { expire, type KvCommand, KvMachine, put, remove, transact } from '#kv';
+import { MachineError, MemberStopped, refusalMessage } from '#replica';
 import { TestCluster } from './cluster.ts';
 
 const command = (sessionId: number, sequence: number, add: number, firstIncomplete = 1) =>

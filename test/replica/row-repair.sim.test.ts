@@ -1,9 +1,9 @@
 /** Rows that pass their checksums but not their digest: who finds them, and who gives them up. */
 import fc from 'fast-check';
 import { defineMachine, table } from 'seedraft';
-import { machineChunksIn } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';
 import { encodeRequest } from '#machine';
+import { machineChunksIn } from '#replica';
 import { chooseSource } from '../../packages/replica/src/guards/rounds.ts';
 import { handlers } from '../machine/tables/alone.ts';
 import { CONFIG, incarnationOf } from './cluster.ts';

@@ -1,5 +1,5 @@
 /** The driver of cluster.ts with the state on disk: the store's rows over a Map that tests edit. */
-import { KvMachine } from 'seedraft/kv';
+import { KvMachine } from '#kv';
 import { encodeRequest } from '#machine';
 import { UNSUPERVISED } from '../../packages/machine/src/tables/evaluation/supervised.ts';
 import { rowsInForce, withRows } from '../../packages/store/src/format/without-bytes.ts';

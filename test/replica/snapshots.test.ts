@@ -3,8 +3,8 @@
  * received, verified and loaded, also when disks fail.
  */
 import type { RaftConfig } from 'seedraft/core';
-import { MemberStopped } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';
+import { MemberStopped } from '#replica';
 import { CONFIG, NEVER, TestCluster } from './cluster.ts';
 import type { FakeDisk } from './fake-disk.ts';
 import type { Ledger } from './ledger.ts';

@@ -2,8 +2,9 @@
  * Proves: the state grows only while every voter has room, whichever member a command reaches and
  * whatever the others know; deletions go on; a learner or a dead voter does not hold up writes.
  */
-import { KvMachine, put, remove } from 'seedraft/kv';
+
 import { expect, test } from 'vitest';
+import { KvMachine, put, remove } from '#kv';
 import { incarnationOf, TestCluster } from './cluster.ts';
 
 const NONE = Number.MAX_SAFE_INTEGER;

@@ -3,9 +3,9 @@
  * live queries run.
  */
 import { defineMachine, table } from 'seedraft';
-import { MIN_JUMP } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';
 import { encodeRequest } from '#machine';
+import { MIN_JUMP } from '#replica';
 import { anything, handlers } from '../machine/tables/alone.ts';
 import { CONFIG } from './cluster.ts';
 import { command, intervals, NO_SESSION, TableCluster } from './table-cluster.ts';

@@ -2,9 +2,10 @@
  * Proves: a watch hears whole entries after its index and nothing after its end, and a client's
  * watch ends with exactly one reply. Real half-applied batches: the scenario watch-amid-a-batch.
  */
-import { KvMachine, put, watch } from 'seedraft/kv';
-import { ClientWatches } from 'seedraft/replica';
+
 import { expect, test } from 'vitest';
+import { KvMachine, put, watch } from '#kv';
+import { ClientWatches } from '#replica';
 import { Watches } from '../../packages/replica/src/state/watches.ts';
 
 function member() {

@@ -3,8 +3,9 @@
  * once when due, across leader changes and store outages; an invalid backup is made again; and
  * other clusters' backups are left alone.
  */
-import type { RunningNode } from 'seedraft/node';
+
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import type { RunningNode } from '#node';
 import { S3Backups } from '../../packages/server/src/s3/backups.ts';
 import { S3Bucket } from '../../packages/server/src/s3/bucket.ts';
 import {

@@ -6,8 +6,8 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import fc from 'fast-check';
-import { Credentials, formatAddress, type RunningNode } from 'seedraft/node';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { Credentials, formatAddress, type RunningNode } from '#node';
 import { type Apis, openApis } from '../../packages/server/src/serve/apis.ts';
 import { type HttpListener, openHttpListener } from '../../packages/server/src/serve/http.ts';
 import { MonitoredMember } from '../../packages/server/src/serve/monitored-member.ts';

@@ -5,8 +5,8 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { connect } from 'seedraft/client';
-import { get } from 'seedraft/kv';
 import { expect, onTestFinished, test } from 'vitest';
+import { get } from '#kv';
 import { freePorts } from '../node/free-ports.ts';
 import { TcpProxy } from '../node/proxy.ts';
 import { RawClient } from '../node/raw.ts';

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { Credentials } from 'seedraft/node';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { Credentials } from '#node';
 import { startMember } from '../../packages/server/src/start-member.ts';
 import { memberPorts } from '../node/free-ports.ts';
 

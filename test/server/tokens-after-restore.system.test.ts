@@ -7,16 +7,16 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { connect } from 'seedraft/client';
-import { KvMachine } from 'seedraft/kv';
-import { parseAddress } from 'seedraft/node';
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { KvMachine } from '#kv';
+import { parseAddress } from '#node';
 import {
   encodeBackup,
   forceConfiguration,
   openDirectory,
   readBackup,
   writeBackup,
-} from 'seedraft/store/level';
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+} from '#store/level';
 import { restoreMember } from '../../packages/server/src/restore.ts';
 import { freePort } from '../node/free-ports.ts';
 import { runInProcess } from '../tools/in-process.ts';

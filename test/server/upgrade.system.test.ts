@@ -13,9 +13,9 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { checkHistory, type HistoryEvent, kv } from 'seedraft/check';
 import { type Client, connect, type SeedraftError } from 'seedraft/client';
-import { VERSION } from 'seedraft/node';
 import type { MemberStatus } from 'seedraft/wire';
 import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
+import { VERSION } from '#node';
 import {
   LocalCluster,
   type LocalMember,

@@ -5,8 +5,8 @@
 import nodeCrypto, { getRandomValues, randomInt, randomUUID } from 'node:crypto';
 import { freemem } from 'node:os';
 import { hrtime } from 'node:process';
-import { type RunResult, run, setTraps } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
+import { type RunResult, run, setTraps } from '#simulator';
 import { plainPlan } from './plans.ts';
 import { counters } from './user-machines.ts';
 

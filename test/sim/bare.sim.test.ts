@@ -7,8 +7,8 @@
 import * as fc from 'fast-check';
 import { assertPass, parseScenario, simulate } from 'seedraft';
 import { scenarios } from 'seedraft/fast-check';
-import { defineScenario, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { defineScenario, planOptionsOf, run, scenarioToPlan } from '#simulator';
 import { estimateOf, UnitOrder } from '../../packages/testbed/src/campaign/order.ts';
 import { readPlan } from '../../packages/testbed/src/run-folder/plan-file.ts';
 import { BARE_FAULTS } from '../../sim/src/bare/nemesis.ts';

@@ -7,7 +7,7 @@ import {
   type ProtocolMember,
   type ProtocolPorts,
   violation,
-} from 'seedraft/sim';
+} from '#simulator';
 
 export type Message =
   | { readonly type: 'Copy'; readonly count: number }

@@ -3,9 +3,10 @@
  * For two nondeterministic machines, the report names the first event that differs, or after which
  * members diverge.
  */
-import { KvMachine } from 'seedraft/kv';
-import { firstDivergence, type Plan, type RunOptions, run, runTwice } from 'seedraft/sim';
+
 import { describe, expect, it } from 'vitest';
+import { KvMachine } from '#kv';
+import { firstDivergence, type Plan, type RunOptions, run, runTwice } from '#simulator';
 import { Run } from '../../sim/src/run/run.ts';
 import { plainPlan, plannedFault } from './plans.ts';
 

@@ -1,7 +1,7 @@
 /** Tests links with limited bandwidth on the simulated network alone, without any members. */
 import fc from 'fast-check';
-import { EventQueue, Network, Randomness } from 'seedraft/sim';
 import { expect, test } from 'vitest';
+import { EventQueue, Network, Randomness } from '#simulator';
 import { CALM_NETWORK } from '../../sim/src/scenario/defaults.ts';
 import { property } from '../tools/property.ts';
 

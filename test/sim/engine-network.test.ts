@@ -4,8 +4,8 @@
  */
 import fc from 'fast-check';
 import type { PeerMessage } from 'seedraft/core';
-import { EventQueue, type Flight, Network, type NetworkKnobs, Randomness } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
+import { EventQueue, type Flight, Network, type NetworkKnobs, Randomness } from '#simulator';
 import { property } from '../tools/property.ts';
 
 const CALM: NetworkKnobs = {

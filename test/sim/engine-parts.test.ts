@@ -3,8 +3,8 @@
  * log with its input.
  */
 import fc from 'fast-check';
-import { ChoiceLog, Clock, decodeChoices, EventQueue, firstDifference } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
+import { ChoiceLog, Clock, decodeChoices, EventQueue, firstDifference } from '#simulator';
 import { property } from '../tools/property.ts';
 
 describe('the event queue', () => {

@@ -4,9 +4,9 @@
  * hooks; none is drawn.
  */
 import type { MemberId } from 'seedraft/core';
-import type { StateMachine } from 'seedraft/replica';
-import { type FaultPlan, type Plan, type RunResult, run, Violation } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
+import type { StateMachine } from '#replica';
+import { type FaultPlan, type Plan, type RunResult, run, Violation } from '#simulator';
 import { withSomeSeed } from '../tools/seeds.ts';
 import { plannedFault as fault, type PlanOverrides, plainPlan } from './plans.ts';
 

@@ -1,6 +1,7 @@
 /** Proves: a rule exemption for a disk or clock fault lasts exactly as long as its cause. */
-import { defineScenario, scenarioToPlan } from 'seedraft/sim';
+
 import { describe, expect, test } from 'vitest';
+import { defineScenario, scenarioToPlan } from '#simulator';
 import { leasesHold } from '../../sim/src/plan/drift.ts';
 import { DiskFaults } from '../../sim/src/raft/disk-faults.ts';
 

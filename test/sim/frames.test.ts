@@ -3,8 +3,8 @@
  * is accepted.
  */
 import fc from 'fast-check';
-import { encodePeer, FrameDecoder, readPeerFrame } from 'seedraft/wire';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { encodePeer, FrameDecoder, readPeerFrame } from '#wire';
 import { throughCodec } from '../../sim/src/clients/frame-codec.ts';
 import { framed, fromStream, roundTrip } from '../../sim/src/engine/frames.ts';
 import { raftWire } from '../../sim/src/engine/wire.ts';

@@ -4,8 +4,8 @@
  */
 import vm from 'node:vm';
 import { build } from 'esbuild';
-import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
+import { defineScenario, run, scenarioToPlan } from '#simulator';
 
 const bundle = (contents: string): Promise<string> =>
   build({
@@ -22,7 +22,7 @@ const bundle = (contents: string): Promise<string> =>
 
 test('sim bundles for a browser and gives the same hash there', async () => {
   const code = await bundle(`
-    import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
+    import { defineScenario, run, scenarioToPlan } from '#simulator';
     const scenario = defineScenario({ name: 'browser', story: 'anything', swarm: 'all' });
     export const hash = run(scenarioToPlan(scenario, '7')).hash;
   `);

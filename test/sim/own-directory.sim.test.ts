@@ -5,8 +5,8 @@
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
-import { defineScenario, record, run, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
+import { defineScenario, record, run, scenarioToPlan } from '#simulator';
 import { oneChunkLines } from '../../packages/testbed/src/reporters/outcomes.ts';
 import { ROOT } from '../mutants/root.ts';
 import { temporaryFolder } from '../tools/members.ts';
@@ -123,7 +123,7 @@ test('a second chunk that only new rows have made does not silence that note', (
 test('the directories of a killed process are removed by the next one, and no others', () => {
   const env = { ...process.env, TMPDIR: temporaryFolder() };
   const create = (then, first = '') => {
-    const script = `${first}; import('seedraft/store').then((store) => { console.log(store.createTemporaryDirectory()); ${then} })`;
+    const script = `${first}; import('#store').then((store) => { console.log(store.createTemporaryDirectory()); ${then} })`;
     return spawnSync(process.execPath, ['-e', script], {
       cwd: ROOT,
       env,

@@ -4,7 +4,8 @@
  * workload or model is a usage error, never a finding; and all of it is deterministic.
  */
 import { defineModel, type Model } from 'seedraft/check';
-import type { ApplyContext, StateMachine } from 'seedraft/replica';
+import { describe, expect, it } from 'vitest';
+import type { ApplyContext, StateMachine } from '#replica';
 import {
   defineScenario,
   type Plan,
@@ -13,8 +14,7 @@ import {
   scenarioToPlan,
   type UserSystem,
   violation,
-} from 'seedraft/sim';
-import { describe, expect, it } from 'vitest';
+} from '#simulator';
 import { withSomeSeed } from '../tools/seeds.ts';
 import { type PlanOverrides, plainPlan, plannedFault } from './plans.ts';
 import { Counters, counters, countersModel } from './user-machines.ts';

@@ -4,6 +4,7 @@
  * protocol under test is an echo that counts on its disk.
  */
 import { defineModel } from 'seedraft/check';
+import { describe, expect, test } from 'vitest';
 import {
   defineProtocol,
   defineScenario,
@@ -23,8 +24,7 @@ import {
   scenarioToPlan,
   shrinkPlan,
   violation,
-} from 'seedraft/sim';
-import { describe, expect, test } from 'vitest';
+} from '#simulator';
 import { reasonOf } from '../../sim/src/protocol/describe-event.ts';
 import { withSomeSeed } from '../tools/seeds.ts';
 import { Counter, distinct, type Effects, echo, hasty, type Message } from './counter-protocol.ts';

@@ -3,8 +3,8 @@
  * another.
  */
 import fc from 'fast-check';
-import { expandSeed, Randomness, Stream, scale } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
+import { expandSeed, Randomness, Stream, scale } from '#simulator';
 import { property } from '../tools/property.ts';
 
 describe('the stream is pinned', () => {

@@ -4,8 +4,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { parseScenario } from 'seedraft';
-import { type MemberView, type Observer, run, scenarioToPlan } from 'seedraft/sim';
 import { expect, it } from 'vitest';
+import { type MemberView, type Observer, run, scenarioToPlan } from '#simulator';
 
 const FILE = new URL('../../scenarios/disks/repair-in-silence.yaml', import.meta.url);
 /**

@@ -5,8 +5,8 @@
  */
 import fc from 'fast-check';
 import type { Message } from 'seedraft/core';
-import { formatStep, readScenario, run, type ScheduleStep, scenarioToPlan } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
+import { formatStep, readScenario, run, type ScheduleStep, scenarioToPlan } from '#simulator';
 import { DISK_STEPS } from '../../sim/src/engine/scheduled-faults.ts';
 import type { MemberView } from '../../sim/src/plan/observer.ts';
 import { onlySteps, sendsOf } from '../../sim/src/shrink/sends.ts';

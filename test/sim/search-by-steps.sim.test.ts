@@ -4,8 +4,8 @@
  * exercises membership changes, reads and snapshots, and that it refuses a user's state machine.
  */
 import { parseScenario } from 'seedraft';
-import { defineScenario, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { defineScenario, planOptionsOf, run, scenarioToPlan } from '#simulator';
 import { withFound } from '../../sim/src/run/found.ts';
 import { MUTANTS } from '../mutants/mutants.ts';
 import { switchable } from '../mutants/switchable.ts';

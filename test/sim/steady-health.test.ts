@@ -1,6 +1,7 @@
 /** Proves which members the rule L10 counts as healthy, and which as waiting for a bootstrap. */
-import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
+
 import { expect, test } from 'vitest';
+import { defineScenario, run, scenarioToPlan } from '#simulator';
 import { Health } from '../../sim/src/raft/steady/health.ts';
 
 test.each([

@@ -3,10 +3,11 @@
  * passes, with every kind of operation exercised and checked; one that expires by its own clock, or
  * loses a vnode, is caught by the relevant rule.
  */
-import { KvMachine, type KvResult } from 'seedraft/kv';
-import type { ApplyContext, StateMachine } from 'seedraft/replica';
-import { builtInSystem, type Plan, type RunResult, run, type UserSystem } from 'seedraft/sim';
+
 import { describe, expect, it } from 'vitest';
+import { KvMachine, type KvResult } from '#kv';
+import type { ApplyContext, StateMachine } from '#replica';
+import { builtInSystem, type Plan, type RunResult, run, type UserSystem } from '#simulator';
 import { type PlanOverrides, plainPlan } from './plans.ts';
 
 type Kind = 'ring' | 'expiry' | 'sketches' | 'locks' | 'kv';

@@ -4,9 +4,9 @@
  * tick. With turns off, none of this happens; with them on, runs stay deterministic.
  */
 import type { Message } from 'seedraft/core';
-import type { ClientRequest } from 'seedraft/replica';
-import { type MemberView, type Observer, run, runTwice, type WorldView } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
+import type { ClientRequest } from '#replica';
+import { type MemberView, type Observer, run, runTwice, type WorldView } from '#simulator';
 import { withSomeSeed } from '../tools/seeds.ts';
 import { type PlanOverrides, plainPlan, plannedFault } from './plans.ts';
 

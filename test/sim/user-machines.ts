@@ -3,8 +3,8 @@
  * of bug.
  */
 import { defineModel, type Model } from 'seedraft/check';
-import type { ApplyContext, StateMachine } from 'seedraft/replica';
-import type { UserClient, UserSystem } from 'seedraft/sim';
+import type { ApplyContext, StateMachine } from '#replica';
+import type { UserClient, UserSystem } from '#simulator';
 
 type Command = readonly [name: string, by: number];
 

@@ -5,8 +5,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { parseScenario } from 'seedraft';
-import { run, scenarioToPlan } from 'seedraft/sim';
 import { expect, it } from 'vitest';
+import { run, scenarioToPlan } from '#simulator';
 
 const FILE = new URL('../../scenarios/membership/upgraded-one-by-one.yaml', import.meta.url);
 

@@ -2,7 +2,9 @@
  * Proves that a violation carries its subject and sub-id as fields, so that nothing depends on its
  * message.
  */
-import { KvMachine } from 'seedraft/kv';
+
+import { describe, expect, it } from 'vitest';
+import { KvMachine } from '#kv';
 import {
   CHECKS,
   defineScenario,
@@ -15,8 +17,7 @@ import {
   scenarioToPlan,
   shrinkPlan,
   Violation,
-} from 'seedraft/sim';
-import { describe, expect, it } from 'vitest';
+} from '#simulator';
 import { failureText } from '../../packages/testbed/src/reporters/failure.ts';
 import { runJson } from '../../packages/testbed/src/reporters/run.ts';
 import { msg, ref } from '../../sim/src/violations/text.ts';

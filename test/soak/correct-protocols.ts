@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { parseArgs } from 'node:util';
-import { defineScenario, type Protocol, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
+import { defineScenario, type Protocol, planOptionsOf, run, scenarioToPlan } from '#simulator';
 import { loadProtocols } from './protocol-catalog.ts';
 
 const { values: flags } = parseArgs({

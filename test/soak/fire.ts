@@ -20,7 +20,7 @@ import {
   readClientFrame,
   readRefusalFrame,
   WIRE_VERSION,
-} from 'seedraft/wire';
+} from '#wire';
 import { type Draw, drawFrom } from './draw.ts';
 import {
   clientFrames,

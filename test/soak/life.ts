@@ -7,8 +7,8 @@
  */
 import { crc32c } from 'seedraft/codec';
 import type { Configuration, Entry, HardState, Index, SnapshotMetadata } from 'seedraft/core';
-import type { StoreEvents } from 'seedraft/store';
-import { createDirectory, type OpenDirectory, openDirectory } from 'seedraft/store/level';
+import type { StoreEvents } from '#store';
+import { createDirectory, type OpenDirectory, openDirectory } from '#store/level';
 
 export const INCARNATION = '0123456789abcdef0123456789abcdef';
 

@@ -20,7 +20,7 @@ import {
   HEADER_BYTES,
   type RequestFrame,
   WIRE_VERSION,
-} from 'seedraft/wire';
+} from '#wire';
 import { type Draw, one } from './draw.ts';
 
 const MUTATIONS = [

@@ -1,14 +1,7 @@
 /** Classifies the bytes of a member's files, to choose which ones to damage. */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import {
-  CURRENT_FILE,
-  readLog,
-  SLOT_BYTES,
-  SLOT_OFFSETS,
-  TAIL_MARKER_FILE,
-  Version,
-} from 'seedraft/store';
+import { CURRENT_FILE, readLog, SLOT_BYTES, SLOT_OFFSETS, TAIL_MARKER_FILE, Version } from '#store';
 
 export interface Place {
   readonly file: string;

@@ -15,7 +15,8 @@ import {
 } from 'node:fs';
 import path from 'node:path';
 import { crc32c } from 'seedraft/codec';
-import { type BackupAbout, encodeRecord, FORMAT_VERSION } from 'seedraft/store';
+import { afterAll, expect, test } from 'vitest';
+import { type BackupAbout, encodeRecord, FORMAT_VERSION } from '#store';
 import {
   type BackupFile,
   createDirectory,
@@ -24,8 +25,7 @@ import {
   readBackup,
   restoreDirectory,
   writeBackup,
-} from 'seedraft/store/level';
-import { afterAll, expect, test } from 'vitest';
+} from '#store/level';
 import { DurableFiles } from '../../packages/store/src/level/files.ts';
 import { configuration } from '../sim/disk/fixtures.ts';
 import { TestHost } from '../sim/disk/host.ts';

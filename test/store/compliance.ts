@@ -2,9 +2,10 @@
  * The compliance suite for storage engines, which each engine's test file runs. A driver defines
  * how to build the engine, complete its calls, restart it and cut its power.
  */
-import type { RecoveredMember } from 'seedraft/replica';
-import type { MemberStore } from 'seedraft/store';
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { RecoveredMember } from '#replica';
+import type { MemberStore } from '#store';
 import {
   bootstrap,
   entries,

@@ -4,8 +4,8 @@
  * any two disk operations. Also proves that the space of unreferenced contents is reclaimed.
  */
 import fc from 'fast-check';
-import { type Batch, MemberRows, type Page, type Place, type RowEngine } from 'seedraft/store';
 import { expect, test, vi } from 'vitest';
+import { type Batch, MemberRows, type Page, type Place, type RowEngine } from '#store';
 import { ValueLog } from '../../packages/store/src/rows/value-log.ts';
 
 const POLICY = { shortest: 10, spare: 300 };

@@ -3,9 +3,8 @@ import { mkdirSync, promises, readdirSync, writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import path from 'node:path';
 import { ClassicLevel } from 'classic-level';
-import { MemberStore } from 'seedraft/store';
-import { DurableFiles, openDirectory } from 'seedraft/store/level';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
+import { DurableFiles, openDirectory } from '#store/level';
 import { assertStore } from '../../packages/store/src/format/invariant.ts';
 import { ContentFiles } from '../../packages/store/src/level/content-files.ts';
 import { removeReplacedInBackground } from '../../packages/store/src/level/generation.ts';
@@ -134,14 +133,4 @@ test.each([
 
 test('a broken invariant names the store', () => {
   expect(() => assertStore(false, 'groups are in order')).toThrow('store: groups are in order');
-});
-
-test("an engine can still report on the tail marker by the store's deprecated names", () => {
-  const store = { tailMarkerWritten: vi.fn(), tailMarkerFailed: vi.fn(), isTailMarkerSynced: true };
-  Object.setPrototypeOf(store, MemberStore.prototype);
-  store.witnessWritten(1);
-  store.witnessFailed(2, 'EIO');
-  expect(store.tailMarkerWritten.mock.calls).toEqual([[1]]);
-  expect(store.tailMarkerFailed.mock.calls).toEqual([[2, 'EIO']]);
-  expect(store.isWitnessSynced).toBe(true);
 });

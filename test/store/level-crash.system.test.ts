@@ -16,10 +16,10 @@ import {
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { createByteDisk } from 'seedraft/sim';
-import { type Directory, readLog, recover, scanLevelDirectory } from 'seedraft/store';
-import { beginJoin, createDirectory, openDirectory } from 'seedraft/store/level';
 import { afterAll, describe, expect, it } from 'vitest';
+import { createByteDisk } from '#simulator';
+import { type Directory, readLog, recover, scanLevelDirectory } from '#store';
+import { beginJoin, createDirectory, openDirectory } from '#store/level';
 import { DurableFiles, RealDirectory } from '../../packages/store/src/level/files.ts';
 import type { ByteDisk } from '../../sim/src/disk/byte.ts';
 import {

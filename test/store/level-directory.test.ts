@@ -14,8 +14,8 @@ import {
 } from 'node:fs';
 import path from 'node:path';
 import { defaultConfig } from 'seedraft/core';
-import { DurableFiles, type Opening, openDirectory, writeBackup } from 'seedraft/store/level';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { DurableFiles, type Opening, openDirectory, writeBackup } from '#store/level';
 import { HostClock } from '../../packages/node/src/runtime/clock.ts';
 import { LeasePromise } from '../../packages/node/src/storage/lease-promise.ts';
 import { bytesBelow } from '../../packages/store/src/level/files.ts';

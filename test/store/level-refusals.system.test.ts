@@ -7,10 +7,10 @@ import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync 
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { crc32c, utf8Encode } from 'seedraft/codec';
-import { FORMAT_VERSION } from 'seedraft/store';
-import { beginJoin, createDirectory, type Opening, openDirectory } from 'seedraft/store/level';
 import { afterAll, describe, expect, it } from 'vitest';
+import { crc32c, utf8Encode } from '#codec';
+import { FORMAT_VERSION } from '#store';
+import { beginJoin, createDirectory, type Opening, openDirectory } from '#store/level';
 import { configuration, entries, INCARNATION, write } from '../sim/disk/fixtures.ts';
 import { TestHost } from '../sim/disk/host.ts';
 import { createMember, IDENTITY, openMember, type RealMember, Scratch } from './real-member.ts';
@@ -40,7 +40,7 @@ async function member(): Promise<string> {
 
 describe('two processes', () => {
   const script = `
-    import { openDirectory } from 'seedraft/store/level';
+    import { openDirectory } from '#store/level';
     const opening = await openDirectory({ directory: process.argv[1], durability: 'default', events: {}, onFailure() {} });
     console.log(opening.code ?? opening.outcome);
     process.stdin.resume().on('end', () => process.exit());

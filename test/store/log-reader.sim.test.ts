@@ -1,7 +1,7 @@
 /** Proves that a log within a value is never read as records, and that damage is still found. */
 import { crc32c } from 'seedraft/codec';
-import { createByteDisk } from 'seedraft/sim';
 import { expect, test } from 'vitest';
+import { createByteDisk } from '#simulator';
 import { readWhole } from '../../packages/store/src/leveldb-reader/directory.ts';
 import { readLog } from '../../packages/store/src/leveldb-reader/log-reader.ts';
 import { frameRecord } from '../../sim/src/disk/level-format.ts';

@@ -3,9 +3,11 @@
  * prove together, what a repair remembers, and that a newer format is refused with a message.
  * Damage to real bytes is tested in test/sim/disk.
  */
-import { crc32c, utf8Encode } from 'seedraft/codec';
+
 import type { Persist } from 'seedraft/core';
-import type { Scan, Verdict } from 'seedraft/store';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { crc32c, utf8Encode } from '#codec';
+import type { Scan, Verdict } from '#store';
 import {
   createDirectory,
   encodeRecord,
@@ -15,8 +17,7 @@ import {
   MemberStore,
   MemoryEngine,
   recover,
-} from 'seedraft/store';
-import { beforeEach, describe, expect, it } from 'vitest';
+} from '#store';
 import { rowsInForce } from '../../packages/store/src/format/without-bytes.ts';
 import { Collection } from '../../packages/store/src/recovery/collect.ts';
 import {

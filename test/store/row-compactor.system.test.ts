@@ -1,7 +1,7 @@
 /** Proves that deleted rows give their disk space back, and that the other rows stay. */
 import path from 'node:path';
-import { DurableFiles } from 'seedraft/store/level';
 import { expect, onTestFinished, test } from 'vitest';
+import { DurableFiles } from '#store/level';
 import { bytesBelow } from '../../packages/store/src/level/files.ts';
 import { openRows } from '../../packages/store/src/level/level-rows.ts';
 import { temporaryFolder } from '../tools/members.ts';

@@ -15,8 +15,8 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, describe, expect, test } from 'vitest';
+import { defineScenario, scenarioToPlan } from '#simulator';
 import { explain, explanationText } from '../../packages/testbed/src/reporters/explanation.ts';
 import { ROOT } from '../mutants/root.ts';
 import { runProgram, runSeedraft } from '../tools/command.ts';

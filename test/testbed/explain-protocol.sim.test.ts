@@ -3,6 +3,8 @@
  * events that cause it, and by no other transaction's. A recording matches the run, uses the
  * protocol's own terms and does not affect the run. Other kinds of failure have a causal past too.
  */
+
+import { describe, expect, test } from 'vitest';
 import {
   cutRecording,
   defineProtocol,
@@ -19,8 +21,7 @@ import {
   stateAt,
   unpackRecording,
   violation,
-} from 'seedraft/sim';
-import { describe, expect, test } from 'vitest';
+} from '#simulator';
 import {
   explain,
   explanationNdjson,

@@ -13,7 +13,7 @@ import {
   record,
   run,
   scenarioToPlan,
-} from 'seedraft/sim';
+} from '#simulator';
 import config from '../../examples/two-phase-commit/seedraft.config.ts';
 import { withSomeSeed } from '../tools/seeds.ts';
 

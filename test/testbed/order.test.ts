@@ -1,8 +1,9 @@
 /**
  * Proves that short runs start first, that long ones are not left for last, and that none is lost.
  */
-import { defineScenario, scenarioToPlan } from 'seedraft/sim';
+
 import { expect, test } from 'vitest';
+import { defineScenario, scenarioToPlan } from '#simulator';
 import { estimateOf, UnitOrder } from '../../packages/testbed/src/campaign/order.ts';
 
 /** From 1 to 101, in no order. */

@@ -6,8 +6,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { inflateRawSync } from 'node:zlib';
-import { unpackRecording } from 'seedraft/sim';
 import { afterAll, expect, test } from 'vitest';
+import { unpackRecording } from '#simulator';
 import type { PackedReport, Report } from '#viewer';
 import { runInProcess } from '../tools/in-process.ts';
 

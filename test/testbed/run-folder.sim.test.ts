@@ -15,8 +15,8 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import fc from 'fast-check';
-import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { defineScenario, run, scenarioToPlan } from '#simulator';
 import { UsageError } from '../../packages/support/src/exit-codes.ts';
 import { readPlan } from '../../packages/testbed/src/run-folder/plan-file.ts';
 import { readRunFolder } from '../../packages/testbed/src/run-folder/read.ts';

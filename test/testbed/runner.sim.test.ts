@@ -2,8 +2,9 @@
  * Proves that a crash in a unit of a campaign is an error that names the unit, and that a run which
  * does not reproduce is detected and located.
  */
-import { type Plan, type RunOptions, type RunResult, run } from 'seedraft/sim';
+
 import { describe, expect, test } from 'vitest';
+import { type Plan, type RunOptions, type RunResult, run } from '#simulator';
 import { UnitRunner } from '../../packages/testbed/src/campaign/runner.ts';
 import { splitUnit } from '../../packages/testbed/src/campaign/unit-numbers.ts';
 import { loadScenario } from '../../packages/testbed/src/scenarios.ts';

@@ -7,7 +7,8 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import fc from 'fast-check';
 import { parseScenario } from 'seedraft';
-import { KvMachine } from 'seedraft/kv';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { KvMachine } from '#kv';
 import {
   defineScenario,
   failureOf,
@@ -19,8 +20,7 @@ import {
   sameFailureAs,
   scenarioToPlan,
   shrinkPlan,
-} from 'seedraft/sim';
-import { beforeAll, describe, expect, test } from 'vitest';
+} from '#simulator';
 import { ddmin } from '../../sim/src/shrink/ddmin.ts';
 import { knobEdits, modeEdits, timingEdits } from '../../sim/src/shrink/edits.ts';
 import type * as Lab from '../mutants/lab.ts';

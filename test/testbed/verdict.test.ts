@@ -2,16 +2,18 @@
  * Proves that a campaign ends with one exit code, the worst that applies, and never passes what it
  * did not show.
  */
+
+import { describe, expect, test } from 'vitest';
 import {
   defineScenario,
   EVERYTHING,
+  isFullyRandom,
   KNOB_CLASSES,
   knobClassesOf,
+  NO_SUCCESS,
   scenarioToPlan,
   VACUITY_RUNS,
-} from 'seedraft/sim';
-import { describe, expect, test } from 'vitest';
-import { isFullyRandom, NO_SUCCESS } from '#simulator';
+} from '#simulator';
 import type { CampaignResult } from '../../packages/testbed/src/campaign/campaign.ts';
 import { CampaignTally } from '../../packages/testbed/src/campaign/tally.ts';
 import type { UnitVerdict } from '../../packages/testbed/src/campaign/unit.ts';

@@ -2,8 +2,9 @@
  * Tests the page's model, without a browser, on a recorded run with crashes, a partition, snapshots
  * and clients. Proves: it matches the recording at every moment and with any filter.
  */
-import { readScenario, record, relevantPast, scenarioToPlan, stateAt } from 'seedraft/sim';
+
 import { describe, expect, test } from 'vitest';
+import { readScenario, record, relevantPast, scenarioToPlan, stateAt } from '#simulator';
 import { splitAtCode } from '../../packages/viewer/src/model/code-spans.ts';
 import { barColumns } from '../../packages/viewer/src/model/faults.ts';
 import { layoutOf, nextAmong, rowFrom } from '../../packages/viewer/src/model/layout.ts';

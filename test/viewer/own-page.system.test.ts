@@ -8,14 +8,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
-import {
-  type Protocol,
-  planOptionsOf,
-  readScenario,
-  scenarioToPlan,
-  violation,
-} from 'seedraft/sim';
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
+import { type Protocol, planOptionsOf, readScenario, scenarioToPlan, violation } from '#simulator';
 import type { ReportedRun } from '#viewer';
 import { MAX_PAGE_BYTES, pageOf, readTemplate } from '../../packages/testbed/src/report/page.ts';
 import { recordRun } from '../../packages/testbed/src/report/record-run.ts';

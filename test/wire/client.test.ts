@@ -6,7 +6,8 @@ import { createHmac, scryptSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { encode } from 'seedraft/codec';
-import type { MemberMessage } from 'seedraft/replica';
+import { describe, expect, test } from 'vitest';
+import type { MemberMessage } from '#replica';
 import {
   type AddressUpdate,
   backupHeaderTuple,
@@ -32,8 +33,7 @@ import {
   readHandshakeFrame,
   readProofFrame,
   readRefusalFrame,
-} from 'seedraft/wire';
-import { describe, expect, test } from 'vitest';
+} from '#wire';
 import { encodePacket, readPacket } from '../../packages/protocol/src/packets.ts';
 import { clientFrame } from './messages.ts';
 

@@ -4,15 +4,8 @@
  * frame overtakes bulk data, and that a reader below the minimum bandwidth counts as stalled.
  */
 import fc from 'fast-check';
-import {
-  bytePort,
-  encodeClient,
-  Flow,
-  FrameDecoder,
-  PartDecoder,
-  readClientFrame,
-} from 'seedraft/wire';
 import { expect, test } from 'vitest';
+import { bytePort, encodeClient, Flow, FrameDecoder, PartDecoder, readClientFrame } from '#wire';
 
 const STEP = 5;
 

@@ -5,6 +5,7 @@
  */
 
 import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
 import {
   decodeFrame,
   encodeFrame,
@@ -12,8 +13,7 @@ import {
   HEADER_BYTES,
   MAX_PAYLOAD_BYTES,
   WIRE_VERSION,
-} from 'seedraft/wire';
-import { describe, expect, test } from 'vitest';
+} from '#wire';
 
 const payload = fc.uint8Array({ maxLength: 200, size: 'max' }).map((b) => Uint8Array.from(b));
 const kind = fc.nat(255);
@@ -128,7 +128,7 @@ describe('errors', () => {
     const pushed = decoder.push(concat([intact, damaged(HEADER_BYTES, 9), intact]));
     expect(pushed.frames.length).toBe(1);
     expect(pushed.error).toMatchObject({ code: 'BAD_CHECKSUM' });
-    expect(decoder.push(intact)).toEqual({ frames: [], error: pushed.error, flaw: pushed.error });
+    expect(decoder.push(intact)).toEqual({ frames: [], error: pushed.error });
   });
 
   test('arbitrary bytes never throw', () => {

@@ -2,8 +2,8 @@
 
 import fc from 'fast-check';
 import type { Configuration, Entry, Member, SnapshotMetadata } from 'seedraft/core';
-import type { MemberMessage } from 'seedraft/replica';
-import type { ClientFrame } from 'seedraft/wire';
+import type { MemberMessage } from '#replica';
+import type { ClientFrame } from '#wire';
 
 const EMPTY = new Uint8Array(0);
 const id = fc

@@ -7,7 +7,8 @@
 import fc from 'fast-check';
 import { encode } from 'seedraft/codec';
 import { type AppendEntries, InvariantError } from 'seedraft/core';
-import type { MemberMessage } from 'seedraft/replica';
+import { describe, expect, test } from 'vitest';
+import type { MemberMessage } from '#replica';
 import {
   decodeFrame,
   decodePeer,
@@ -22,8 +23,7 @@ import {
   PeerEncoder,
   proofInput,
   readHandshakeFrame,
-} from 'seedraft/wire';
-import { describe, expect, test } from 'vitest';
+} from '#wire';
 import { peerMessage } from './messages.ts';
 
 const framed = (value: unknown) => encodeFrame(FRAME_KIND.peer, encode(value));

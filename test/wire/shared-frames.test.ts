@@ -3,9 +3,8 @@
  * they are sent in parts.
  */
 import fc from 'fast-check';
-import { encodeClient } from 'seedraft/wire';
 import { expect, test } from 'vitest';
-import { encodeEventValue, eventFrame, sharingPort } from '#wire';
+import { encodeClient, encodeEventValue, eventFrame, sharingPort } from '#wire';
 
 test('an event and its parts are encoded as if the value had been copied', () => {
   const size = fc.constantFrom(0, 4092, 4093, 70_000);

@@ -5,8 +5,8 @@
  * `Refused` means that it had no effect and never will; after `Unknown` it may or may not take
  * effect.
  */
-import type { ClientReply, ClientRequest } from 'seedraft/replica';
-import type { MemberStatus } from 'seedraft/wire';
+import type { ClientReply, ClientRequest } from '#replica';
+import type { MemberStatus } from '#wire';
 
 /** A ClientRequest without a session: the gateway manages the session. */
 export type GatewayRequest =

@@ -5,7 +5,7 @@
  */
 
 import { isUtf8 } from 'node:buffer';
-import type { KvValue } from 'seedraft/kv';
+import type { KvValue } from '#kv';
 import { parseJsonText } from '#parse-json';
 
 /**

@@ -11,9 +11,9 @@
  * All clients share one session, because opening one costs a log entry and many clients connect for
  * a single request.
  */
-import { Session, verdictOn } from 'seedraft/client/engine';
-import type { ClientRefusalCode, ClientReply, ClientRequest } from 'seedraft/replica';
-import type { MemberStatus } from 'seedraft/wire';
+import { Session, verdictOn } from '#client/engine';
+import type { ClientRefusalCode, ClientReply, ClientRequest } from '#replica';
+import type { MemberStatus } from '#wire';
 import {
   defaultGatewayLimits,
   type Gateway,

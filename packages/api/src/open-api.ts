@@ -4,7 +4,7 @@
  */
 
 import type { Socket } from 'node:net';
-import type { HideError, StateMachine } from 'seedraft/replica';
+import type { HideError, StateMachine } from '#replica';
 import { Directory } from './directory.ts';
 import type { Gateway } from './gateway.ts';
 import { type ApiLimits, defaultApiLimits, RateGate } from './limits.ts';
@@ -23,10 +23,8 @@ import { type NativeAccept, withSniffing } from './sniff.ts';
 export interface ApiOptions {
   readonly protocol: ProtocolName;
   readonly listen: ApiAddress;
-  /** The member behind the port. Required, unless it is given as `door`. */
-  readonly gateway?: Gateway;
-  /** @deprecated Use `gateway`. */
-  readonly door?: Gateway;
+  /** The member behind the port. */
+  readonly gateway: Gateway;
   /** The host that is announced to others, if it differs from the one listened on. */
   readonly advertiseHost?: string;
   /**
@@ -72,8 +70,7 @@ const STOP_TIMEOUT_MS = 2000;
 
 /** Opens a port for a protocol. Rejects if the port is in use. */
 export async function openApi(options: ApiOptions): Promise<OpenedApi> {
-  const { protocol, gateway = options.door } = options;
-  if (gateway === undefined) throw new TypeError('openApi: give the option gateway.');
+  const { protocol, gateway } = options;
 
   const exactStall = options.limits?.stall === undefined ? {} : { kernelBytes: 0 };
   const limits = { ...defaultApiLimits, ...exactStall, ...options.limits };
@@ -81,7 +78,6 @@ export async function openApi(options: ApiOptions): Promise<OpenedApi> {
   let ownAddress = '';
   const context: ProtocolContext = {
     gateway,
-    door: gateway,
     limits,
     gate: new RateGate(limits.requestsPerSecond),
     ...accessRules(options, () => listener),

@@ -13,11 +13,8 @@ import type { Reason } from './reason.ts';
  */
 export type Access = 'none' | 'read' | 'write' | 'admin';
 
-export interface ApiContext extends PageRules {
-  /** Default: `door`. */
-  readonly gateway?: Gateway;
-  /** @deprecated Use `gateway`. */
-  readonly door: Gateway;
+export interface ProtocolContext extends PageRules {
+  readonly gateway: Gateway;
   readonly limits: ApiLimits;
   readonly gate: RateGate;
   /** Returns the role of a token. Pass '' for a client without one. */
@@ -60,7 +57,7 @@ export interface Membership {
   waiting?(): Reason | null;
 }
 
-export type Protocol = (context: ApiContext) => Dialect;
+export type Protocol = (context: ProtocolContext) => Dialect;
 
 const RANK: Readonly<Record<Access, number>> = { none: 0, read: 1, write: 2, admin: 3 };
 
@@ -71,9 +68,4 @@ export function mayDo(access: Access, needed: Access): boolean {
 /** The error message for an HTTP client that lacks a role. */
 export function roleNeeded(needed: Access): string {
   return `This request needs the role ${needed}: send "Authorization: Bearer" with a token of that role.`;
-}
-
-/** The context as the protocols of this package get it (protocols.ts). */
-export interface ProtocolContext extends ApiContext {
-  readonly gateway: Gateway;
 }

@@ -1,9 +1,9 @@
 /**
  * Describes why a request failed, for all protocols: a code for programs and a message for people.
  */
-import type { KvRefused } from 'seedraft/kv';
-import { type ClientReply, refusalMessage } from 'seedraft/replica';
-import type { MemberStatus } from 'seedraft/wire';
+import type { KvRefused } from '#kv';
+import { type ClientReply, refusalMessage } from '#replica';
+import type { MemberStatus } from '#wire';
 
 export interface Reason {
   readonly code: string;

@@ -5,8 +5,8 @@
  * commands with small results are batched, since the results of an entry share a size limit. Each
  * client has one write in progress, so its writes keep their order.
  */
-import { smallWriteBytes } from 'seedraft/kv';
-import type { ClientReply } from 'seedraft/replica';
+import { smallWriteBytes } from '#kv';
+import type { ClientReply } from '#replica';
 import type { GatewayRequest } from './gateway.ts';
 
 export type Write = Extract<GatewayRequest, { type: 'Command' | 'Batch' }>;

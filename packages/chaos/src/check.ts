@@ -3,7 +3,7 @@
  * pass false evidence. A run passes only if everything was decided: a history that could not be
  * checked, or a cluster that did not converge, is never a pass.
  */
-import { checkHistory, explain, type HistoryEvent, kv, type Model, ring } from 'seedraft/check';
+import { checkHistory, explain, type HistoryEvent, kv, type Model, ring } from '#check';
 import { EXIT } from '#support/exit-codes';
 import type { Convergence } from './converge.ts';
 import type { MachineEvidence } from './machine-history.ts';

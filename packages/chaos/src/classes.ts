@@ -3,7 +3,7 @@
  * are drawn in the format of scenario files, so that a drawn plan reads like a written one. The
  * schedule is reproducible; its effect on a cluster in real time is not.
  */
-import { type Draw, expandSeed, type FaultPlan, faultNamed, Randomness } from 'seedraft/sim';
+import { type Draw, expandSeed, type FaultPlan, faultNamed, Randomness } from '#simulator';
 
 interface Drawn {
   readonly fault: string;

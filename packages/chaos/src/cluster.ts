@@ -6,9 +6,7 @@
 
 import { createWriteStream, mkdirSync, readFileSync, type WriteStream } from 'node:fs';
 import path from 'node:path';
-import { timerDelay } from 'seedraft/codec';
-import type { Plan } from 'seedraft/sim';
-import type { MemberStatus } from 'seedraft/wire';
+import { timerDelay } from '#codec';
 import {
   type Exit,
   LocalCluster,

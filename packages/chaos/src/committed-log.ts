@@ -3,10 +3,10 @@
  * command took effect: a repeated one is answered at a later index, and no answer has the time.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SeedraftError } from 'seedraft/client';
-import { encode } from 'seedraft/codec';
-import type { Entry } from 'seedraft/core';
-import { describeCommand } from 'seedraft/replica';
+import { SeedraftError } from '#client';
+import { encode } from '#codec';
+import type { Entry } from '#core';
+import { describeCommand } from '#replica';
 import { tryConnect } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';
 

@@ -6,8 +6,8 @@
 
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { type HistoryEvent, printHistory } from 'seedraft/check';
-import type { Plan } from 'seedraft/sim';
+import { type HistoryEvent, printHistory } from '#check';
+import type { Plan } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { hasSecret, maskedValue } from '#support/secrets/masked';
 import { writeProblem } from '#support/write-problem';

@@ -3,8 +3,8 @@
  * separately, and their combined effect on one link. A link is directed, from the member that dials
  * to the one that is dialed, since a member only sends on connections that it dialed.
  */
-import type { MemberId } from 'seedraft/core';
-import type { NetworkKnobs } from 'seedraft/sim';
+import type { MemberId } from '#core';
+import type { NetworkKnobs } from '#simulator';
 
 /** The effect on every link of the rule. */
 export interface LinkRule {

@@ -2,8 +2,8 @@
  * Checks the history of a user's machine in the order of the log, as the simulator does. A search
  * would try every order of the concurrent commands whose results do not tell them apart.
  */
-import { checkClaimedOrder, type HistoryEvent, type Operation, pairHistory } from 'seedraft/check';
-import type { UserSystem } from 'seedraft/sim';
+import { checkClaimedOrder, type HistoryEvent, type Operation, pairHistory } from '#check';
+import type { UserSystem } from '#simulator';
 import { runUserCode, withTimeOf } from '#simulator';
 import type { HistoryVerdict } from './check.ts';
 import type { CommittedLog } from './committed-log.ts';

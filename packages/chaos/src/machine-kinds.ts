@@ -1,6 +1,7 @@
 /** How a chaos test differs between a definition with tables and a replayed machine. */
-import type { UserSystem } from 'seedraft/sim';
+
 import { type Answer, decodeAnswer, type Rejection } from '#machine';
+import type { UserSystem } from '#simulator';
 import { checkMachineHistory } from './machine-history.ts';
 import { checkTablesHistory, hasNotRun } from './tables-history.ts';
 

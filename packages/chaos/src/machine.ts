@@ -2,17 +2,18 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type Client, SeedraftError } from 'seedraft/client';
+import { type Client, SeedraftError } from '#client';
+import type { Spec } from '#machine';
+import type { LoadedMachine } from '#server/load-machine';
 import {
   type Plan,
   Randomness,
+  runUserCode,
   type UserClient,
   type UserOperation,
   type UserSystem,
-} from 'seedraft/sim';
-import type { Spec } from '#machine';
-import type { LoadedMachine } from '#server/load-machine';
-import { runUserCode, WorkloadDraw } from '#simulator';
+  WorkloadDraw,
+} from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import {
   configOf,

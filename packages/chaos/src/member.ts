@@ -2,10 +2,10 @@
  * A member as the nemesis knows it: the faults applied to its process, and the last status that it
  * reported.
  */
-import type { MemberId, Raft } from 'seedraft/core';
-import type { MemberView } from 'seedraft/sim';
-import type { MemberStatus } from 'seedraft/wire';
+import type { MemberId, Raft } from '#core';
 import type { LocalMember } from '#server/exports/local-cluster';
+import type { MemberView } from '#simulator';
+import type { MemberStatus } from '#wire';
 import type { MemberProxy } from './member-proxy.ts';
 
 export class ChaosMember implements MemberView {

@@ -4,7 +4,7 @@
  * joining member gets its id from the cluster, so the operator makes all membership changes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { timerDelay } from 'seedraft/codec';
+import { timerDelay } from '#codec';
 import {
   type Draw,
   type FaultPlan,
@@ -12,7 +12,7 @@ import {
   type Injected,
   Randomness,
   resolveTarget,
-} from 'seedraft/sim';
+} from '#simulator';
 import type { ChaosCluster } from './cluster.ts';
 import type { ChaosMember } from './member.ts';
 import type { ChaosWorld } from './world.ts';

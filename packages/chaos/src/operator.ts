@@ -7,9 +7,9 @@
  * A loss counts as repaired once the configuration without the lost member is committed.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Client, SeedraftError } from 'seedraft/client';
-import { timerDelay } from 'seedraft/codec';
-import type { Configuration } from 'seedraft/core';
+import { type Client, SeedraftError } from '#client';
+import { timerDelay } from '#codec';
+import type { Configuration } from '#core';
 import { tryConnect } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';
 import type { ChaosMember } from './member.ts';

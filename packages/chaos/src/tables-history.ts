@@ -2,12 +2,11 @@
  * Checks the history of a definition with tables. A real member's clock and chance cannot be
  * repeated, so this follows the rows in the log, and repeats only the calls that use neither.
  */
-import type { HistoryEvent, Model, Operation } from 'seedraft/check';
-import { defaultConfig, EMPTY_CONFIGURATION, type Entry } from 'seedraft/core';
-import { ClusterTime, COMMAND, decodeEnvelope, ReplicatedState } from 'seedraft/replica';
-import { setTraps } from 'seedraft/sim';
+import type { HistoryEvent, Model, Operation } from '#check';
+import { defaultConfig, EMPTY_CONFIGURATION, type Entry } from '#core';
 import { type Answer, decodeAnswer, type EntryWithSteps, type Spec, TableMachine } from '#machine';
-import { withSubstitutes } from '#simulator';
+import { ClusterTime, COMMAND, decodeEnvelope, ReplicatedState } from '#replica';
+import { setTraps, withSubstitutes } from '#simulator';
 import {
   agree,
   type EntryInput,

@@ -4,17 +4,17 @@
  * support are refused before a run (scenario.ts); if one is still called here, it throws, since
  * that is a bug.
  */
-import { openBackup } from 'seedraft/client';
-import { timerDelay } from 'seedraft/codec';
-import type { MemberId } from 'seedraft/core';
-import type { ClientRequest } from 'seedraft/replica';
+import { openBackup } from '#client';
+import { timerDelay } from '#codec';
+import type { MemberId } from '#core';
+import type { ClientRequest } from '#replica';
 import {
   currentVoters,
   type MemberView,
   type NetworkKnobs,
   type Plan,
   type RaftFaultWorld,
-} from 'seedraft/sim';
+} from '#simulator';
 import { tryConnect } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';
 import { ruleOf } from './link-rules.ts';

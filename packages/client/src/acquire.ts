@@ -1,15 +1,8 @@
 /** Waits for a lock in its queue, through outages, and takes it. */
 import { randomUUID } from 'node:crypto';
-import { timerDelay } from 'seedraft/codec';
-import type { KvValue } from 'seedraft/kv';
-import {
-  keepLock,
-  type LockClaim,
-  releaseLock,
-  takeLock,
-  tokenOf,
-  whileHeld,
-} from 'seedraft/kv/lock';
+import { timerDelay } from '#codec';
+import type { KvValue } from '#kv';
+import { keepLock, type LockClaim, releaseLock, takeLock, tokenOf, whileHeld } from '#kv/lock';
 import type { CallOptions, Driver } from './driver.ts';
 import { failure, SeedraftError } from './error.ts';
 import { followKey, LOCKS } from './holders.ts';

@@ -6,11 +6,12 @@
  */
 
 import type { Socket } from 'node:net';
-import { crc32c, timerDelay } from 'seedraft/codec';
-import type { BackupHeader, ReadMode } from 'seedraft/replica';
+import { crc32c, timerDelay } from '#codec';
+import type { BackupHeader, ReadMode } from '#replica';
 import {
   aliveUntil,
   type ClientFrame,
+  DIAL_OPTIONS,
   type EventFrame,
   encodeClient,
   FLOW_OFFER,
@@ -23,8 +24,7 @@ import {
   readBackupHeader,
   readClientFrame,
   WIRE_VERSION,
-} from 'seedraft/wire';
-import { DIAL_OPTIONS } from '#wire';
+} from '#wire';
 import { assertAddress, rejectionOf, verdictOn, wrongPort } from './engine/index.ts';
 import { TRICKLES } from './engine/link-meter.ts';
 import { failure, SeedraftError } from './error.ts';

@@ -3,17 +3,10 @@
  * `watch`), the built-in key-value store (`kv`), and administration (`status`, `members`,
  * `transfer`, `snapshot`). Each method is one call of the engine.
  */
-import type { Configuration, Entry, Member, MemberChange, MemberId } from 'seedraft/core';
-import type { KvValue } from 'seedraft/kv';
-import type {
-  ReadMode,
-  Received,
-  Sent,
-  StateMachine,
-  Switch,
-  SwitchRequest,
-} from 'seedraft/replica';
-import type { MemberStatus } from 'seedraft/wire';
+import type { Configuration, Entry, Member, MemberChange, MemberId } from '#core';
+import type { KvValue } from '#kv';
+import type { ReadMode, Received, Sent, StateMachine, Switch, SwitchRequest } from '#replica';
+import type { MemberStatus } from '#wire';
 import { acquire, type LockOptions } from './acquire.ts';
 import type { CallOptions, Driver } from './driver.ts';
 import type { Answered, Ask } from './engine/index.ts';

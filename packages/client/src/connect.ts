@@ -1,7 +1,7 @@
 /** Creates a client from its options. All default values are defined here. */
 
-import type { ReadMode, StateMachine } from 'seedraft/replica';
 import { assertSoundNode } from '#node-version';
+import type { ReadMode, StateMachine } from '#replica';
 import { Client, type TypedClient } from './client.ts';
 import { type CallOptions, Driver } from './driver.ts';
 import { assertAddress } from './engine/index.ts';

@@ -3,8 +3,8 @@
  * requests of one turn of the event loop are sent together at its end, including those that callers
  * make after the replies of that turn.
  */
-import { timerDelay } from 'seedraft/codec';
-import type { ClientFrame } from 'seedraft/wire';
+import { timerDelay } from '#codec';
+import type { ClientFrame } from '#wire';
 import {
   type Answered,
   type Ask,

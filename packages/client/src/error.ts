@@ -1,5 +1,5 @@
 /** The error type of all failed calls. */
-import type { KvRefusalCode } from 'seedraft/kv';
+import type { KvRefusalCode } from '#kv';
 import type { Failure, FailureCode } from './engine/index.ts';
 
 /**

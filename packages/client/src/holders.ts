@@ -1,6 +1,6 @@
 /** Follows one key, and by it the holder of a lock or the winner of an election. */
-import type { KvChange, KvItem, KvValue } from 'seedraft/kv';
-import { holderOf } from 'seedraft/kv/lock';
+import type { KvChange, KvItem, KvValue } from '#kv';
+import { holderOf } from '#kv/lock';
 import type { Driver } from './driver.ts';
 import { unlessMissing } from './kv-answers.ts';
 import { keepWatching } from './watch.ts';

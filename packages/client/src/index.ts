@@ -1,8 +1,5 @@
-/// <reference types="node" preserve="true" />
 /**
  * A client of a cluster: commands, queries, watches, keys, locks, members and backups.
- *
- * @module seedraft/client
  */
 
 export type { LockOptions } from './acquire.ts';
@@ -25,16 +22,10 @@ export type {
 export type { Lock } from './lock.ts';
 export type { TlsOptions } from './socket.ts';
 export type { JoinOptions, NewMember, ReserveOptions, Ticket } from './tickets.ts';
-export type { WatchEvent, Watcher } from './watch.ts';
-
-// Other packages of seedraft use the exports below. They are not part of its interface.
-
-/** @internal */
 export {
   Deadline,
-  /** @deprecated Use `Deadline`. */
-  Deadline as Patience,
   join,
   requestId,
   type TicketDesk,
 } from './tickets.ts';
+export type { WatchEvent, Watcher } from './watch.ts';

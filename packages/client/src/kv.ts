@@ -17,8 +17,8 @@ import type {
   KvRingStrategy,
   KvValue,
   PutOptions,
-} from 'seedraft/kv';
-import type { ReadMode } from 'seedraft/replica';
+} from '#kv';
+import type { ReadMode } from '#replica';
 import type { CallOptions, Driver } from './driver.ts';
 import type { Answered } from './engine/index.ts';
 import {

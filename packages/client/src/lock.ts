@@ -5,9 +5,9 @@
  * it writes to can refuse the lower `token`.
  */
 
-import { timerDelay } from 'seedraft/codec';
-import type { KvResult } from 'seedraft/kv';
-import { keepLock, type LockClaim, releaseLock, whileHeld } from 'seedraft/kv/lock';
+import { timerDelay } from '#codec';
+import type { KvResult } from '#kv';
+import { keepLock, type LockClaim, releaseLock, whileHeld } from '#kv/lock';
 import type { CallOptions, Driver } from './driver.ts';
 import { failure, type SeedraftError } from './error.ts';
 import { answeredAs, type KvDone, type KvStep, type KvUnmet } from './kv-answers.ts';

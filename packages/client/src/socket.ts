@@ -7,6 +7,7 @@ import tls from 'node:tls';
 import {
   bytePort,
   type ClientFrame,
+  DIAL_OPTIONS,
   FLOW_OFFER,
   Flow,
   type Frame,
@@ -14,8 +15,7 @@ import {
   type FrameError,
   PartDecoder,
   readClientFrame,
-} from 'seedraft/wire';
-import { DIAL_OPTIONS } from '#wire';
+} from '#wire';
 import type { DrivenPort, PortEvents } from './driver.ts';
 import {
   encodeWithin,

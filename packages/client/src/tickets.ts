@@ -8,8 +8,8 @@
  * that learner behind until it is removed. Every step checks the state before it requests a change,
  * so each can be repeated after a lost reply, and by several callers at once.
  */
-import type { Configuration, Member, MemberChange, MemberId } from 'seedraft/core';
-import { isConfigurationCommitted, type MemberStatus } from 'seedraft/wire';
+import type { Configuration, Member, MemberChange, MemberId } from '#core';
+import { isConfigurationCommitted, type MemberStatus } from '#wire';
 import type { CallOptions } from './driver.ts';
 import { parseAddress } from './engine/index.ts';
 import { failure, SeedraftError, type SeedraftErrorCode } from './error.ts';

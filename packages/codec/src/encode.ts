@@ -114,10 +114,6 @@ export function putFlag(flag: boolean): void {
   writeByte(flag ? 0xf5 : 0xf4);
 }
 
-export function putNull(): void {
-  writeByte(0xf6);
-}
-
 export function putBytes(bytes: Uint8Array): void {
   writeBlock(2, bytes);
 }

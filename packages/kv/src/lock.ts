@@ -3,8 +3,6 @@
  * renews it. Each attempt to take a lock uses a new identity, so that writes can be guarded by it:
  * a transaction that applies only while the lock is held. The fencing token is the revision at
  * which the lock was taken, so each new holder has a greater one.
- *
- * @module seedraft/kv/lock
  */
 import { expire, put, remove, transact } from './contract/builders.ts';
 import type { KvCommand, KvGuard, KvPut, KvTransact, KvValue } from './contract/command.ts';

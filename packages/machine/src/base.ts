@@ -1,5 +1,5 @@
 /** `defineBase`: gives handlers in other files their types, and lets them share guards. */
-import { isPromise } from 'seedraft/codec';
+import { isPromise } from '#codec';
 import type { Access } from './access.ts';
 import { Rejection } from './rejection.ts';
 import { isAsync } from './spec.ts';

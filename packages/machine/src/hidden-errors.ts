@@ -6,7 +6,7 @@
  * step also covers answers that were stored under an idempotency key, runs that several live
  * queries share, and the answers of a leader of 0.9.0.
  */
-import type { HideError } from 'seedraft/replica';
+import type { HideError } from '#replica';
 import { type Answer, decodeAnswer, encodeAnswer } from './protocol.ts';
 import { Rejection } from './rejection.ts';
 import { isSchemaException } from './schema.ts';

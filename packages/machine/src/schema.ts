@@ -1,5 +1,5 @@
 /** Validates inputs by any Standard Schema (standardschema.dev): zod, valibot, arktype. */
-import { isPromise } from 'seedraft/codec';
+import { isPromise } from '#codec';
 import { Rejection } from './rejection.ts';
 
 interface Issue {

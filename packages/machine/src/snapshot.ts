@@ -2,7 +2,7 @@
  * Identifies the definition that wrote a snapshot. With or without tables, the first chunk begins
  * with `['seedraft-machine', format, name, version]`.
  */
-import { HAS_NO_TABLES, HAS_TABLES, type MachineInfo } from 'seedraft/replica';
+import { HAS_NO_TABLES, HAS_TABLES, type MachineInfo } from '#replica';
 
 export const MARK = 'seedraft-machine';
 /** See tables/rows/snapshot.ts. */

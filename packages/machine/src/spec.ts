@@ -1,5 +1,5 @@
 /** A definition after validation, without its types: what the rest of the package works with. */
-import type { MachineInfo } from 'seedraft/replica';
+import type { MachineInfo } from '#replica';
 import type { Access, Group } from './access.ts';
 import type { Schema } from './schema.ts';
 import type { EffectContext, HandlerContext, Migration, Timer } from './types.ts';

@@ -1,5 +1,5 @@
 /** The types of a definition, and how they reach the caller. */
-import type { ReadMode } from 'seedraft/replica';
+import type { ReadMode } from '#replica';
 import type { Access } from './access.ts';
 import type { BuiltInRejection, RejectedError, Rejection } from './rejection.ts';
 import type { Schema } from './schema.ts';

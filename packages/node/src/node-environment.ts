@@ -3,8 +3,8 @@
  * log and problems. A joining node needs these to request an id; the member is then built on them.
  */
 import type { Socket } from 'node:net';
-import { ownsDirectory, type StateMachine, streamsRestore } from 'seedraft/replica';
-import { encodeClient, encodeRefusal } from 'seedraft/wire';
+import { ownsDirectory, type StateMachine, streamsRestore } from '#replica';
+import { encodeClient, encodeRefusal } from '#wire';
 import type { ReplicaDriver } from './driver/driver.ts';
 import { GuardedClass, isUsersClass } from './driver/guarded-class.ts';
 import { watchHeadroom } from './driver/headroom.ts';

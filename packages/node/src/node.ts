@@ -6,7 +6,7 @@
 
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { type MemberId, memberOf } from 'seedraft/core';
+import { type MemberId, memberOf } from '#core';
 import {
   type Capture,
   type ClientRefusalCode,
@@ -16,8 +16,8 @@ import {
   ownsDirectory,
   type Replica,
   refusalMessage,
-} from 'seedraft/replica';
-import type { MemberStatus } from 'seedraft/wire';
+} from '#replica';
+import type { MemberStatus } from '#wire';
 import { isSameCluster } from '#wire';
 import type { Notify } from './clients/clients.ts';
 import { LocalRequests } from './clients/local-requests.ts';
@@ -313,10 +313,6 @@ export class Member implements RunningNode {
 
   setIsolated(isolated: boolean): void {
     this.#wiring.isIsolated = isolated;
-  }
-
-  takePart(isPart: boolean): void {
-    this.setIsolated(!isPart);
   }
 
   accept(from: 'peer' | 'client', socket: Socket): void {

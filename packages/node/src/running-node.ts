@@ -1,8 +1,8 @@
 /** The interface of a member that runs in this process. */
 import type { Socket } from 'node:net';
-import type { MemberId } from 'seedraft/core';
-import type { ClientReply, ClientRequest } from 'seedraft/replica';
-import type { MemberStatus } from 'seedraft/wire';
+import type { MemberId } from '#core';
+import type { ClientReply, ClientRequest } from '#replica';
+import type { MemberStatus } from '#wire';
 import type { Notify } from './clients/clients.ts';
 import type { NodeMetrics } from './health/status.ts';
 import type { TlsMaterial } from './net/secure-context.ts';
@@ -50,11 +50,9 @@ export interface RunningNode {
    * and demonstrations.
    */
   setIsolated(isolated: boolean): void;
-  /** @deprecated Use `setIsolated`, with the opposite value. */
-  takePart(isPart: boolean): void;
   /**
    * Takes over a plain TCP connection that was accepted elsewhere, and whose first bytes are those
-   * of a member or a client (see the frame kinds in seedraft/wire).
+   * of a member or a client (see the frame kinds in wire/src/frame.ts).
    */
   accept(from: 'peer' | 'client', socket: Socket): void;
   /**

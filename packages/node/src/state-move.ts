@@ -2,7 +2,7 @@
  * Handles a start that moves the state between disk and memory. It logs the move, and completes a
  * move into memory, after which the directory holds nothing that 0.1.0 cannot read.
  */
-import type { Replica } from 'seedraft/replica';
+import type { Replica } from '#replica';
 import type { NodeEnvironment } from './node-environment.ts';
 import type { Cancel } from './runtime/clock.ts';
 import type { OpenedStorage } from './storage/storage.ts';

@@ -1,9 +1,9 @@
 /** Builds a member's peer connections, client connections and driver, and connects them. */
 
 import { randomBytes } from 'node:crypto';
-import { type Event, type MemberId, memberOf } from 'seedraft/core';
-import type { DataDirectory, ReplicaOptions } from 'seedraft/replica';
-import type { MemberStatus, PeerRefusal } from 'seedraft/wire';
+import { type Event, type MemberId, memberOf } from '#core';
+import type { DataDirectory, ReplicaOptions } from '#replica';
+import type { MemberStatus, PeerRefusal } from '#wire';
 import { ClientConnections } from './clients/clients.ts';
 import { archiveOptions, watchArchive } from './driver/archive-driver.ts';
 import { type Requests, withCallers } from './driver/callers.ts';

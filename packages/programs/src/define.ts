@@ -5,9 +5,9 @@
  * @module seedraft/programs
  */
 
-import type { ProtocolName } from 'seedraft/api';
-import type { Model } from 'seedraft/check';
-import type { KnownFinding } from 'seedraft/sim';
+import type { ProtocolName } from '#api';
+import type { Model } from '#check';
+import type { KnownFinding } from '#simulator';
 
 /** A service: a file with everything that it imports, as `node FILE` would run it. */
 export interface ProgramDefinition {
@@ -398,8 +398,6 @@ export interface ClientIteration {
   readonly client: number;
   /** The number of this iteration, from 1. */
   readonly iteration: number;
-  /** @deprecated Use `iteration`. */
-  readonly visit: number;
 }
 
 type Action<T> = () => T | Promise<T>;
@@ -427,6 +425,3 @@ export async function operation<T>(
 
 /** Makes a value of a service visible to the rules. Does nothing outside of a simulation. */
 export function expose(_name: string, _value: unknown): void {}
-
-/** @deprecated Use `ClientIteration`. */
-export type Visit = Omit<ClientIteration, 'iteration'>;

@@ -6,10 +6,10 @@
 
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SeedraftError, type SeedraftErrorCode } from 'seedraft/client';
-import { decodeOrThrow, tryEncode } from 'seedraft/codec';
-import type { ProtocolOperation } from 'seedraft/sim';
+import { SeedraftError, type SeedraftErrorCode } from '#client';
+import { decodeOrThrow, tryEncode } from '#codec';
 import { assertSoundNode } from '#node-version';
+import type { ProtocolOperation } from '#simulator';
 import { CLIENT_IDS, ID_STEP, MAX_VALUE_BYTES, tooLarge } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { Channel, type Question } from './channel.ts';

@@ -15,8 +15,9 @@ import {
   type SocketContext,
   type TlsMaterial,
   Turn,
-} from 'seedraft/node';
-import { ArrivalMeter } from 'seedraft/replica';
+} from '#node';
+import { ArrivalMeter } from '#replica';
+import { sanitizeLine } from '#support/escape';
 import {
   encodeProof,
   encodeRefusal,
@@ -28,8 +29,7 @@ import {
   type PeerRefusal,
   readProofFrame,
   readRefusalFrame,
-} from 'seedraft/wire';
-import { sanitizeLine } from '#support/escape';
+} from '#wire';
 import { encodePacket, type Packet, readPacket, VERSION } from './packets.ts';
 import { type Transferring, Transfers } from './transfers.ts';
 

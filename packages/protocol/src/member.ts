@@ -4,9 +4,18 @@
  */
 import { randomUUID } from 'node:crypto';
 import { format } from 'node:util';
-import { HostClock } from 'seedraft/node';
-import { expandSeed, type ProtocolInput, type ProtocolMember, Randomness } from 'seedraft/sim';
-import { memberFailure, Outbox, type OutboxHost, roleOf, StreamDraw } from '#simulator';
+import { HostClock } from '#node';
+import {
+  expandSeed,
+  memberFailure,
+  Outbox,
+  type OutboxHost,
+  type ProtocolInput,
+  type ProtocolMember,
+  Randomness,
+  roleOf,
+  StreamDraw,
+} from '#simulator';
 import type { Settings } from './options.ts';
 
 type Untimed<Input> = Input extends unknown ? Omit<Input, 'at'> : never;

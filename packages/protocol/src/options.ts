@@ -6,10 +6,9 @@ import {
   type TlsMaterial,
   validateSecret,
   validateTls,
-} from 'seedraft/node';
-import { isLoopbackHost } from 'seedraft/node/address';
-import { type Protocol, validateProtocol } from 'seedraft/sim';
-import { type Roster, rosterOf, sizesOf } from '#simulator';
+} from '#node';
+import { isLoopbackHost } from '#node/address';
+import { type Protocol, type Roster, rosterOf, sizesOf, validateProtocol } from '#simulator';
 
 interface ClusterOptions {
   /** The address of each member, `host:port`, by its name. */

@@ -1,13 +1,6 @@
 /** The payloads that members and clients exchange. packages/wire/PROTOCOL.md gives their order. */
-import { encodeAfter } from 'seedraft/codec';
-import {
-  FRAME_KIND,
-  type Frame,
-  type FrameError,
-  field,
-  HEADER_BYTES,
-  sealFrame,
-} from 'seedraft/wire';
+import { encodeAfter } from '#codec';
+import { FRAME_KIND, type Frame, type FrameError, field, HEADER_BYTES, sealFrame } from '#wire';
 
 export const VERSION = 1;
 

@@ -1,6 +1,6 @@
 /** The requests that are open at a member, and the connections on which they came. */
-import { encode } from 'seedraft/codec';
-import type { ProtocolReply } from 'seedraft/sim';
+import { encode } from '#codec';
+import type { ProtocolReply } from '#simulator';
 import type { Connection } from './connection.ts';
 import { type Answer, encodePacket } from './packets.ts';
 

@@ -1,12 +1,12 @@
 /** Joins a member to its disk, its links, and the connections that it accepts. */
 
 import type { Socket } from 'node:net';
-import { decode, encode } from 'seedraft/codec';
-import { connectionLimit, type Listener, listen, turnAway } from 'seedraft/node';
-import type { ProtocolMessage } from 'seedraft/sim';
-import { encodeRefusal, type PeerRefusal } from 'seedraft/wire';
+import { decode, encode } from '#codec';
+import { connectionLimit, type Listener, listen, turnAway } from '#node';
 import { LogThrottle } from '#server/serve/log-throttle';
+import type { ProtocolMessage } from '#simulator';
 import { CLIENT_IDS, frozen, lossLimitOf, roleOf, tooLarge } from '#simulator';
+import { encodeRefusal, type PeerRefusal } from '#wire';
 import { Connection, type Endpoint, endpointOf, type Hello } from './connection.ts';
 import { type Disk, writeFailure } from './disk.ts';
 import { Ids } from './ids.ts';

@@ -1,9 +1,9 @@
 /** Starts a member, and turns each obstacle into a NodeStartError. */
 
-import { formatAddress, listeningFailed } from 'seedraft/node';
-import type { Protocol } from 'seedraft/sim';
+import { formatAddress, listeningFailed } from '#node';
 import { faultOfNode } from '#node-version';
 import { NodeStartError } from '#server/exports/node';
+import type { Protocol } from '#simulator';
 import { openDisk } from './disk.ts';
 import { type ServeProtocolOptions, type Settings, serverSettings } from './options.ts';
 import { Server } from './server.ts';

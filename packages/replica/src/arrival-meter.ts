@@ -1,4 +1,4 @@
-import { MIN_BANDWIDTH } from 'seedraft/core';
+import { MIN_BANDWIDTH } from '#core';
 
 /**
  * Measures how fast one connection's unfinished message arrives. A sender cannot see through the

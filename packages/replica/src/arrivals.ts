@@ -1,4 +1,4 @@
-import type { Arriving, MemberId, Raft, Term } from 'seedraft/core';
+import type { Arriving, MemberId, Raft, Term } from '#core';
 import { ArrivalMeter } from './arrival-meter.ts';
 
 /**

@@ -6,7 +6,7 @@
  * client that sends again from within its reply) is queued, so nothing is re-entered.
  */
 
-import type { Effects, Message, PeerMessage, Persist, Receive, Reply, Tick } from 'seedraft/core';
+import type { Effects, Message, PeerMessage, Persist, Receive, Reply, Tick } from '#core';
 import type { Applier } from './applier.ts';
 import type { Components } from './components.ts';
 import { stoppedBefore, writeFailed } from './contract/stopped.ts';

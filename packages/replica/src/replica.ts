@@ -14,7 +14,7 @@ import {
   memberOf,
   type Raft,
   type TimeoutNow,
-} from 'seedraft/core';
+} from '#core';
 import { Applier } from './applier.ts';
 import { Arrivals } from './arrivals.ts';
 import { type Components, createComponents, type ReplicaOptions } from './components.ts';
@@ -122,11 +122,6 @@ export class Replica {
    */
   get bootstrap(): BootstrapStatus | null {
     return this.#components.bootstrap.status;
-  }
-
-  /** @deprecated Use `bootstrap`. */
-  get founding(): BootstrapStatus | null {
-    return this.bootstrap;
   }
 
   /** When to call `tick` next, on the local clock in ms; Infinity if never. */

@@ -46,6 +46,14 @@ export {
   table,
 } from 'seedraft/server';
 export {
+  type ConnectProtocolOptions,
+  connectProtocol,
+  type ProtocolConnection,
+  type ProtocolNode,
+  type ServeProtocolOptions,
+  serveProtocol,
+} from '#protocol';
+export {
   defineProtocol,
   logsAgree,
   type MemberPorts,
@@ -58,15 +66,7 @@ export {
   type ProtocolRequest,
   type ProtocolRule,
   violation,
-} from 'seedraft/sim';
-export {
-  type ConnectProtocolOptions,
-  connectProtocol,
-  type ProtocolConnection,
-  type ProtocolNode,
-  type ServeProtocolOptions,
-  serveProtocol,
-} from '#protocol';
+} from '#simulator';
 export { EXIT, UsageError } from '#support/exit-codes';
 export {
   type CampaignOptions,
@@ -104,7 +104,6 @@ export {
   assertPass,
   describeRun,
   type FailureDetails,
-  type FailureDetails as Told,
   type ScenarioRunOptions,
   type ScenarioTest,
   SimulationFailure,

@@ -2,12 +2,12 @@
  * Computes the digest of a backup from its bytes. The digest in its header is the member's running
  * sum, and its checksums were computed from the same rows, so neither shows that those were corrupt.
  */
-import { type Digest, hexOf } from 'seedraft/codec';
-import { defaultConfig } from 'seedraft/core';
-import { isFirstChunk, KvMachine } from 'seedraft/kv';
-import { PieceReader, replaceFirstChunk, SnapshotDigest } from 'seedraft/replica';
-import type { BackupFile } from 'seedraft/store/level';
+import { type Digest, hexOf } from '#codec';
+import { defaultConfig } from '#core';
+import { isFirstChunk, KvMachine } from '#kv';
 import { machineWithoutCode, writerOf } from '#machine';
+import { PieceReader, replaceFirstChunk, SnapshotDigest } from '#replica';
+import type { BackupFile } from '#store/level';
 import { partsOf, withBeginning } from './restore.ts';
 
 type Digester = ConstructorParameters<typeof SnapshotDigest>[0];

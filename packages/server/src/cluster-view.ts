@@ -4,11 +4,11 @@
  * one with the highest commit index. The cluster works if a majority answers, which during a joint
  * change means a majority of both halves.
  */
-import { type Client, SeedraftError, type SeedraftErrorCode } from 'seedraft/client';
-import { type Configuration, type Member, quorumSize } from 'seedraft/core';
-import type { MachineInfo } from 'seedraft/replica';
-import type { MemberStatus, Problem } from 'seedraft/wire';
+import { type Client, SeedraftError, type SeedraftErrorCode } from '#client';
+import { type Configuration, type Member, quorumSize } from '#core';
+import type { MachineInfo } from '#replica';
 import { commandLine, withLocalCommands } from '#support/shell';
+import type { MemberStatus, Problem } from '#wire';
 import { isSameCluster } from '#wire';
 import { blocksWrites, corruptionIn, problemsOf } from './problems-of.ts';
 

@@ -1,14 +1,14 @@
 /** Converts the backup of a definition without tables, keeping its sessions and cluster time. */
-import { defaultConfig } from 'seedraft/core';
+import { defaultConfig } from '#core';
+import { type Conversion, convertToTables, type TableMachine } from '#machine';
 import {
   Capture,
   ClusterTime,
   EVALUATION_LEVEL,
   ReplicatedState,
   type StateMachine,
-} from 'seedraft/replica';
-import { type BackupFile, encodeBackup } from 'seedraft/store/level';
-import { type Conversion, convertToTables, type TableMachine } from '#machine';
+} from '#replica';
+import { type BackupFile, encodeBackup } from '#store/level';
 import { version } from '#support/installation';
 import { ROW_TIMEOUT, timeLimit } from '#support/time-limit';
 import { partsOf } from './restore.ts';

@@ -1,10 +1,10 @@
 /** `createNode`: translates its options for `startMember`, and returns a handle. */
-import { PROTOCOLS } from 'seedraft/api/protocols';
-import type { Ticket } from 'seedraft/client';
-import type { RaftConfig } from 'seedraft/core';
-import type { Address, ClientRole, NodeEvent, NodeOptions, Start, StartCode } from 'seedraft/node';
-import type { StateMachine } from 'seedraft/replica';
+import { PROTOCOLS } from '#api/protocols';
+import type { Ticket } from '#client';
+import type { RaftConfig } from '#core';
 import type { Calls, MachineDefinition, MachineOf } from '#machine';
+import type { Address, ClientRole, NodeEvent, NodeOptions, Start, StartCode } from '#node';
+import type { StateMachine } from '#replica';
 import { isBundled, KEEP_OUTSIDE_BUNDLE } from '#support/bundled';
 import { withLocalCommands } from '#support/shell';
 import type { MemberOptions } from './member-options.ts';
@@ -224,7 +224,7 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
 }
 
 async function memberOptionsOf(options: ReadOptions): Promise<MemberOptions> {
-  const { Credentials, parseAddress, validateTls } = await import('seedraft/node');
+  const { Credentials, parseAddress, validateTls } = await import('#node');
   const listen = (name: 'address' | 'clientAddress' | 'httpAddress'): Address | null => {
     const text = options[name];
     const address = text === undefined ? null : parseAddress(text);

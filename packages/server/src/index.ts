@@ -4,9 +4,7 @@
  *
  * @module seedraft/server
  */
-export type { Ticket } from 'seedraft/client';
-export type { RunningNode } from 'seedraft/node';
-export type { ApplyContext, StateMachine } from 'seedraft/replica';
+export type { Ticket } from '#client';
 export {
   type Base,
   type Calls,
@@ -33,6 +31,8 @@ export {
   type TimerContext,
   table,
 } from '#machine';
+export type { RunningNode } from '#node';
+export type { ApplyContext, StateMachine } from '#replica';
 export {
   type CreateNodeOptions,
   createNode,

@@ -1,5 +1,5 @@
 /** Runs a task of the user's program for each term in which a member leads. */
-import type { RunningNode } from 'seedraft/node';
+import type { RunningNode } from '#node';
 
 export type LeaderTask = (signal: AbortSignal, term: number) => unknown;
 

@@ -1,7 +1,7 @@
 /** Loads the state machine of `--machine FILE`, with the loader of configs. */
 import { rmSync } from 'node:fs';
 import path from 'node:path';
-import type { StateMachine } from 'seedraft/replica';
+import type { StateMachine } from '#replica';
 import { type Bundle, bundleToImport } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import { describeWithLocation } from '#support/import-bundle';

@@ -5,9 +5,9 @@ import {
   formatAddress,
   type NodeEvent,
   type NodeOptions,
-} from 'seedraft/node';
-import { isLoopbackHost } from 'seedraft/node/address';
-import type { StateMachine } from 'seedraft/replica';
+} from '#node';
+import { isLoopbackHost } from '#node/address';
+import type { StateMachine } from '#replica';
 import { unfitApi } from './serve/api-names.ts';
 import type { ApiPorts } from './serve/apis.ts';
 import type { BackupSchedule } from './serve/backup-schedule.ts';

@@ -4,7 +4,7 @@
  * use a connection to the leader. Refusals are thrown as a SeedraftError, like those of a client,
  * and a promise resolves only when its change is committed.
  */
-import { type GatewayRequest, isTransient, livePortOf, MemberGateway } from 'seedraft/api';
+import { type GatewayRequest, isTransient, livePortOf, MemberGateway } from '#api';
 import {
   type CallOptions,
   type ConnectOptions,
@@ -16,17 +16,12 @@ import {
   SeedraftError,
   type Ticket,
   type TicketDesk,
-} from 'seedraft/client';
-import { timerDelay } from 'seedraft/codec';
-import type { Member, MemberChange, MemberId } from 'seedraft/core';
-import type { RunningNode } from 'seedraft/node';
-import {
-  type ClientReply,
-  type ReadMode,
-  refusalMessage,
-  type StateMachine,
-} from 'seedraft/replica';
+} from '#client';
+import { timerDelay } from '#codec';
+import type { Member, MemberChange, MemberId } from '#core';
 import { callsOf, DefinedMachine, TableMachine, type Transport } from '#machine';
+import type { RunningNode } from '#node';
+import { type ClientReply, type ReadMode, refusalMessage, type StateMachine } from '#replica';
 import { type LeaderTask, whileLeader } from './leader-task.ts';
 import type { Apis } from './serve/apis.ts';
 import { askStatus, leaderAsker } from './serve/ask-leader.ts';
@@ -346,11 +341,6 @@ export class NodeHandle implements RunningNode {
 
   setIsolated(isolated: boolean): void {
     this.#node.setIsolated(isolated);
-  }
-
-  /** @deprecated Use `setIsolated`, with the opposite value. */
-  takePart(isPart: boolean): void {
-    this.setIsolated(!isPart);
   }
 
   accept(...accepted: Parameters<RunningNode['accept']>): void {

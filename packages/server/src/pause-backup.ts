@@ -9,8 +9,8 @@ import {
   SWITCHES,
   type Switch,
   whyNoSwitch,
-} from 'seedraft/replica';
-import type { BackupFile } from 'seedraft/store/level';
+} from '#replica';
+import type { BackupFile } from '#store/level';
 import { UsageError } from '#support/exit-codes';
 import type { LoadedMachine } from './load-machine.ts';
 import { machineOfBackup, withBeginning } from './restore.ts';

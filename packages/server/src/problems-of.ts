@@ -1,4 +1,4 @@
-import type { MemberStatus, Problem } from 'seedraft/wire';
+import type { MemberStatus, Problem } from '#wire';
 
 /** A member's problems, without those in the fields `damaged` and `founding`. */
 export function problemsOf({ problems }: MemberStatus): readonly Problem[] {

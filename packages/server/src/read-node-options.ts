@@ -3,7 +3,7 @@
  * Strings are parsed as `seedraft serve` parses them. Invalid values cause only warnings, because
  * earlier versions started with them. Those that prevent a start are refused (unusable-options.ts).
  */
-import { defaultConfig } from 'seedraft/core';
+import { defaultConfig } from '#core';
 import { didYouMean } from '#support/nearest-names';
 import type { CreateNodeOptions } from './create-node.ts';
 import { camelCase, OPTION_FOR } from './option-names.ts';

@@ -5,19 +5,13 @@
  * lacks.
  */
 import { createHash, randomBytes } from 'node:crypto';
-import { firstConfiguration } from 'seedraft/core';
-import { KvMachine } from 'seedraft/kv';
-import {
-  describeMachine,
-  type FirstMember,
-  mayContinue,
-  stateLimits,
-  tablesMismatch,
-} from 'seedraft/node';
-import { machineChunksIn, restoreAtOnce, type StateMachine, snapshotFits } from 'seedraft/replica';
-import { ChunkIndex } from 'seedraft/store';
-import { type BackupFile, restoreDirectory, writeMachineMark } from 'seedraft/store/level';
+import { firstConfiguration } from '#core';
+import { KvMachine } from '#kv';
 import { assertRestorable, writerOf } from '#machine';
+import { describeMachine, type FirstMember, mayContinue, stateLimits, tablesMismatch } from '#node';
+import { machineChunksIn, restoreAtOnce, type StateMachine, snapshotFits } from '#replica';
+import { ChunkIndex } from '#store';
+import { type BackupFile, restoreDirectory, writeMachineMark } from '#store/level';
 import { UsageError } from '#support/exit-codes';
 import { originalName } from './cluster-name.ts';
 import type { LoadedMachine } from './load-machine.ts';

@@ -2,15 +2,9 @@
  * Starts a member with all its ports. `createNode`, `seedraft serve` and `seedraft compat` only
  * translate their settings into `MemberOptions`, and a refusal into their kind of error.
  */
-import { KvMachine } from 'seedraft/kv';
-import {
-  hiddenErrorLog,
-  type NameRetry,
-  type RunningNode,
-  type StartCode,
-  startNode,
-} from 'seedraft/node';
-import type { StateMachine } from 'seedraft/replica';
+import { KvMachine } from '#kv';
+import { hiddenErrorLog, type NameRetry, type RunningNode, type StartCode, startNode } from '#node';
+import type { StateMachine } from '#replica';
 import { type MemberOptions, problemOf } from './member-options.ts';
 import { announce } from './serve/announce.ts';
 import type { ApiPortError, Apis } from './serve/apis.ts';

@@ -1,9 +1,9 @@
 /** What `seedraft status` and the status page show of a definition with tables. */
-import { quorumSize } from 'seedraft/core';
-import type { BuiltInStatus, TableStatus } from 'seedraft/replica';
-import type { HandlerStatus, MemberStatus } from 'seedraft/wire';
+import { quorumSize } from '#core';
+import type { BuiltInStatus, TableStatus } from '#replica';
 import { commandLine } from '#support/shell';
 import type { ReportedRows } from '#viewer';
+import type { HandlerStatus, MemberStatus } from '#wire';
 import { type ClusterView, nameOf } from './cluster-view.ts';
 import { describeLag } from './lag.ts';
 

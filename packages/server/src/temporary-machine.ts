@@ -1,7 +1,7 @@
 /** A state machine that a tool runs, with the guards of a member and a temporary directory. */
-import { GuardedClass, isUsersClass } from 'seedraft/node';
-import { ownsDirectory, type StateMachine } from 'seedraft/replica';
-import { createTemporaryDirectory, removeTemporaryDirectory } from 'seedraft/store';
+import { GuardedClass, isUsersClass } from '#node';
+import { ownsDirectory, type StateMachine } from '#replica';
+import { createTemporaryDirectory, removeTemporaryDirectory } from '#store';
 
 export class TemporaryMachine {
   readonly machine: StateMachine;

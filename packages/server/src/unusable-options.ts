@@ -2,7 +2,7 @@
  * Finds options of `createNode` with which no member can work, before anything is written. Wrong
  * values with which a member does work only give warnings (read-node-options.ts).
  */
-import type { NodeOptions } from 'seedraft/node';
+import type { NodeOptions } from '#node';
 import type { CreateNodeOptions } from './create-node.ts';
 
 type Security = NonNullable<NodeOptions['security']>;

@@ -2,7 +2,7 @@
  * Recognizes repeated texts by their 64-bit hashes. It needs at most 32 bytes for each, outside the
  * heap, whereas a Set keeps the texts and is limited to 16 million.
  */
-import { hash64 } from 'seedraft/codec';
+import { hash64 } from '#codec';
 
 export class SeenTexts {
   size = 0;

@@ -1,5 +1,6 @@
 /** Definitions of all rules, for --help and for descriptions of failures. */
 import {
+  ARCHIVE_RULE,
   CHECKS,
   type CheckDefinition,
   LINEARIZABILITY,
@@ -7,8 +8,8 @@ import {
   type RecordingHeader,
   RULES,
   type RunResult,
-} from 'seedraft/sim';
-import { ARCHIVE_RULE, TABLE_RULES } from '#simulator';
+  TABLE_RULES,
+} from '#simulator';
 
 interface Definition {
   readonly id: string;

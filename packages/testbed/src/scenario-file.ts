@@ -2,9 +2,17 @@
  * Parses scenario files (YAML, which includes JSON), and reports problems with line and column.
  * Never throws, whatever the file contains.
  */
-import { formatPath, type Problem, readScenario, type Scenario } from 'seedraft/sim';
+
 import type { Document, LineCounter, Node, Pair } from 'yaml';
-import { kindNamed, type OwnOperations, WHOLE_EXAMPLE } from '#simulator';
+import {
+  formatPath,
+  kindNamed,
+  type OwnOperations,
+  type Problem,
+  readScenario,
+  type Scenario,
+  WHOLE_EXAMPLE,
+} from '#simulator';
 import { commandLine } from '#support/shell';
 import { yamlProblem } from '#support/yaml-problem';
 import { loadYaml } from '#yaml';

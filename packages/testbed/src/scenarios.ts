@@ -4,8 +4,8 @@
  */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { isUsersSystem, type Scenario, type ScenarioInput } from 'seedraft/sim';
 import type { OwnOperations } from '#simulator';
+import { isUsersSystem, type Scenario, type ScenarioInput } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { TOP } from '#support/installation';
 import { nearestNames } from '#support/nearest-names';

@@ -6,8 +6,8 @@
  * A decoded message is well-typed whatever the bytes were. Values of commands, queries and results
  * are not checked here, but by the state machine.
  */
-import { encodeAfter } from 'seedraft/codec';
-import type { Index, MemberId } from 'seedraft/core';
+import { encodeAfter } from '#codec';
+import type { Index, MemberId } from '#core';
 import type {
   ClientRefusalCode,
   ClientReply,
@@ -15,7 +15,7 @@ import type {
   RaiseLevelRequest,
   ReadMode,
   SwitchRequest,
-} from 'seedraft/replica';
+} from '#replica';
 import * as field from './field.ts';
 import { FRAME_KIND, type Frame, HEADER_BYTES, sealFrame } from './frame.ts';
 import * as shape from './shapes.ts';
@@ -208,7 +208,7 @@ const SWITCHES = ['commands', 'timers', 'effects'] as const;
  */
 const PAUSED_PREFIX = 'COMMANDS_PAUSED: ';
 
-type ClientOnly = Exclude<ClientRefusalCode, import('seedraft/core').RefusalCode>;
+type ClientOnly = Exclude<ClientRefusalCode, import('#core').RefusalCode>;
 const CLIENT_REFUSALS: Readonly<Record<ClientOnly, true>> = {
   SESSION_EXPIRED: true,
   STALE_SEQUENCE: true,

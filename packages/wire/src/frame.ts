@@ -15,7 +15,7 @@
  * All integers are big-endian. The length is checked against the limit before memory is allocated,
  * and the payload is used only after its checksum was verified. No input makes this code throw.
  */
-import { allocate, copyBytes, copyInto, crc32c } from 'seedraft/codec';
+import { allocate, copyBytes, copyInto, crc32c } from '#codec';
 import { foreignProtocol } from './foreign.ts';
 import { type FrameError, frameError } from './validation.ts';
 
@@ -33,8 +33,6 @@ export const FRAME_KIND = {
   proof: 3,
   refusal: 4,
   addressUpdate: 5,
-  /** @deprecated Use `addressUpdate`. */
-  whereabouts: 5,
   hello: 16,
   welcome: 17,
   request: 18,
@@ -117,8 +115,6 @@ export const kindOf = (frame: Uint8Array): number => frame[2]!;
 interface Pushed {
   readonly frames: readonly Frame[];
   readonly error: FrameError | null;
-  /** @deprecated Use `error`. */
-  readonly flaw: FrameError | null;
 }
 
 /**
@@ -155,7 +151,7 @@ export class FrameDecoder {
    */
   push(chunk: Uint8Array): Pushed {
     const frames: Frame[] = [];
-    if (this.#error !== null) return { frames, error: this.#error, flaw: this.#error };
+    if (this.#error !== null) return { frames, error: this.#error };
 
     const length = this.#length + chunk.length;
     const bytes = this.#length > 0 ? this.#append(chunk) : chunk;
@@ -175,7 +171,7 @@ export class FrameDecoder {
     }
 
     this.#keep(bytes, from, length);
-    return { frames, error: this.#error, flaw: this.#error };
+    return { frames, error: this.#error };
   }
 
   #append(chunk: Uint8Array): Uint8Array {

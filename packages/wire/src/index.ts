@@ -1,40 +1,13 @@
-export { decodeMessage, encodeMessage, MessageDecoder } from './core-messages.ts';
-export type { PeerRefusalCode } from './handshake.ts';
-
-export type { HandlerStatus, MemberProgress, MemberStatus, Problem } from './status.ts';
-
-// Other packages of seedraft use the exports below. They are not part of its interface.
-
-/** @internal */
 export {
-  /** @deprecated Import it from `seedraft/codec`. */
-  timerDelay,
-} from 'seedraft/codec';
-/** @internal */
-export {
-  /** @deprecated Use `AddressUpdate`. */
-  type AddressUpdate as Whereabouts,
   type AddressUpdate,
   encodeAddressUpdate,
-  /** @deprecated Use `encodeAddressUpdate`. */
-  encodeAddressUpdate as encodeWhereabouts,
   readAddressUpdateFrame,
-  /** @deprecated Use `readAddressUpdateFrame`. */
-  readAddressUpdateFrame as readWhereaboutsFrame,
 } from './address-update.ts';
-/** @internal */
-export {
-  type BackupEnd,
-  backupHeaderTuple,
-  readBackupEnd,
-  readBackupHeader,
-} from './backup.ts';
-/** @internal */
+export { backupHeaderTuple, readBackupEnd, readBackupHeader } from './backup.ts';
 export {
   type Cancel,
   type ClientFrame,
   type ClusterNews,
-  type Credit,
   type EventFrame,
   encodeClient,
   FLOW_OFFER,
@@ -49,11 +22,10 @@ export {
   readClientFrame,
   type Welcome,
 } from './client.ts';
-/** @internal */
-export { aliveUntil, bytePort, Flow, LEAST_BANDWIDTH, laneOf, PartDecoder } from './client-flow.ts';
-/** @internal */
+export { aliveUntil, bytePort, Flow, LEAST_BANDWIDTH, PartDecoder } from './client-flow.ts';
+export { decodeMessage, encodeMessage, MessageDecoder } from './core-messages.ts';
+export { DIAL_OPTIONS } from './dial.ts';
 export * as field from './field.ts';
-/** @internal */
 export {
   decodeFrame,
   encodeFrame,
@@ -61,14 +33,12 @@ export {
   type Frame,
   FrameDecoder,
   HEADER_BYTES,
-  MAGIC,
   MAX_PAYLOAD_BYTES,
   sealFrame,
   WIRE_VERSION,
 } from './frame.ts';
-/** @internal */
+export type { PeerRefusalCode } from './handshake.ts';
 export {
-  AUTHENTICATIONS,
   type Authentication,
   encodeHandshake,
   encodeProof,
@@ -84,7 +54,7 @@ export {
   readProofFrame,
   readRefusalFrame,
 } from './handshake.ts';
-/** @internal */
+export { incarnationsOf, isSameCluster } from './incarnations.ts';
 export {
   decodePeer,
   encodePeer,
@@ -93,18 +63,10 @@ export {
   type PeerDecoded,
   readPeerFrame,
 } from './peer.ts';
-/** @internal */
 export { PeerEncoder } from './peer-encoder.ts';
-/** @internal */
+export { type ReplyKind, replyKindOf, SendQueue } from './send-queue.ts';
 export * as shape from './shapes.ts';
-/** @internal */
+export { encodeEventValue, eventFrame, type OutgoingFrame, sharingPort } from './shared-frames.ts';
+export type { HandlerStatus, MemberStatus, Problem } from './status.ts';
 export { isConfigurationCommitted } from './status.ts';
-/** @internal */
-export type {
-  FrameError,
-  /** @deprecated Use `FrameError`. */
-  FrameError as Flaw,
-  FrameErrorCode,
-  /** @deprecated Use `FrameErrorCode`. */
-  FrameErrorCode as FlawCode,
-} from './validation.ts';
+export type { FrameError } from './validation.ts';

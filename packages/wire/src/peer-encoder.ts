@@ -4,9 +4,9 @@
  * followers that byte and the checksum are changed in a copy. The result equals that of
  * `encodePeer`.
  */
-import { copyBytes, crc32cChange } from 'seedraft/codec';
-import type { AppendEntries } from 'seedraft/core';
-import type { MemberMessage } from 'seedraft/replica';
+import { copyBytes, crc32cChange } from '#codec';
+import type { AppendEntries } from '#core';
+import type { MemberMessage } from '#replica';
 import { readChecksum, writeChecksum } from './frame.ts';
 import { NEWEST_PEER_VERSION } from './handshake.ts';
 import { encodePeer, ONE_BYTE_IDS, TO_OFFSET } from './peer.ts';

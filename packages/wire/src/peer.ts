@@ -8,15 +8,15 @@
  * contiguous from prevLogIndex + 1, terms that never decrease, valid configurations. Whether a
  * *correct* peer would send it to this member now is for the core to decide.
  */
-import { encodeBy, putFlag, putList, putNumber, putValue } from 'seedraft/codec';
+import { encodeBy, putFlag, putList, putNumber, putValue } from '#codec';
 import {
   type AppendEntries,
   type AppendEntriesReply,
   type Entry,
   type InstallSnapshot,
   InvariantError,
-} from 'seedraft/core';
-import type { About, MemberMessage } from 'seedraft/replica';
+} from '#core';
+import type { About, MemberMessage } from '#replica';
 import * as field from './field.ts';
 import {
   FRAME_KIND,

@@ -3,7 +3,7 @@
  * of it may be outdated a moment later. It is sent as the value of an Ok; fields may be added, and
  * readers ignore unknown ones.
  */
-import type { Configuration, Index, MemberId, Term } from 'seedraft/core';
+import type { Configuration, Index, MemberId, Term } from '#core';
 import type {
   ArchiveStatus,
   BackupScheduleStatus,
@@ -13,11 +13,11 @@ import type {
   MachineInfo,
   Switch,
   TableStatus,
-} from 'seedraft/replica';
+} from '#replica';
 
 /** A lasting state of a member that an operator should know about. */
 export interface Problem {
-  /** `PROBLEMS` in seedraft/node lists the known codes; a newer member may send others. */
+  /** The manual's page on monitoring lists the known codes; a newer member may send others. */
   readonly code: string;
   /**
    * Distinguishes problems with the same code: the id of a member, a file; '' if there is only one.

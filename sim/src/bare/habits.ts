@@ -3,7 +3,7 @@
  * behaves, so that the core relies on none of it.
  */
 
-import type { RaftConfig } from 'seedraft/core';
+import type { RaftConfig } from '#core';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
 

@@ -3,8 +3,8 @@
  * handled in engine/injector.ts.
  */
 
-import { type ChangeMembership, type MemberId, memberOf, type PeerMessage } from 'seedraft/core';
-import type { ClientRequest } from 'seedraft/replica';
+import { type ChangeMembership, type MemberId, memberOf, type PeerMessage } from '#core';
+import type { ClientRequest } from '#replica';
 import { Injector } from '../engine/injector.ts';
 import type { HeldCopy } from '../engine/network.ts';
 import { faultNamed } from '../faults/index.ts';

@@ -5,10 +5,10 @@
  * delay.
  */
 
-import { isFinal, type Outcome } from 'seedraft/client/engine';
-import { tryEncode } from 'seedraft/codec';
-import type { MemberId } from 'seedraft/core';
-import { refusalMessage } from 'seedraft/replica';
+import { isFinal, type Outcome } from '#client/engine';
+import { tryEncode } from '#codec';
+import type { MemberId } from '#core';
+import { refusalMessage } from '#replica';
 import type { ClientHandlers, Engine } from '../engine/engine.ts';
 import { CLIENT_BASE, type Loss, type Part } from '../engine/link.ts';
 import { once } from '../engine/network.ts';

@@ -5,13 +5,8 @@
  * it.
  */
 
-import type { Index, MemberId, Raft } from 'seedraft/core';
-import {
-  type ClientReply,
-  type ClientRequest,
-  ClientWatches,
-  type Replica,
-} from 'seedraft/replica';
+import type { Index, MemberId, Raft } from '#core';
+import { type ClientReply, type ClientRequest, ClientWatches, type Replica } from '#replica';
 import {
   type Cancel,
   type ClusterNews,
@@ -22,7 +17,7 @@ import {
   type Receipt,
   type Welcome,
   WIRE_VERSION,
-} from 'seedraft/wire';
+} from '#wire';
 import type { Part } from '../engine/link.ts';
 import { addressOf } from '../plan/addresses.ts';
 import type { ClientOperation } from '../plan/observer.ts';

@@ -13,15 +13,10 @@ import {
   type Outcome,
   type Port,
   type Unsendable,
-} from 'seedraft/client/engine';
-import type { MemberId } from 'seedraft/core';
-import type { ClientReply } from 'seedraft/replica';
-import {
-  type ClientFrame,
-  MAX_PAYLOAD_BYTES,
-  type Receipt,
-  type RequestFrame,
-} from 'seedraft/wire';
+} from '#client/engine';
+import type { MemberId } from '#core';
+import type { ClientReply } from '#replica';
+import { type ClientFrame, MAX_PAYLOAD_BYTES, type Receipt, type RequestFrame } from '#wire';
 import type { Engine } from '../engine/engine.ts';
 import { CLIENT_BASE } from '../engine/link.ts';
 import type { Process } from '../engine/process.ts';

@@ -4,9 +4,16 @@
  * part carries the object, and the earlier parts are placeholders with only a size.
  */
 
-import { CodecError } from 'seedraft/codec';
-import { type ClientFrame, encodeClient, Flow, type Lane, type RequestFrame } from 'seedraft/wire';
-import { replyKindOf, SendQueue } from '#wire';
+import { CodecError } from '#codec';
+import {
+  type ClientFrame,
+  encodeClient,
+  Flow,
+  type Lane,
+  type RequestFrame,
+  replyKindOf,
+  SendQueue,
+} from '#wire';
 import type { Network } from '../engine/network.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';

@@ -1,6 +1,6 @@
 /** In runs with bytes, frames between clients and members pass through the production codec. */
-import type { ClientReply, ClientRequest } from 'seedraft/replica';
-import { type ClientFrame, encodeClient, type ReplyFrame, readClientFrame } from 'seedraft/wire';
+import type { ClientReply, ClientRequest } from '#replica';
+import { type ClientFrame, encodeClient, type ReplyFrame, readClientFrame } from '#wire';
 import { roundTrip } from '../engine/frames.ts';
 import { addressOf } from '../plan/addresses.ts';
 

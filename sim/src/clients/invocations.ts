@@ -4,8 +4,8 @@
  * otherwise a lost write could not be told from a late one.
  */
 
-import type { Operation } from 'seedraft/check';
-import type { Entry } from 'seedraft/core';
+import type { Operation } from '#check';
+import type { Entry } from '#core';
 import { type Completion, type OperationCounts, Tally } from '../engine/tally.ts';
 import type { AnsweredQuery, AppliedCommand } from '../machine/system.ts';
 import type { MemberView, Observer } from '../plan/observer.ts';

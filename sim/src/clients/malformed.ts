@@ -1,6 +1,6 @@
 /** Malformed requests, which every member must refuse at once, whether it leads or not. */
 
-import type { ClientReply } from 'seedraft/replica';
+import type { ClientReply } from '#replica';
 import { msg } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { Submission } from './connection.ts';

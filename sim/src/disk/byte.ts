@@ -13,8 +13,8 @@
  * there is either one fault of this kind, or any number of others.
  */
 
-import type { Configuration, Persist, SnapshotMetadata } from 'seedraft/core';
-import type { RowStore } from 'seedraft/replica';
+import type { Configuration, Persist, SnapshotMetadata } from '#core';
+import type { RowStore } from '#replica';
 import {
   type Batch,
   type BatchPolicy,
@@ -31,7 +31,7 @@ import {
   TAIL_MARKER_BYTES,
   TAIL_MARKER_FILE,
   type Verdict,
-} from 'seedraft/store';
+} from '#store';
 import type { DiskFault, RowStep } from '../plan/observer.ts';
 import type { Disk, DiskHost, DiskOptions, Recovery } from './disk.ts';
 import { resolveCrash, TransientFault } from './disk-faults.ts';

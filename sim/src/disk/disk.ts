@@ -4,8 +4,8 @@
  * the production code must detect damaged bytes.
  */
 
-import type { RecoveredMember, Row, RowStore, Store } from 'seedraft/replica';
-import type { StoreEvents } from 'seedraft/store';
+import type { RecoveredMember, Row, RowStore, Store } from '#replica';
+import type { StoreEvents } from '#store';
 import type { DiskFault, RowStep } from '../plan/observer.ts';
 import type { DiskKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';

@@ -10,7 +10,7 @@
  * bytes matters here.
  */
 
-import { utf8Decode, utf8Encode } from 'seedraft/codec';
+import { utf8Decode, utf8Encode } from '#codec';
 import {
   type Batch,
   ByteWriter,
@@ -27,7 +27,7 @@ import {
   Version,
   writeBatch,
   writeFrames,
-} from 'seedraft/store';
+} from '#store';
 import type { SimulatedFiles } from './files.ts';
 import {
   type BuiltTable,

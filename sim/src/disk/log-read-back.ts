@@ -6,8 +6,8 @@
  * take no time, draw no random number and use up no fault.
  */
 
-import type { Entry, Index, Persist, Recovered, SnapshotMetadata } from 'seedraft/core';
-import type { Batch, MemberStore, Put, StoreEvents } from 'seedraft/store';
+import type { Entry, Index, Persist, Recovered, SnapshotMetadata } from '#core';
+import type { Batch, MemberStore, Put, StoreEvents } from '#store';
 import { hasSameBytes, isSame } from '../values/equality.ts';
 import { forwardedTo } from './forwarded-events.ts';
 import { type Audited, storeViolation } from './store-violation.ts';

@@ -8,17 +8,10 @@
  * the durable state.
  */
 
-import { allocateOffHeap } from 'seedraft/codec';
-import type {
-  Configuration,
-  Entry,
-  HardState,
-  Index,
-  Persist,
-  SnapshotMetadata,
-} from 'seedraft/core';
-import type { RowStore } from 'seedraft/replica';
-import { assertStore, rowsInForce, withRows } from 'seedraft/store';
+import { allocateOffHeap } from '#codec';
+import type { Configuration, Entry, HardState, Index, Persist, SnapshotMetadata } from '#core';
+import type { RowStore } from '#replica';
+import { assertStore, rowsInForce, withRows } from '#store';
 import type { DiskFault, RowStep } from '../plan/observer.ts';
 import type { Disk, DiskHost, DiskOptions, Recovery } from './disk.ts';
 import { resolveCrash, TransientFault } from './disk-faults.ts';

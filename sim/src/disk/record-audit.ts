@@ -4,8 +4,8 @@
  * writes. The store's own list of garbage is not consulted.
  */
 
-import type { Index } from 'seedraft/core';
-import { type Batch, parseKey, type Resumption } from 'seedraft/store';
+import type { Index } from '#core';
+import { type Batch, parseKey, type Resumption } from '#store';
 import { BOUNDS } from '../violations/checks.ts';
 import { type Audited, storeViolation } from './store-violation.ts';
 

@@ -3,7 +3,7 @@
  * it (S22.rows-space).
  */
 
-import { type FoundRows, openRow, recoverRows, spaceIn } from 'seedraft/store';
+import { type FoundRows, openRow, recoverRows, spaceIn } from '#store';
 import { BOUNDS } from '../violations/checks.ts';
 import type { ContentTable } from './contents.ts';
 import { type Audited, storeViolation } from './store-violation.ts';

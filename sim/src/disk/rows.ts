@@ -3,7 +3,7 @@
  * objects, or over a simulated LevelDB. This file decides when things happen.
  */
 
-import type { RecoveredMember, Row, RowStore } from 'seedraft/replica';
+import type { RecoveredMember, Row, RowStore } from '#replica';
 import {
   type Batch,
   type FoundRows,
@@ -18,7 +18,7 @@ import {
   spaceIn,
   tablesOf,
   type WriteFailure,
-} from 'seedraft/store';
+} from '#store';
 import type { RowStep, StorePart } from '../plan/observer.ts';
 import { ContentTable } from './contents.ts';
 import type { DiskHost, DiskOptions } from './disk.ts';

@@ -4,14 +4,8 @@
  * it no longer needs (S22).
  */
 
-import type { HardState, Index } from 'seedraft/core';
-import {
-  type Batch,
-  type BatchPolicy,
-  openTailMarker,
-  parseKey,
-  type Resumption,
-} from 'seedraft/store';
+import type { HardState, Index } from '#core';
+import { type Batch, type BatchPolicy, openTailMarker, parseKey, type Resumption } from '#store';
 import { BOUNDS } from '../violations/checks.ts';
 import { type Audited, storeViolation } from './store-violation.ts';
 

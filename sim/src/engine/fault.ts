@@ -4,9 +4,9 @@
  * lists all faults.
  */
 
-import type { MemberChange, MemberId } from 'seedraft/core';
-import type { ClientRequest, Switch } from 'seedraft/replica';
 import type { ZodType } from 'zod';
+import type { MemberChange, MemberId } from '#core';
+import type { ClientRequest, Switch } from '#replica';
 import type { DiskFault, MemberView, WorldView } from '../plan/observer.ts';
 import type { NetworkKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';

@@ -4,7 +4,7 @@
  * trying to reproduce a different one. In these cases the step's remaining checks still run, so
  * that the first bug does not hide another.
  */
-import { isRecord } from 'seedraft/codec';
+import { isRecord } from '#codec';
 import {
   type FindingIdentity,
   identityText,

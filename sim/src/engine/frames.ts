@@ -4,8 +4,8 @@
  * as it was sent, and an invalid one is refused.
  */
 
-import { allocate, copyBytes, decodeOrThrow, encodeAfter } from 'seedraft/codec';
-import { type Frame, FrameDecoder, type FrameError, HEADER_BYTES, sealFrame } from 'seedraft/wire';
+import { allocate, copyBytes, decodeOrThrow, encodeAfter } from '#codec';
+import { type Frame, FrameDecoder, type FrameError, HEADER_BYTES, sealFrame } from '#wire';
 import { isSame } from '../values/equality.ts';
 import type { Text } from '../violations/text.ts';
 import { msg } from '../violations/text.ts';

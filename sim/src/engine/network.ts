@@ -10,8 +10,8 @@
  * message first passes through transmitter.ts.
  */
 
-import type { MemberId } from 'seedraft/core';
-import type { MemberMessage } from 'seedraft/replica';
+import type { MemberId } from '#core';
+import type { MemberMessage } from '#replica';
 import type { NetworkKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import { sampleLatency } from '../time/latency.ts';
@@ -460,11 +460,6 @@ export class Network {
     for (const from of this.#topology.members) {
       for (const to of this.#topology.members) yield* this.link(from, to)?.flights ?? [];
     }
-  }
-
-  /** @deprecated Use `inTransit`. */
-  underWay(): Generator<Flight> {
-    return this.inTransit();
   }
 
   // --- faults

@@ -1,5 +1,5 @@
-import type { Operation } from 'seedraft/check';
-import type { StateMachine } from 'seedraft/replica';
+import type { Operation } from '#check';
+import type { StateMachine } from '#replica';
 import type { Observer, WorldView } from '../plan/observer.ts';
 import type { FaultPlan, Plan } from '../plan/plan.ts';
 import type { PlannedCall, SearchDepth } from '../plan/search.ts';
@@ -36,8 +36,6 @@ export interface PlayOptions {
   readonly sought?: Sought | undefined;
   /** Observers that are called before the rules, and so also see the step that breaks one. */
   readonly earlyObservers?: (world: WorldView) => readonly Observer[];
-  /** @deprecated Use `earlyObservers`. */
-  readonly witnesses?: (world: WorldView) => readonly Observer[];
   /** Observers that are called after the rules. */
   readonly observers?: (world: WorldView) => readonly Observer[];
   /** Ids of the rules to check; default: all. */

@@ -3,7 +3,7 @@
  * claims more than was checked. Errors of the simulator itself are an `error`, and never a finding.
  */
 
-import { isError } from 'seedraft/codec';
+import { isError } from '#codec';
 import { type Frame, fileName, framesIn } from '#frames';
 import type { Plan } from '../plan/plan.ts';
 import { shown } from '../values/show.ts';

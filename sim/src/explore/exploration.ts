@@ -4,7 +4,7 @@
  * between calls.
  */
 
-import { type Configuration, firstConfiguration } from 'seedraft/core';
+import { type Configuration, firstConfiguration } from '#core';
 import type { Violation } from '../violations/violation.ts';
 import type { Bounds } from './bounds.ts';
 import { checkCluster } from './cluster-rules.ts';
@@ -132,11 +132,6 @@ export class Exploration {
     this.#moves = new Moves(bounds, this.members, this.messageTable);
     this.#history = this.histories.first;
     this.#begin();
-  }
-
-  /** @deprecated Use `messageTable`. */
-  get letters(): MessageTable {
-    return this.messageTable;
   }
 
   get status(): ExplorationStatus {

@@ -12,7 +12,7 @@ import type {
   Raft,
   Role,
   Term,
-} from 'seedraft/core';
+} from '#core';
 import type { Text } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
 import type { Hashes } from './hash.ts';

@@ -18,7 +18,7 @@ import {
   Raft,
   type RaftConfig,
   type Term,
-} from 'seedraft/core';
+} from '#core';
 import { overwritesTermOrVote } from '../properties/s10-one-durable-vote.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
 import { msg, ref } from '../violations/text.ts';

@@ -2,8 +2,9 @@
  * A member's clock jumps forward, never back, since monotonic time stays monotonic. Must stay
  * recoverable: nothing is lost. This exceeds the assumptions of leases, so the plan is marked.
  */
-import type { StateMachine } from 'seedraft/replica';
+
 import { z } from 'zod';
+import type { StateMachine } from '#replica';
 import { described, type RaftFaultWorld } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';

@@ -4,8 +4,8 @@
  * follow later.
  */
 
-import type { MemberChange } from 'seedraft/core';
 import { z } from 'zod';
+import type { MemberChange } from '#core';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import type { Text } from '../violations/text.ts';

@@ -4,8 +4,8 @@
  * crashed leader restarts from its disk, and both majorities remain.
  */
 
-import type { Index } from 'seedraft/core';
 import { z } from 'zod';
+import type { Index } from '#core';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';

@@ -4,8 +4,8 @@
  * next leader can leave it.
  */
 
-import type { MemberChange } from 'seedraft/core';
 import { z } from 'zod';
+import type { MemberChange } from '#core';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import type { Draw } from '../time/random.ts';

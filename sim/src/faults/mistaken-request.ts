@@ -3,9 +3,9 @@
  * leader can do. Must stay recoverable: the member refuses, and nothing changes.
  */
 
-import type { Member, MemberChange, MemberId } from 'seedraft/core';
-import type { ClientRequest } from 'seedraft/replica';
 import { z } from 'zod';
+import type { Member, MemberChange, MemberId } from '#core';
+import type { ClientRequest } from '#replica';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import { msg } from '../violations/text.ts';

@@ -6,8 +6,8 @@
  * this fault.
  */
 
-import type { PeerMessage } from 'seedraft/core';
 import { z } from 'zod';
+import type { PeerMessage } from '#core';
 import { CLIENTS, described, type FaultWorld } from '../engine/fault.ts';
 import { PEER_TYPES } from '../engine/link.ts';
 import type { MemberView } from '../plan/observer.ts';

@@ -4,8 +4,8 @@
  * stay recoverable: there is one change at a time, and a quorum of intact voters remains.
  */
 
-import { changedMember, type Member, type MemberChange, memberOf } from 'seedraft/core';
 import { z } from 'zod';
+import { changedMember, type Member, type MemberChange, memberOf } from '#core';
 import { described, type RaftFaultWorld } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';

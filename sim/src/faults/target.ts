@@ -4,8 +4,8 @@
  * description names the resolved members. Choices among several depend on random draws.
  */
 
-import type { Member, MemberId } from 'seedraft/core';
 import { z } from 'zod';
+import type { Member, MemberId } from '#core';
 import type { FaultWorld } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import type { FaultPlan } from '../plan/plan.ts';

@@ -3,8 +3,8 @@
  * changes, but a member with a higher priority takes over as leader.
  */
 
-import { memberOf } from 'seedraft/core';
 import { z } from 'zod';
+import { memberOf } from '#core';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import { msg } from '../violations/text.ts';

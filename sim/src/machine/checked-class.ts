@@ -6,7 +6,7 @@
  * behaviour of a correct state machine.
  */
 
-import { encode, Hash64, isError } from 'seedraft/codec';
+import { encode, Hash64, isError } from '#codec';
 import {
   type ApplyContext,
   BREACHES,
@@ -18,7 +18,7 @@ import {
   type StateMachine,
   streamsRestore,
   WRAPPED,
-} from 'seedraft/replica';
+} from '#replica';
 import { describeThrown, locationOf, UserMistake } from '../engine/stop-reason.ts';
 import { HOSTS, onHost } from '../time/host.ts';
 import { encodedOr, frozen, isFrozenWrite } from '../values/copy.ts';

@@ -1,6 +1,6 @@
 /** Gives temporary directories to the instances of a class that owns one, and closes them. */
-import { BREACHES, isThenable, ownsDirectory, type StateMachine } from 'seedraft/replica';
-import { createTemporaryDirectory, removeTemporaryDirectory } from 'seedraft/store';
+import { BREACHES, isThenable, ownsDirectory, type StateMachine } from '#replica';
+import { createTemporaryDirectory, removeTemporaryDirectory } from '#store';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { withAmbient } from '../time/ambient.ts';
 import { runUserCode } from './system.ts';

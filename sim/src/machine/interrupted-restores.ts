@@ -2,8 +2,8 @@
  * A newer snapshot interrupts a restore only if it arrives within a few reads of the disk, which
  * few runs achieve. So every second streamed restore of a run follows half of an earlier one.
  */
-import { decodeOrThrow, encode } from 'seedraft/codec';
-import { RestoreSteps, type StateMachine } from 'seedraft/replica';
+import { decodeOrThrow, encode } from '#codec';
+import { RestoreSteps, type StateMachine } from '#replica';
 
 export class InterruptedRestores {
   #restores = 0;

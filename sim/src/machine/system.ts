@@ -5,9 +5,9 @@
  * which says nothing about the cluster.
  */
 
-import type { Model } from 'seedraft/check';
-import type { Digest } from 'seedraft/codec';
-import type { ReadMode, StateMachine } from 'seedraft/replica';
+import type { Model } from '#check';
+import type { Digest } from '#codec';
+import type { ReadMode, StateMachine } from '#replica';
 import type { PlayOptions, RunResult } from '../engine/result.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import type { Plan, WrittenCall } from '../plan/plan.ts';

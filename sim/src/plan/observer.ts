@@ -3,7 +3,7 @@
  * change a run. All times are simulated true time in integer microseconds, unless stated otherwise.
  */
 
-import type { Digest } from 'seedraft/codec';
+import type { Digest } from '#codec';
 import type {
   Effects,
   Entry,
@@ -14,7 +14,7 @@ import type {
   RaftConfig,
   SnapshotMetadata,
   Term,
-} from 'seedraft/core';
+} from '#core';
 import type {
   AskedRequest,
   ClientRequest,
@@ -22,7 +22,7 @@ import type {
   RecoveredMember,
   Replica,
   StateMachine,
-} from 'seedraft/replica';
+} from '#replica';
 import type { Micros } from '../time/clock.ts';
 import type { Plan } from './plan.ts';
 

@@ -4,7 +4,7 @@
  * million, since the text form of fractions could differ between engines.
  */
 
-import type { RaftConfig } from 'seedraft/core';
+import type { RaftConfig } from '#core';
 import type { LatencyKnobs } from '../time/latency.ts';
 import type { PlannedCall } from './search.ts';
 import type { TableLimits } from './table-limits.ts';

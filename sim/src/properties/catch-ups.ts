@@ -4,12 +4,7 @@
  * data is ever repeated, and still the follower never catches up.
  */
 
-import {
-  type AppendEntriesReply,
-  entrySize,
-  type InstallSnapshot,
-  type MemberId,
-} from 'seedraft/core';
+import { type AppendEntriesReply, entrySize, type InstallSnapshot, type MemberId } from '#core';
 import { BOUNDS } from '../violations/checks.ts';
 import { msg, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';

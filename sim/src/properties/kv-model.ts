@@ -3,7 +3,7 @@
  * incremental. It knows neither hashes nor sizes in bytes, so it accepts the machine's answer where
  * that depends on them. Sketches have a workload with their own model.
  */
-import { utf8Encode } from 'seedraft/codec';
+import { utf8Encode } from '#codec';
 import type {
   KvChangeKind,
   KvCommand,
@@ -13,7 +13,7 @@ import type {
   KvRing,
   KvType,
   KvValue,
-} from 'seedraft/kv';
+} from '#kv';
 import { ringAfter } from './ring-model.ts';
 import type { Change } from './watch-oracle.ts';
 

@@ -4,8 +4,8 @@
  * every change starts the measurement again.
  */
 
-import type { MemberId, Raft, RaftConfig } from 'seedraft/core';
-import { type HeldState, StateAges, TEMPORARY_STATES } from 'seedraft/replica';
+import type { MemberId, Raft, RaftConfig } from '#core';
+import { type HeldState, StateAges, TEMPORARY_STATES } from '#replica';
 import type { Micros } from '../time/clock.ts';
 import { BOUNDS } from '../violations/checks.ts';
 import { msg, ref } from '../violations/text.ts';

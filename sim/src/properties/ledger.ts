@@ -9,16 +9,8 @@
  * were correct. Entries are immutable, so copies are compared by reference.
  */
 
-import type {
-  Configuration,
-  Entry,
-  Index,
-  MemberId,
-  Persist,
-  RaftConfig,
-  Term,
-} from 'seedraft/core';
-import type { RecoveredMember } from 'seedraft/replica';
+import type { Configuration, Entry, Index, MemberId, Persist, RaftConfig, Term } from '#core';
+import type { RecoveredMember } from '#replica';
 import { leasesHold } from '../plan/drift.ts';
 import type { ClientOperation, Digest, MemberView, WorldView } from '../plan/observer.ts';
 import { clocksKeepBound } from '../plan/settings.ts';
@@ -136,21 +128,6 @@ export class Ledger {
   /** Returns the shadow of a member, or undefined if it never booted. */
   shadowOf(id: MemberId): MemberShadow | undefined {
     return this.#shadows[id];
-  }
-
-  /** @deprecated Rules build their messages with `ref` (violations/text.ts). */
-  name(id: MemberId): string {
-    return String(ref.member(id));
-  }
-
-  /** @deprecated See `name`. */
-  names(ids: readonly MemberId[]): string {
-    return String(ref.members(ids));
-  }
-
-  /** @deprecated See `name`. */
-  describe(configuration: Configuration): string {
-    return String(ref.configuration(configuration));
   }
 
   find(index: Index, term: Term): Recorded | null {
@@ -395,7 +372,7 @@ export class Ledger {
   }
 
   #noteBootstrapped(shadow: MemberShadow): void {
-    if (shadow.view.replica?.founding == null) shadow.founded = true;
+    if (shadow.view.replica?.bootstrap == null) shadow.founded = true;
   }
 
   #record(shadow: MemberShadow, entry: Entry): void {

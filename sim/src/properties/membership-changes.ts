@@ -4,7 +4,7 @@
  * learner under `autoPromote`.
  */
 
-import type { ChangeMembership, Configuration, Member, MemberChange } from 'seedraft/core';
+import type { ChangeMembership, Configuration, Member, MemberChange } from '#core';
 import { msg, type Part, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { MemberShadow } from './shadow.ts';

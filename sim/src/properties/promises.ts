@@ -9,7 +9,7 @@ import type {
   MemberId,
   PeerMessage,
   RequestVoteReply,
-} from 'seedraft/core';
+} from '#core';
 import { allVoters, type Holds, incomingVoters, isQuorum } from './quorum.ts';
 
 type Promised = RequestVoteReply | AppendEntriesReply;

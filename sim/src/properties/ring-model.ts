@@ -1,6 +1,6 @@
 /** The reference model of the ring: the checker's model, converted to the types of the machine. */
-import { placeAnew } from 'seedraft/check';
-import type { KvRelocation, KvRing } from 'seedraft/kv';
+import { placeAnew } from '#check';
+import type { KvRelocation, KvRing } from '#kv';
 
 export function ringAfter(
   before: KvRing,

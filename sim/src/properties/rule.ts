@@ -19,8 +19,8 @@ import type {
   Role,
   SnapshotMetadata,
   Term,
-} from 'seedraft/core';
-import type { ClientRequest, ReadMode, RecoveredMember } from 'seedraft/replica';
+} from '#core';
+import type { ClientRequest, ReadMode, RecoveredMember } from '#replica';
 import type { ClientOperation, Digest, MemberView } from '../plan/observer.ts';
 import type { Text } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';

@@ -17,8 +17,8 @@ import type {
   Role,
   SnapshotMetadata,
   Term,
-} from 'seedraft/core';
-import type { ClientRequest, ReadMode, RecoveredMember } from 'seedraft/replica';
+} from '#core';
+import type { ClientRequest, ReadMode, RecoveredMember } from '#replica';
 import type {
   ClientOperation,
   Digest,

@@ -8,7 +8,7 @@
  * after the step.
  */
 
-import type { Persist } from 'seedraft/core';
+import type { Persist } from '#core';
 import { msg, ref } from '../violations/text.ts';
 import { describeEntries } from './ledger.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition } from './rule.ts';

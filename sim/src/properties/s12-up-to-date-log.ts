@@ -8,15 +8,7 @@
  * Counted: RequestVotes from candidates whose log differs from the voter's, and transfers.
  */
 
-import type {
-  Index,
-  MemberId,
-  PeerMessage,
-  Persist,
-  PreVote,
-  RequestVote,
-  Term,
-} from 'seedraft/core';
+import type { Index, MemberId, PeerMessage, Persist, PreVote, RequestVote, Term } from '#core';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition } from './rule.ts';

@@ -10,8 +10,8 @@
  * amnesia.
  */
 
-import { memberOf, type PeerMessage } from 'seedraft/core';
-import type { RecoveredMember } from 'seedraft/replica';
+import { memberOf, type PeerMessage } from '#core';
+import type { RecoveredMember } from '#replica';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';
 import type { Decision } from './promises.ts';

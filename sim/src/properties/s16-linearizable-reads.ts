@@ -10,8 +10,8 @@
  * acknowledged.
  */
 
-import type { AppendEntriesReply, Index, Message, PeerMessage, Term } from 'seedraft/core';
-import type { ReadMode } from 'seedraft/replica';
+import type { AppendEntriesReply, Index, Message, PeerMessage, Term } from '#core';
+import type { ReadMode } from '#replica';
 import type { ClientOperation } from '../plan/observer.ts';
 import { longestTimeout } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';

@@ -9,7 +9,7 @@
  * answered and expired sessions refused.
  */
 
-import type { Entry, Index, MemberId } from 'seedraft/core';
+import type { Entry, Index, MemberId } from '#core';
 import { isEqual } from '../values/equality.ts';
 import { msg, ref } from '../violations/text.ts';
 import { put, type SessionOutcome } from './ledger.ts';

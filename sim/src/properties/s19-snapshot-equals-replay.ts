@@ -8,8 +8,8 @@
  * it is restored. Counted: restores whose index another member had reached entry by entry.
  */
 
-import type { Persist, SnapshotMetadata } from 'seedraft/core';
-import type { RecoveredMember } from 'seedraft/replica';
+import type { Persist, SnapshotMetadata } from '#core';
+import type { RecoveredMember } from '#replica';
 import type { Digest } from '../plan/observer.ts';
 import { msg, ref, type Text } from '../violations/text.ts';
 import { isSameConfiguration, sameVoters } from './quorum.ts';

@@ -17,7 +17,7 @@ import {
   type PeerMessage,
   type Persist,
   type Term,
-} from 'seedraft/core';
+} from '#core';
 import { BOUNDS } from '../violations/checks.ts';
 import { BrokenRule, MachineFailure, MachineViolation } from '../violations/machine.ts';
 import type { Text } from '../violations/text.ts';

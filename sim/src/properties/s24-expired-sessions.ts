@@ -13,8 +13,8 @@
  * Counted: entries written only to advance the time.
  */
 
-import type { Entry, PeerMessage, Persist, Raft, Reply } from 'seedraft/core';
-import { CLOSE_SESSION, decodeEnvelope, OPEN_SESSION, TICK } from 'seedraft/replica';
+import type { Entry, PeerMessage, Persist, Raft, Reply } from '#core';
+import { CLOSE_SESSION, decodeEnvelope, OPEN_SESSION, TICK } from '#replica';
 import { longestTimeout } from '../plan/settings.ts';
 import { msg, ref } from '../violations/text.ts';
 import type { Ledger } from './ledger.ts';

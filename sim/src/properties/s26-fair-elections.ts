@@ -16,8 +16,8 @@ import {
   type PreVote,
   type RaftConfig,
   type RequestVote,
-} from 'seedraft/core';
-import type { RecoveredMember } from 'seedraft/replica';
+} from '#core';
+import type { RecoveredMember } from '#replica';
 import { BOUNDS } from '../violations/checks.ts';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';

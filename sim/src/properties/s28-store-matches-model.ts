@@ -5,9 +5,9 @@
  * commands compared.
  */
 
-import type { Entry, Index } from 'seedraft/core';
-import { type KvCommand, KvMachine, type KvResult } from 'seedraft/kv';
-import { BATCH, COMMAND, decodeEnvelope } from 'seedraft/replica';
+import type { Entry, Index } from '#core';
+import { type KvCommand, KvMachine, type KvResult } from '#kv';
+import { BATCH, COMMAND, decodeEnvelope } from '#replica';
 import { Randomness } from '../time/random.ts';
 import { isEqual } from '../values/equality.ts';
 import { msg, ref } from '../violations/text.ts';

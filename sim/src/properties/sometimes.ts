@@ -11,8 +11,8 @@ import {
   type PeerMessage,
   type Persist,
   type Term,
-} from 'seedraft/core';
-import type { ClientRequest, ReadMode, RecoveredMember } from 'seedraft/replica';
+} from '#core';
+import type { ClientRequest, ReadMode, RecoveredMember } from '#replica';
 import type { ClientOperation } from '../plan/observer.ts';
 import { longestTimeout } from '../plan/settings.ts';
 import type { Ledger } from './ledger.ts';

@@ -2,7 +2,7 @@
  * Decides which membership changes are valid (dissertation 4.1, 4.3) and what they result in,
  * without the code of the core.
  */
-import type { ChangeMembership, Configuration, Member, MemberId } from 'seedraft/core';
+import type { ChangeMembership, Configuration, Member, MemberId } from '#core';
 
 /**
  * Returns the roles of the members that stay, or null if the change is invalid. The configuration

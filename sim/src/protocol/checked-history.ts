@@ -6,7 +6,7 @@ import {
   type Operation,
   partitionOf,
   type Verdict,
-} from 'seedraft/check';
+} from '#check';
 import { inconclusive, PASS, type RunOutcome } from '../engine/stop-reason.ts';
 import { runUserCode } from '../machine/system.ts';
 import { notLinearizable } from '../properties/history.ts';

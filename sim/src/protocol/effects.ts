@@ -4,7 +4,7 @@
  * protocol.
  */
 
-import { CodecError, encodedLength, isMap } from 'seedraft/codec';
+import { CodecError, encodedLength, isMap } from '#codec';
 import { describeThrown } from '../engine/stop-reason.ts';
 import { frozen, isFrozenWrite } from '../values/copy.ts';
 import { asReceived, asSent, MAX_VALUE_BYTES, seal } from './carried.ts';

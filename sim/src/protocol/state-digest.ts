@@ -1,6 +1,6 @@
 /** Hashes the state that a member of a protocol reports. */
 
-import { type Digest, hash64, isMap, isSet, MAX_DEPTH, tryEncode } from 'seedraft/codec';
+import { type Digest, hash64, isMap, isSet, MAX_DEPTH, tryEncode } from '#codec';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { runUserCode } from '../machine/system.ts';
 import { clipped, shown } from '../values/show.ts';

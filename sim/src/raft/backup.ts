@@ -3,9 +3,9 @@
  * the copy must have the digest that the member reported (S19).
  */
 
-import { hexOf } from 'seedraft/codec';
-import type { SnapshotMetadata } from 'seedraft/core';
-import { type Capture, ClusterTime, ReplicatedState, type StateMachine } from 'seedraft/replica';
+import { hexOf } from '#codec';
+import type { SnapshotMetadata } from '#core';
+import { type Capture, ClusterTime, ReplicatedState, type StateMachine } from '#replica';
 import { closeMachine } from '../machine/checked-class.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';

@@ -2,9 +2,9 @@
  * The initial state of members: the first configuration, with all incarnations set unless the plan
  * leaves that to the first leader, and the initial logs of the paper's figures.
  */
-import { hexOf } from 'seedraft/codec';
-import { type Configuration, type Entry, firstConfiguration, type Member } from 'seedraft/core';
-import type { RecoveredMember } from 'seedraft/replica';
+import { hexOf } from '#codec';
+import { type Configuration, type Entry, firstConfiguration, type Member } from '#core';
+import type { RecoveredMember } from '#replica';
 import type { MemberPlan, Plan } from '../plan/plan.ts';
 import type { Randomness } from '../time/random.ts';
 

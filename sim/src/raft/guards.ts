@@ -1,5 +1,5 @@
 /** The guards of a real member, on a simulated one. A run fails if one of them stops its member. */
-import type { ReplayLog, ReplayRecord, ReplicaOptions, StateMachine } from 'seedraft/replica';
+import type { ReplayLog, ReplayRecord, ReplicaOptions, StateMachine } from '#replica';
 import type { Plan } from '../plan/plan.ts';
 import { hasVersions } from '../plan/settings.ts';
 

@@ -6,8 +6,8 @@
  * prevents the bootstrap.
  */
 
-import { type Configuration, changedMember, type Entry, type MemberId } from 'seedraft/core';
-import type { MemberMessage } from 'seedraft/replica';
+import { type Configuration, changedMember, type Entry, type MemberId } from '#core';
+import type { MemberMessage } from '#replica';
 import type { FaultWorld, RaftFaultWorld } from '../engine/fault.ts';
 import type { Ledger } from '../properties/ledger.ts';
 import { allVoters, isQuorum } from '../properties/quorum.ts';
@@ -98,7 +98,7 @@ class CorePicker {
    */
   #addInitialMembers(): void {
     const world = this.#world;
-    const pending = this.#core.filter((id) => world.member(id).replica?.founding != null);
+    const pending = this.#core.filter((id) => world.member(id).replica?.bootstrap != null);
     if (pending.length === 0) return;
     for (let id = 1; id <= world.plan.members.length; id += 1) {
       if (this.#core.includes(id)) continue;

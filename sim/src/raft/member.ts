@@ -5,15 +5,7 @@
  * checks (checkers/member-checks.ts) and to the run's observers. It judges nothing itself.
  */
 
-import type {
-  Effects,
-  Entry,
-  MemberId,
-  Message,
-  Raft,
-  RaftConfig,
-  SnapshotMetadata,
-} from 'seedraft/core';
+import type { Effects, Entry, MemberId, Message, Raft, RaftConfig, SnapshotMetadata } from '#core';
 import {
   type ArchiveAnswer,
   type AskedRequest,
@@ -29,7 +21,7 @@ import {
   type StateMachine,
   type Tracer,
   type Transport,
-} from 'seedraft/replica';
+} from '#replica';
 import { MemberConnections, type Submission } from '../clients/connection.ts';
 import type { Disk } from '../disk/disk.ts';
 import type { HandlerFault } from '../engine/fault.ts';

@@ -6,7 +6,7 @@
  * and a new member replaces it.
  */
 
-import type { Index, MemberId, Term } from 'seedraft/core';
+import type { Index, MemberId, Term } from '#core';
 import { hasVersions } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
 import { msg } from '../violations/text.ts';

@@ -4,8 +4,8 @@
  * the operator then rolls some or all of them back, and upgrades them again.
  */
 
-import type { MemberId } from 'seedraft/core';
-import type { MemberStopped, StateMachine } from 'seedraft/replica';
+import type { MemberId } from '#core';
+import type { MemberStopped, StateMachine } from '#replica';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { isRunning, restartIfDown } from '../faults/crash.ts';
 import { NEWER_MACHINE } from '../machine/system.ts';

@@ -3,7 +3,7 @@
  * A member only boots from the data that the store's production code recovers from its disk.
  */
 
-import { hexOf } from 'seedraft/codec';
+import { hexOf } from '#codec';
 import {
   type Configuration,
   EMPTY_CONFIGURATION,
@@ -11,7 +11,7 @@ import {
   isVoterIn,
   type MemberId,
   type Term,
-} from 'seedraft/core';
+} from '#core';
 import {
   type ArchiveOptions,
   MemberStopped,
@@ -20,7 +20,7 @@ import {
   type ReplicaOptions,
   type StateMachine,
   VALIDATION_LEVEL,
-} from 'seedraft/replica';
+} from '#replica';
 import { hasBandwidth } from '../clients/flows.ts';
 import type { Disk, DiskOptions } from '../disk/disk.ts';
 import type { Network } from '../engine/network.ts';

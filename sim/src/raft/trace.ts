@@ -13,8 +13,8 @@ import type {
   Persist,
   Reply,
   SnapshotMetadata,
-} from 'seedraft/core';
-import type { ClientRequest, MemberMessage, RecoveredMember } from 'seedraft/replica';
+} from '#core';
+import type { ClientRequest, MemberMessage, RecoveredMember } from '#replica';
 import { endpointName, type Flight, LINK_TYPES, type Loss } from '../engine/link.ts';
 import { linkWaitText } from '../engine/link-wait.ts';
 import type { NetworkTrace } from '../engine/network.ts';

@@ -5,14 +5,9 @@
  * moment they start.
  */
 
-import type { Configuration, MemberId, Message } from 'seedraft/core';
-import {
-  aboutOldMember,
-  type MemberMessage,
-  type MemberStopped,
-  VALIDATION_LEVEL,
-} from 'seedraft/replica';
-import { decodePeer, encodePeer, MAX_PAYLOAD_BYTES } from 'seedraft/wire';
+import type { Configuration, MemberId, Message } from '#core';
+import { aboutOldMember, type MemberMessage, type MemberStopped, VALIDATION_LEVEL } from '#replica';
+import { decodePeer, encodePeer, MAX_PAYLOAD_BYTES } from '#wire';
 import { OLDEST_LEVEL } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
 import type { SimMember } from './member.ts';

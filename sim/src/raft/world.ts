@@ -4,8 +4,8 @@
  * through Clients, operators through Operators.
  */
 
-import type { Configuration, Entry, Index, MemberId } from 'seedraft/core';
-import type { ClientReply, Replica, StateMachine } from 'seedraft/replica';
+import type { Configuration, Entry, Index, MemberId } from '#core';
+import type { ClientReply, Replica, StateMachine } from '#replica';
 import type { Disk, DiskOptions } from '../disk/disk.ts';
 import { Engine } from '../engine/engine.ts';
 import { UserMistake } from '../engine/stop-reason.ts';

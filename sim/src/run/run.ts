@@ -294,7 +294,7 @@ export class Run {
   *#begin(system: System): Phase<RunOutcome> {
     const { world } = system;
     system.seek?.(this.#findings);
-    const { stopAt, witnesses, earlyObservers = witnesses, observers } = this.#options;
+    const { stopAt, earlyObservers, observers } = this.#options;
     const breakAt = system instanceof ProtocolSystem ? undefined : this.#options.debugging?.breakAt;
     if (breakAt !== undefined)
       world.choices.breakAt(breakAt, () => stopInDebugger(breakAt, world.members));

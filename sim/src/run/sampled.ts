@@ -26,8 +26,8 @@ export function runSampled<Given extends Options>(
 ): RunResult {
   const thorough = withEveryCheck(plan);
   // Observers must see one run, so they wait until it is known which.
-  const { observers, earlyObservers, witnesses, stopAt, ...unobserved } = options;
-  const isObserved = (observers ?? earlyObservers ?? witnesses ?? stopAt) !== undefined;
+  const { observers, earlyObservers, stopAt, ...unobserved } = options;
+  const isObserved = (observers ?? earlyObservers ?? stopAt) !== undefined;
   if (isObserved && failing.has(plan) && failing.get(plan) === options.own) {
     return execute(thorough, options);
   }

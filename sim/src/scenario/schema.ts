@@ -4,8 +4,8 @@
  * the plan's units. Fields that a file leaves out stay absent, and draw-plan.ts fills them in.
  */
 
-import { HIGHEST_LEVEL } from 'seedraft/replica';
 import { z } from 'zod';
+import { HIGHEST_LEVEL } from '#replica';
 import { knobFields, latencySchema } from '../faults/network.ts';
 import { MEMBER_NAME } from '../faults/target.ts';
 import { RACE_KINDS, STEADY_LOADS, WORKLOAD_KINDS } from '../plan/plan.ts';

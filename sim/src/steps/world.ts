@@ -5,8 +5,8 @@
  * that traces and reports show them in order.
  */
 
-import type { Entry, MemberId } from 'seedraft/core';
-import type { ClientReply, MemberMessage, StateMachine } from 'seedraft/replica';
+import type { Entry, MemberId } from '#core';
+import type { ClientReply, MemberMessage, StateMachine } from '#replica';
 import type { Submission, Submitted } from '../clients/connection.ts';
 import { createByteDisk } from '../disk/byte.ts';
 import { describeDiskFault } from '../disk/disk.ts';

@@ -5,8 +5,9 @@
  * plans count microseconds. `format*` are the exact inverses, used when a plan is printed as a
  * scenario.
  */
-import { microsOf, TIME_FORM } from 'seedraft/codec';
+
 import { z } from 'zod';
+import { microsOf, TIME_FORM } from '#codec';
 
 const RATIO = /^([+-]?\d+(?:\.\d+)?)(%|ppm)$/;
 const EXPECTED_DURATION = 'expected a duration with its unit, such as 900ms, 2s or 250us';

@@ -1,7 +1,7 @@
 /** Copies, encodes and freezes the values of users. */
 // biome-ignore-all lint/style/noRestrictedGlobals: states hold users' Dates; no clock is read.
-import { isDate, isMap, isRecord, isSet, tryEncode } from 'seedraft/codec';
-import { BREACHES } from 'seedraft/replica';
+import { isDate, isMap, isRecord, isSet, tryEncode } from '#codec';
+import { BREACHES } from '#replica';
 import { asTable, isTable, shown } from './show.ts';
 
 export { isRecord };

@@ -3,8 +3,8 @@
  * types change. Whether its state is in memory or on disk, every member must give the same answers
  * as a reference copy of the state machine (S28), and must reach the same state.
  */
-import { encode } from 'seedraft/codec';
-import * as kv from 'seedraft/kv';
+import { encode } from '#codec';
+import * as kv from '#kv';
 import {
   type BloomOptions,
   type KvCommand,
@@ -16,7 +16,7 @@ import {
   MAX_RING_SIZE,
   MAX_SCAN_LIMIT,
   type PutOptions,
-} from 'seedraft/kv';
+} from '#kv';
 import type { Stream } from '../time/random.ts';
 
 /** Several, so that namespaces come and go while others are used. */

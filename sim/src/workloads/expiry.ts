@@ -3,8 +3,8 @@
  * expiry. The checker computes the cluster time at every log index from the timestamps of the
  * entries, and does not ask members for the time.
  */
-import { expiringKv } from 'seedraft/check';
-import { describe, expire, get, KvMachine, type KvResult, persist, put, remove } from 'seedraft/kv';
+import { expiringKv } from '#check';
+import { describe, expire, get, KvMachine, type KvResult, persist, put, remove } from '#kv';
 import type { UserDraw, UserOperation, UserSystem } from '../machine/system.ts';
 import type { WorkloadPlan } from '../plan/plan.ts';
 

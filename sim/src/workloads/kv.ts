@@ -4,9 +4,9 @@
  * no client reads them, since the model has no clock.
  */
 
-import type { Operation } from 'seedraft/check';
-import type { Ask } from 'seedraft/client/engine';
-import type { Entry } from 'seedraft/core';
+import type { Operation } from '#check';
+import type { Ask } from '#client/engine';
+import type { Entry } from '#core';
 import {
   cas,
   get,
@@ -18,8 +18,8 @@ import {
   put,
   remove,
   transact,
-} from 'seedraft/kv';
-import type { ReadMode, StateMachine } from 'seedraft/replica';
+} from '#kv';
+import type { ReadMode, StateMachine } from '#replica';
 import type { CheckedRun, WithTime } from '../machine/system.ts';
 import { addressOf } from '../plan/addresses.ts';
 import type { Plan, WorkloadPlan } from '../plan/plan.ts';

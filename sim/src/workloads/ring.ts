@@ -3,16 +3,8 @@
  * and remove nodes, and read them. The ring model, which places one vnode at a time, checks every
  * answer (all vnodes of each node, every relocation).
  */
-import { type RingMoves, type RingNodes, ring as ringModel } from 'seedraft/check';
-import {
-  KvMachine,
-  type KvResult,
-  type KvRing,
-  ring,
-  ringAdd,
-  ringRemove,
-  ringSize,
-} from 'seedraft/kv';
+import { type RingMoves, type RingNodes, ring as ringModel } from '#check';
+import { KvMachine, type KvResult, type KvRing, ring, ringAdd, ringRemove, ringSize } from '#kv';
 import type { UserDraw, UserOperation, UserSystem } from '../machine/system.ts';
 import type { WorkloadPlan } from '../plan/plan.ts';
 

@@ -1,5 +1,5 @@
-import { KvMachine, type KvOptions } from 'seedraft/kv';
-import type { StateMachine } from 'seedraft/replica';
+import { KvMachine, type KvOptions } from '#kv';
+import type { StateMachine } from '#replica';
 import { UserMistake } from '../engine/stop-reason.ts';
 import type { UserSystem } from '../machine/system.ts';
 import type { Plan } from '../plan/plan.ts';

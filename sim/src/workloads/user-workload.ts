@@ -4,10 +4,10 @@
  * same in every run of a plan.
  */
 
-import { checkClaimedOrder, type Model, type Operation } from 'seedraft/check';
-import { encode } from 'seedraft/codec';
-import type { Entry } from 'seedraft/core';
-import { COMMAND, decodeEnvelope, isThenable, type ReadMode } from 'seedraft/replica';
+import { checkClaimedOrder, type Model, type Operation } from '#check';
+import { encode } from '#codec';
+import type { Entry } from '#core';
+import { COMMAND, decodeEnvelope, isThenable, type ReadMode } from '#replica';
 import { UserMistake } from '../engine/stop-reason.ts';
 import {
   type CheckedRun,

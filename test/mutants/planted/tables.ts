@@ -46,9 +46,9 @@ export const TABLES: readonly ProgramMutant[] = [
       },
       {
         file: 'packages/replica/src/loop.ts',
-        find: "} from 'seedraft/core';",
+        find: "} from '#core';",
         replace:
-          '} from "seedraft/core";\nimport { decodeProposal, TICK } from \'./contract/envelope.ts\';',
+          '} from "#core";\nimport { decodeProposal, TICK } from \'./contract/envelope.ts\';',
       },
     ],
     test: LOST_ENTRIES,

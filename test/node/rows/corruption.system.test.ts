@@ -5,9 +5,9 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { defineMachine, table } from 'seedraft';
-import { KvMachine } from 'seedraft/kv';
-import { readBackup } from 'seedraft/store/level';
 import { expect, test } from 'vitest';
+import { KvMachine } from '#kv';
+import { readBackup } from '#store/level';
 import { openDatabase } from '../../../packages/store/src/level/database.ts';
 import { locationOf, newestIn } from '../../../packages/store/src/level/row-folders.ts';
 import { handlers } from '../../machine/tables/alone.ts';

@@ -3,7 +3,7 @@
  * The same code serves both, using rows. The keys are `c` and the name; `t`, a time in 14 hex
  * digits, and the name of a counter that expires then; and `z` for the totals.
  */
-import { decodeOrThrow, encode, Hash64 } from 'seedraft/codec';
+import { decodeOrThrow, encode, Hash64 } from '#codec';
 
 const NAME = 'c';
 const TOTALS = 'z';

@@ -17,8 +17,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createNode } from 'seedraft';
 import { type Client, connect } from 'seedraft/client';
-import { forceConfiguration, inspectDirectory } from 'seedraft/store/level';
 import { afterEach, expect, test } from 'vitest';
+import { forceConfiguration, inspectDirectory } from '#store/level';
 import {
   LocalCluster,
   type LocalMember,

@@ -6,12 +6,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { openBackup } from 'seedraft/client';
-import { hexOf } from 'seedraft/codec';
-import { flush, KvMachine, put, remove } from 'seedraft/kv';
-import { startNode } from 'seedraft/node';
-import { ClusterTime, ReplicatedState } from 'seedraft/replica';
-import { beginJoin, createDirectory, openDirectory } from 'seedraft/store/level';
 import { expect, onTestFinished, test } from 'vitest';
+import { hexOf } from '#codec';
+import { flush, KvMachine, put, remove } from '#kv';
+import { startNode } from '#node';
+import { ClusterTime, ReplicatedState } from '#replica';
+import { beginJoin, createDirectory, openDirectory } from '#store/level';
 import { command } from '../../tools/members.ts';
 
 async function memberWithDisk(disk: { isFull: boolean }) {
@@ -68,7 +68,7 @@ async function backedUp(address: string, mode: 'linearizable' | 'stale') {
     about.configuration,
     undefined,
   );
-  state.restore(state.place, Buffer.concat(parts), 0);
+  state.restore(state.metadata, Buffer.concat(parts), 0);
   const { hi, lo } = state.digest();
   expect(hexOf(hi) + hexOf(lo)).toBe(about.stateDigest);
   return about.index;

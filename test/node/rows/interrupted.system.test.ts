@@ -3,8 +3,8 @@
  */
 import path from 'node:path';
 import { openBackup } from 'seedraft/client';
-import { put } from 'seedraft/kv';
 import { afterEach, expect, test } from 'vitest';
+import { put } from '#kv';
 import { command, NodeCluster } from '../../tools/members.ts';
 
 let cluster: NodeCluster;

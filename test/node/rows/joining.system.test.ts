@@ -3,9 +3,9 @@
  * stays on the leader's disk meanwhile, and it votes only when it has applied what it received.
  */
 import path from 'node:path';
-import { KvMachine, put } from 'seedraft/kv';
-import type { MachineOnDisk, RowStore, SavedState } from 'seedraft/replica';
 import { afterEach, expect, test } from 'vitest';
+import { KvMachine, put } from '#kv';
+import type { MachineOnDisk, RowStore, SavedState } from '#replica';
 import { FrozenRows } from '../../../packages/replica/src/rows/frozen-rows.ts';
 import { RowReads } from '../../../packages/replica/src/rows/row-reads.ts';
 import { StateOnDisk } from '../../../packages/replica/src/rows/state-on-disk.ts';

@@ -2,7 +2,7 @@
  * A member that counts until it is killed. First it prints what it finds, then each acknowledged
  * value. Arguments: directory, `memory` or `disk`.
  */
-import { startNode } from 'seedraft/node';
+import { startNode } from '#node';
 import { Counters } from './counters.mjs';
 
 const [, , directory, state] = process.argv;

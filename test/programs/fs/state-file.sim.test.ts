@@ -4,8 +4,8 @@
  */
 import path from 'node:path';
 import { loadConfig } from 'seedraft';
-import { relevantPast } from 'seedraft/sim';
 import { expect, test } from 'vitest';
+import { relevantPast } from '#simulator';
 import { simulate } from '../../tools/struck.ts';
 import { recorderOf } from '../recorded.ts';
 

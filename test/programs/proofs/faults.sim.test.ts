@@ -5,8 +5,8 @@
  */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { defineScenario, run, scenarioToPlan } from '#simulator';
 import { NAMED_FAULTS } from '../../../sim/src/faults/index.ts';
 import { simulate } from '../../tools/struck.ts';
 import { TempProject } from '../../tools/temp-project.ts';

@@ -3,9 +3,8 @@
  * test on simulated machines, and the database is a Map that speaks the protocol of Redis.
  */
 import { program, redis } from 'seedraft/programs';
-import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { drive, Program, ProgramsSystem } from '#programs';
-import { Run } from '#simulator';
+import { defineScenario, Run, scenarioToPlan } from '#simulator';
 import { frame, framesOf } from '../../../packages/programs/src/servers/frames.ts';
 
 const bulk = (text) => `$${Buffer.byteLength(text)}\r\n${text}\r\n`;

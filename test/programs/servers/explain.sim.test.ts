@@ -1,6 +1,7 @@
 /** Proves that an explanation keeps the stale read and the write among an ORM's other reads. */
-import { relevantPast } from 'seedraft/sim';
+
 import { expect, test } from 'vitest';
+import { relevantPast } from '#simulator';
 import { recorderOf } from '../recorded.ts';
 import { hasServer } from './installed.ts';
 

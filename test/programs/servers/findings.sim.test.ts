@@ -5,8 +5,8 @@
  */
 
 import { simulate } from 'seedraft';
-import { record, relevantPast, scenarioToPlan } from 'seedraft/sim';
 import { expect, onTestFinished, test } from 'vitest';
+import { record, relevantPast, scenarioToPlan } from '#simulator';
 import { findScenarios, loadScenario } from '../../../packages/testbed/src/scenarios.ts';
 import { layoutOf } from '../../../packages/viewer/src/model/layout.ts';
 import { modelOf } from '../../../packages/viewer/src/model/run-model.ts';

@@ -5,8 +5,8 @@
 import { chmodSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { readRunFolder } from 'seedraft';
-import { run } from 'seedraft/sim';
 import { afterAll, describe, expect, test } from 'vitest';
+import { run } from '#simulator';
 import { KINDS } from '../../../packages/programs/src/servers/kinds/index.ts';
 import { findInstallation } from '../../../packages/programs/src/servers/real/installation.ts';
 import { findConfig } from '../../../packages/testbed/src/config/load.ts';

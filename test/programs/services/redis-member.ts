@@ -1,8 +1,8 @@
 /** A full member of a three-member cluster that also speaks the Redis protocol. */
 import { hostname } from 'node:os';
-import { MemberGateway, openApi } from 'seedraft/api';
-import { KvMachine } from 'seedraft/kv';
-import { startNode } from 'seedraft/node';
+import { MemberGateway, openApi } from '#api';
+import { KvMachine } from '#kv';
+import { startNode } from '#node';
 import { leaderAsker } from '../../../packages/server/src/serve/ask-leader.ts';
 
 const name = hostname();
@@ -28,5 +28,5 @@ const askLeader = leaderAsker(
   () => ({ token: '' }),
 );
 const gateway = new MemberGateway(node, { askLeader });
-await openApi({ protocol: 'redis', listen: { host: name, port: 6379 }, door: gateway });
+await openApi({ protocol: 'redis', listen: { host: name, port: 6379 }, gateway });
 console.log('serves Redis');

@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'seedraft/client';
-import { takeLock } from 'seedraft/kv/lock';
 import { test } from 'vitest';
+import { takeLock } from '#kv/lock';
 import { BIN } from '../../tools/command.ts';
 import { NodeCluster } from '../../tools/members.ts';
 

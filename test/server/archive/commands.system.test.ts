@@ -3,8 +3,8 @@
  * refuse.
  */
 import { cpSync } from 'node:fs';
-import { decodeSegment, encodeSegment, parseSegmentName, StateOnDisk } from 'seedraft/replica';
 import { expect, test } from 'vitest';
+import { decodeSegment, encodeSegment, parseSegmentName, StateOnDisk } from '#replica';
 import { spyOn } from '../../seedraft/cli/commands/terminal.ts';
 import { runSeedraft } from '../../tools/command.ts';
 import { temporaryFolder } from '../../tools/members.ts';

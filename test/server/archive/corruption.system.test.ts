@@ -1,8 +1,8 @@
 /** Proves that a backup of corrupt rows neither enters a bucket by itself, nor spoils a restore. */
 import { writeFileSync } from 'node:fs';
-import { decodeSegment, encodeSegment, parseSegmentName } from 'seedraft/replica';
-import { encodeBackup, readBackup } from 'seedraft/store/level';
 import { expect, test } from 'vitest';
+import { decodeSegment, encodeSegment, parseSegmentName } from '#replica';
+import { encodeBackup, readBackup } from '#store/level';
 import { openDatabase } from '../../../packages/store/src/level/database.ts';
 import { locationOf, newestIn } from '../../../packages/store/src/level/row-folders.ts';
 import { statusAt } from '../../tools/members.ts';

@@ -5,14 +5,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
-import { crc32c, encodeAfter } from 'seedraft/codec';
-import {
-  decodeSegment,
-  encodeSegment,
-  formatSegmentName,
-  parseSegmentName,
-} from 'seedraft/replica';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { crc32c, encodeAfter } from '#codec';
+import { decodeSegment, encodeSegment, formatSegmentName, parseSegmentName } from '#replica';
 import { startStore, terminal } from '../../seedraft/cli/commands/terminal.ts';
 import { BIN } from '../../tools/command.ts';
 import { deployment, moment, PREFIX } from './deployment.ts';

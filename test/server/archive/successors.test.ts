@@ -3,8 +3,9 @@
  * that a restore knows which history continues which, even if one that linked them has been deleted
  * from the store.
  */
-import { ArchiveCatalog } from 'seedraft/replica';
+
 import { expect, test } from 'vitest';
+import { ArchiveCatalog } from '#replica';
 import { linkHistories } from '../../../packages/server/src/archive/successors.ts';
 
 function history(id, parent, forkIndex) {

@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { createServer, get } from 'node:http';
 import { promisify } from 'node:util';
 import { defineMachine, reject } from 'seedraft';
-import { MemberGateway, openMachineApi } from 'seedraft/api';
 import { connect } from 'seedraft/browser';
 import { expect, onTestFinished, test } from 'vitest';
+import { MemberGateway, openMachineApi } from '#api';
 import { startMembers } from '../../tools/members.ts';
 import { ADA, BOB, notesOf, until, worldOf } from './applications.ts';
 

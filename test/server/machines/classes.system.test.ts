@@ -4,9 +4,9 @@
  */
 import fs from 'node:fs';
 import path from 'node:path';
-import { KvMachine, put } from 'seedraft/kv';
-import { GuardedClass } from 'seedraft/node';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { KvMachine, put } from '#kv';
+import { GuardedClass } from '#node';
 import { RowCompactor } from '../../../packages/store/src/level/row-compactor.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { NodeCluster, startMember, temporaryFolder } from '../../tools/members.ts';

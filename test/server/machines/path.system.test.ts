@@ -9,8 +9,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { connect } from 'seedraft/client';
-import { describeCommand } from 'seedraft/replica';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { describeCommand } from '#replica';
 import { freePort } from '../../node/free-ports.ts';
 import { BIN, runSeedraft } from '../../tools/command.ts';
 import { runInProcess } from '../../tools/in-process.ts';

@@ -4,9 +4,9 @@
  * nothing depends on real time.
  */
 import { defineMachine, table } from 'seedraft';
-import { encodeClient } from 'seedraft/wire';
 import { expect, onTestFinished, test } from 'vitest';
 import { encodeRequest, resultOf } from '#machine';
+import { encodeClient } from '#wire';
 import { SlowClient } from '../../node/raw.ts';
 import { command, NodeCluster } from '../../tools/members.ts';
 

@@ -3,10 +3,11 @@
  * flipped, every log cut at every byte, every file lost, and a crash at every point of a fixed
  * history.
  */
-import type { RecoveredMember } from 'seedraft/replica';
-import { createByteDisk } from 'seedraft/sim';
-import { recover, scanLevelDirectory, TAIL_MARKER_FILE } from 'seedraft/store';
+
 import { describe, expect, it } from 'vitest';
+import type { RecoveredMember } from '#replica';
+import { createByteDisk } from '#simulator';
+import { recover, scanLevelDirectory, TAIL_MARKER_FILE } from '#store';
 import type { ByteDisk } from '../../../sim/src/disk/byte.ts';
 import {
   bootstrap,

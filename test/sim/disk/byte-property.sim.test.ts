@@ -7,10 +7,10 @@
 
 import fc from 'fast-check';
 import type { Entry, HardState, Persist } from 'seedraft/core';
-import type { RecoveredMember } from 'seedraft/replica';
-import type { Disk, DiskFault } from 'seedraft/sim';
-import { createByteDisk } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
+import type { RecoveredMember } from '#replica';
+import type { Disk, DiskFault } from '#simulator';
+import { createByteDisk } from '#simulator';
 import {
   bootstrap,
   entries,

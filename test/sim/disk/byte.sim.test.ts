@@ -2,10 +2,11 @@
  * Runs the storage compliance suite on the byte-level disk, and tests its faults other than
  * corruption.
  */
-import type { RecoveredMember } from 'seedraft/replica';
-import type { Disk } from 'seedraft/sim';
-import { createByteDisk } from 'seedraft/sim';
+
 import { describe, expect, it } from 'vitest';
+import type { RecoveredMember } from '#replica';
+import type { Disk } from '#simulator';
+import { createByteDisk } from '#simulator';
 import { SimulatedFiles } from '../../../sim/src/disk/files.ts';
 import { describeEngine, type EngineDriver } from '../../store/compliance.ts';
 import { bootstrap, entries, INCARNATION, knobs, write } from './fixtures.ts';

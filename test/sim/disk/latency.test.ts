@@ -2,9 +2,10 @@
  * Proves the mean and bounds of latency draws, and pins one known answer each, since recorded runs
  * depend on every microsecond.
  */
-import type { LatencyKnobs } from 'seedraft/sim';
-import { sampleLatency } from 'seedraft/sim';
+
 import { describe, expect, it } from 'vitest';
+import type { LatencyKnobs } from '#simulator';
+import { sampleLatency } from '#simulator';
 
 const knobs = (distribution: LatencyKnobs['distribution']): LatencyKnobs => ({
   distribution,

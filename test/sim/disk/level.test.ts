@@ -3,8 +3,8 @@
  * merges and reopening.
  */
 import { hash64 } from 'seedraft/codec';
-import { readLog, readTable, scanLevelDirectory } from 'seedraft/store';
 import { describe, expect, it } from 'vitest';
+import { readLog, readTable, scanLevelDirectory } from '#store';
 import { SimulatedFiles } from '../../../sim/src/disk/files.ts';
 import { buildTable, frameRecord, type TableRow } from '../../../sim/src/disk/level-format.ts';
 import { SimulatedLevel } from '../../../sim/src/disk/leveldb.ts';

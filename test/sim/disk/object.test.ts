@@ -1,7 +1,8 @@
 /** Proves the object disk's ordering, grouping, state after a crash, and error reporting. */
-import type { Disk } from 'seedraft/sim';
-import { createObjectDisk } from 'seedraft/sim';
+
 import { describe, expect, it } from 'vitest';
+import type { Disk } from '#simulator';
+import { createObjectDisk } from '#simulator';
 import {
   bootstrap,
   entries,

@@ -1,8 +1,9 @@
 /**
  * Proves that a member deletes a snapshot that its rows have replaced, even if no entry follows.
  */
-import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
+
 import { expect, test } from 'vitest';
+import { defineScenario, run, scenarioToPlan } from '#simulator';
 import { withSomeSeed } from '../../tools/seeds.ts';
 
 const QUIET = [

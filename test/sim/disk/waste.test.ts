@@ -1,8 +1,9 @@
 /**
  * Proves that each kind of wasted work in a store or its rows is a finding, unless it has a reason.
  */
-import { encodeTailMarker } from 'seedraft/store';
+
 import { describe, it } from 'vitest';
+import { encodeTailMarker } from '#store';
 import { chunkKey, groupKey } from '../../../packages/store/src/format/keys.ts';
 import { StoreEfficiencyRules } from '../../../sim/src/disk/store-efficiency-rules.ts';
 import { CheckedRows } from '../../../sim/src/raft/checkers/checked-rows.ts';

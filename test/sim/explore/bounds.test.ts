@@ -1,8 +1,9 @@
 /**
  * Proves that invalid bounds are refused by name, and that the explorer's sets keep their contents.
  */
-import { DEFAULT_BOUNDS, validateBounds } from 'seedraft/sim';
+
 import { expect, test } from 'vitest';
+import { DEFAULT_BOUNDS, validateBounds } from '#simulator';
 import { Frontier } from '../../../sim/src/explore/frontier.ts';
 import { Seen, Words } from '../../../sim/src/explore/seen.ts';
 

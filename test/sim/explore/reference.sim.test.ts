@@ -3,8 +3,9 @@
  * visits, up to the names of the members. Only the former uses symmetry, hashing, memoised steps
  * and clock resets.
  */
-import { type Bounds, DEFAULT_BOUNDS, Exploration } from 'seedraft/sim';
+
 import { describe, expect, test } from 'vitest';
+import { type Bounds, DEFAULT_BOUNDS, Exploration } from '#simulator';
 import { leastPortrait, type Scene, type Sitter, walkNaively } from './reference-explorer.ts';
 
 const CHANCES = { crashes: 0, entries: 4, duplicates: 12, heartbeats: 16 } as const;

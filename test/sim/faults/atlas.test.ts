@@ -3,8 +3,8 @@
  * every active configuration.
  */
 import fc from 'fast-check';
-import { Atlas, type WorldView } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
+import { Atlas, type WorldView } from '#simulator';
 import { property } from '../../tools/property.ts';
 import { configurationOf, type FakeMember, views } from './fake-world.ts';
 

@@ -1,8 +1,8 @@
 /** Backups of working members: each piece is read once, in order, from memory and from the disk. */
 import { readFileSync } from 'node:fs';
 import { parseScenario } from 'seedraft';
-import { run, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
+import { run, scenarioToPlan } from '#simulator';
 
 const FILE = new URL('../../../scenarios/snapshots/backups.yaml', import.meta.url);
 

@@ -3,6 +3,8 @@
  * its target, is counted under its class and breaks no rule. The engine's tests check its exact
  * effect, and the mutants show that it can do harm.
  */
+
+import { describe, expect, test } from 'vitest';
 import {
   classesOf,
   defineScenario,
@@ -12,8 +14,7 @@ import {
   Randomness,
   run,
   scenarioToPlan,
-} from 'seedraft/sim';
-import { describe, expect, test } from 'vitest';
+} from '#simulator';
 
 /** The preparation for fault classes that need an earlier event. */
 const PREPARED: Readonly<Record<string, Partial<FaultPlan>>> = {

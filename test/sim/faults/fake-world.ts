@@ -6,7 +6,7 @@ import {
   type MemberView,
   type RaftFaultWorld,
   Randomness,
-} from 'seedraft/sim';
+} from '#simulator';
 
 export interface FakeMember {
   readonly id: MemberId;

@@ -3,8 +3,8 @@
  * those.
  */
 import fc from 'fast-check';
-import { faultNamed } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
+import { faultNamed } from '#simulator';
 import { property } from '../../tools/property.ts';
 import { drawOf, fakeWorld } from './fake-world.ts';
 

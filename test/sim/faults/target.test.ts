@@ -1,6 +1,7 @@
 /** Proves that named targets resolve to the right members at the time of the fault. */
-import { resolveTarget } from 'seedraft/sim';
+
 import { describe, expect, test } from 'vitest';
+import { resolveTarget } from '#simulator';
 import { configurationOf, drawOf, type FakeMember, fakeWorld } from './fake-world.ts';
 
 const FIVE = (): FakeMember[] => [

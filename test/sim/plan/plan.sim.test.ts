@@ -5,6 +5,7 @@
  */
 
 import { hash64 } from 'seedraft/codec';
+import { describe, expect, test } from 'vitest';
 import {
   classesOf,
   defineScenario,
@@ -14,8 +15,7 @@ import {
   knobClassesOf,
   type Plan,
   scenarioToPlan,
-} from 'seedraft/sim';
-import { describe, expect, test } from 'vitest';
+} from '#simulator';
 import { cutAt, modeEdits } from '../../../sim/src/shrink/edits.ts';
 
 const SWARM = defineScenario({ name: 'swarm', swarm: 'all' });

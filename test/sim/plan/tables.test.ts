@@ -1,6 +1,7 @@
 /** Proves: seeds draw every limit of tables and some drills, and written scenarios get neither. */
-import { defineScenario, planToScenario, scenarioToPlan } from 'seedraft/sim';
+
 import { expect, test } from 'vitest';
+import { defineScenario, planToScenario, scenarioToPlan } from '#simulator';
 import { TUNING } from '../../../packages/machine/src/tables/rows/tuning.ts';
 import { SEARCH_SUFFIX } from '../../../sim/src/plan/search.ts';
 

@@ -1,4 +1,6 @@
 /** A variation of a seed is the same run up to some time, and another one from then on. */
+
+import { expect, test } from 'vitest';
 import {
   defineScenario,
   type Plan,
@@ -6,8 +8,7 @@ import {
   run,
   scenarioToPlan,
   variedSeed,
-} from 'seedraft/sim';
-import { expect, test } from 'vitest';
+} from '#simulator';
 
 const SWARM = defineScenario({ name: 'swarm', swarm: 'all' });
 const planOf = (seed: string): Plan => scenarioToPlan(SWARM, seed);

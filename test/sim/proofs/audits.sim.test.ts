@@ -1,6 +1,7 @@
 /** Proves: audits do not change a run, and only faults excuse a drill without a quorum. */
-import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
+
 import { afterEach, expect, test, vi } from 'vitest';
+import { defineScenario, run, scenarioToPlan } from '#simulator';
 import { LogReadBack } from '../../../sim/src/disk/log-read-back.ts';
 import { StateAudit } from '../../../sim/src/raft/checkers/state-audit.ts';
 import { HealthyCluster } from '../../../sim/src/raft/drill/cluster.ts';

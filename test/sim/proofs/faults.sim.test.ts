@@ -2,8 +2,9 @@
  * Proves that every fault strikes in every kind of run, or is refused there: its effect is seen
  * from outside, and is absent from the same run without it. A new fault needs a proof in faults.ts.
  */
-import { classesOf, Randomness } from 'seedraft/sim';
+
 import { describe, expect, test } from 'vitest';
+import { classesOf, Randomness } from '#simulator';
 import { NAMED_FAULTS } from '../../../sim/src/faults/index.ts';
 import { PROGRAM_FAULTS } from '../../../sim/src/faults/programs/index.ts';
 import { slowHandlers } from '../../../sim/src/faults/slow-handlers.ts';

@@ -1,7 +1,7 @@
 /** The kinds of run that the simulator plays by itself, each with a correct system to test. */
 import { defineMachine } from 'seedraft';
-import { defineProtocol, defineScenario, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
 import { z } from 'zod';
+import { defineProtocol, defineScenario, planOptionsOf, run, scenarioToPlan } from '#simulator';
 import { definedSystem } from '../../../packages/testbed/src/machine/system.ts';
 import { counters } from '../user-machines.ts';
 

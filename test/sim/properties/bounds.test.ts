@@ -2,9 +2,9 @@
  * Tests S22, S24, S25, the sometimes points and the vacuity guard on hand-written event sequences.
  */
 import { crc32c, encode } from 'seedraft/codec';
-import { OPEN_SESSION } from 'seedraft/replica';
-import { EVERYTHING, RULES, Rulebook, SOMETIMES, unhandledError, vacuityGaps } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
+import { OPEN_SESSION } from '#replica';
+import { EVERYTHING, RULES, Rulebook, SOMETIMES, unhandledError, vacuityGaps } from '#simulator';
 import {
   append,
   appended,

@@ -2,8 +2,9 @@
  * Proves that the rules for watches and client delays (S23, S25) accept a correct client and report
  * a faulty one.
  */
-import { Call } from 'seedraft/client/engine';
+
 import { describe, expect, it } from 'vitest';
+import { Call } from '#client/engine';
 import { ClientProgressRules } from '../../../sim/src/clients/rules/progress.ts';
 import { Watches } from '../../../sim/src/clients/rules/watches.ts';
 

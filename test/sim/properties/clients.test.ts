@@ -5,8 +5,8 @@
 
 import type { Operation } from 'seedraft/check';
 import type { PeerMessage } from 'seedraft/core';
-import { assertHistory } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
+import { assertHistory } from '#simulator';
 import {
   append,
   appended,

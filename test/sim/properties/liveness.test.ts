@@ -3,13 +3,13 @@
  * which it exempts, and which it reports.
  */
 import type { AppendEntries, MemberId, PeerMessage } from 'seedraft/core';
+import { describe, expect, it } from 'vitest';
 import {
   type ClientOperation,
   type LivenessVerdict,
   type LivenessWorld,
   runLiveness,
-} from 'seedraft/sim';
-import { describe, expect, it } from 'vitest';
+} from '#simulator';
 import { type ClusterOptions, change, configuration, FakeCluster } from './fake-cluster.ts';
 import { expectViolation } from './violates.ts';
 

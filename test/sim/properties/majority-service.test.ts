@@ -1,6 +1,7 @@
 /** Proves that S25.majority demands service only of a cluster that can soon elect another leader. */
-import { defineScenario, scenarioToPlan } from 'seedraft/sim';
+
 import { expect, test } from 'vitest';
+import { defineScenario, scenarioToPlan } from '#simulator';
 import { MajorityService } from '../../../sim/src/raft/checkers/majority-service.ts';
 
 test.each([

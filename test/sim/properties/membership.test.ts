@@ -3,8 +3,8 @@
  * hand-written violation and accept the closest legal case.
  */
 import fc from 'fast-check';
-import { RULES } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
+import { RULES } from '#simulator';
 import { isQuorum, quorumsIntersect } from '../../../sim/src/properties/quorum.ts';
 import { appended, change, configuration, entry, FakeCluster, voted } from './fake-cluster.ts';
 import { expectViolation } from './violates.ts';

@@ -3,10 +3,16 @@
  * of rules.
  */
 import fs from 'node:fs';
-import { TEMPORARY_STATES } from 'seedraft/replica';
-import { CHECKS, LINEARIZABILITY, LIVENESS_RULES, RULES } from 'seedraft/sim';
 import { expect, it } from 'vitest';
-import { ARCHIVE_RULE, TABLE_RULES } from '#simulator';
+import { TEMPORARY_STATES } from '#replica';
+import {
+  ARCHIVE_RULE,
+  CHECKS,
+  LINEARIZABILITY,
+  LIVENESS_RULES,
+  RULES,
+  TABLE_RULES,
+} from '#simulator';
 
 const RULES_PAGE = 'docs/fuzzing/rules.md';
 const CHECKS_PAGE = 'sim/CHECKS.md';

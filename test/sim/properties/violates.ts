@@ -2,8 +2,9 @@
  * Asserts which rule a test breaks, with which message, and that the violation's fields match that
  * message.
  */
-import { Violation } from 'seedraft/sim';
+
 import { expect } from 'vitest';
+import { Violation } from '#simulator';
 
 /** Runs `act`, and expects a violation of `id` (a rule or a sub-id) whose message has `words`. */
 export function expectViolation(id: string, words: string, act: () => void): void {

@@ -2,6 +2,8 @@
  * Tests bandwidth limits in scenarios: which seeds get them, how they are saved, recorded and
  * shrunk, and how invalid values are refused.
  */
+
+import { expect, test } from 'vitest';
 import {
   defineScenario,
   planToScenario,
@@ -9,8 +11,7 @@ import {
   record,
   run,
   scenarioToPlan,
-} from 'seedraft/sim';
-import { expect, test } from 'vitest';
+} from '#simulator';
 import { shrinkPlan } from '../../../sim/src/shrink/shrink-plan.ts';
 import { recorderOf } from '../../programs/recorded.ts';
 import { pings, planOf, play, SWARM, seeds } from './play.ts';

@@ -1,8 +1,8 @@
 /** Proves that faults keep a protocol's assumptions, reach their limits, and strike at triggers. */
 import fc from 'fast-check';
 import { simulate } from 'seedraft';
-import { planToScenario, readScenario, record, validateProtocol } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
+import { planToScenario, readScenario, record, validateProtocol } from '#simulator';
 import { contextOf } from '../../../sim/src/recording/explanation/context.ts';
 import { pings, planOf, play, SWARM, seeds, watching } from './play.ts';
 

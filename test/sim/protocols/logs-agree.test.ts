@@ -2,8 +2,9 @@
  * Proves that the rule `logsAgree` finds every kind of conflict between members' logs at a bounded
  * cost per step, and that the diagnosis of a failed rule points to the log entry at fault.
  */
-import { defineProtocol, logsAgree, record, run } from 'seedraft/sim';
+
 import { describe, expect, test } from 'vitest';
+import { defineProtocol, logsAgree, record, run } from '#simulator';
 import { planOf, watching } from './play.ts';
 
 /** A protocol in which each member applies its nth edit function to its state at its nth Tick. */

@@ -1,8 +1,9 @@
 /**
  * Proves that a plan's `date` gives realistic clocks and ids, without changing the run's timing.
  */
-import { defineScenario, planOptionsOf, planToScenario, run, scenarioToPlan } from 'seedraft/sim';
+
 import { expect, test } from 'vitest';
+import { defineScenario, planOptionsOf, planToScenario, run, scenarioToPlan } from '#simulator';
 import { pings, planOf, play, SWARM, watching } from './play.ts';
 
 const DATE = '2027-03-01';

@@ -1,7 +1,7 @@
 /** Proves how the simulator handles messages held for a write, messages to self, and copying. */
 import fc from 'fast-check';
-import { decodeOrThrow, encode, encodedLength, tryEncode } from 'seedraft/codec';
 import { expect, test } from 'vitest';
+import { decodeOrThrow, encode, encodedLength, tryEncode } from '#codec';
 import { asReceived, seal } from '../../../sim/src/protocol/carried.ts';
 import { play, watching } from './play.ts';
 

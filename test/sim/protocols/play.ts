@@ -1,4 +1,4 @@
-import { defineProtocol, defineScenario, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
+import { defineProtocol, defineScenario, planOptionsOf, run, scenarioToPlan } from '#simulator';
 
 export const SWARM = { swarm: 'all', search: 'time' };
 export const SEARCH = { swarm: 'all', search: 'steps' };

@@ -3,8 +3,8 @@
  */
 import fc from 'fast-check';
 import { shrinkRun, violation } from 'seedraft';
-import { defineScenario, planOptionsOf, readScenario, run, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
+import { defineScenario, planOptionsOf, readScenario, run, scenarioToPlan } from '#simulator';
 import { formatProtocolStep, parseProtocolStep } from '../../../sim/src/protocol/schedule/step.ts';
 import { protocolStepsOf } from '../../../sim/src/shrink/protocol-steps-of-run.ts';
 import { PAXOS_MISTAKES, paxosWith } from '../../soak/paxos-mistakes.ts';

@@ -5,8 +5,8 @@
  */
 import fc from 'fast-check';
 import { shrinkRun } from 'seedraft';
-import { defineProtocol, readScenario, run } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
+import { defineProtocol, readScenario, run } from '#simulator';
 import { pings, planOf, play, SEARCH, seeds, watching } from './play.ts';
 import { chain, gossip, paxos } from './small.ts';
 import { DATA_TYPES, oneServer } from './stores.ts';

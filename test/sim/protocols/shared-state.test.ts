@@ -1,8 +1,9 @@
 /**
  * Proves that a protocol gets a warning if, and only if, it depends on state outside `member()`.
  */
-import { run } from 'seedraft/sim';
+
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { run } from '#simulator';
 import { notingSharedState } from '../../../sim/src/protocol/shared-state.ts';
 import { pings, planOf } from './play.ts';
 

@@ -1,6 +1,6 @@
 /** Data types whose states remember the order of writes, and a server for any of them. */
 import { defineModel, kv, queue } from 'seedraft/check';
-import { defineProtocol } from 'seedraft/sim';
+import { defineProtocol } from '#simulator';
 
 export function applied(values, f, { key, value }) {
   if (f === 'get') return values[key] ?? null;

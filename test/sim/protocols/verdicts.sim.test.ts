@@ -3,9 +3,8 @@ import assert from 'node:assert';
 import fc from 'fast-check';
 import { simulate } from 'seedraft';
 import { checkLinearizability, kv, queue, register } from 'seedraft/check';
-import { violation } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
-import { checkAgainstModel } from '#simulator';
+import { checkAgainstModel, violation } from '#simulator';
 import { pings, play, SWARM, seeds, watching } from './play.ts';
 import { DATA_TYPES, oneServer } from './stores.ts';
 

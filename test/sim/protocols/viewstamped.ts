@@ -3,7 +3,7 @@
  * memory; the disk tells a restart from the first start.
  */
 import { kv } from 'seedraft/check';
-import { defineProtocol } from 'seedraft/sim';
+import { defineProtocol } from '#simulator';
 import { applied, kvWorkload } from './stores.ts';
 
 class Replica {

@@ -4,6 +4,8 @@
  * is cut to a range of events shows the same states as the full recording, and reports what it
  * omits.
  */
+
+import { describe, expect, test } from 'vitest';
 import {
   causalPast,
   cutRecording,
@@ -15,8 +17,7 @@ import {
   scenarioToPlan,
   stateAt,
   thinned,
-} from 'seedraft/sim';
-import { describe, expect, test } from 'vitest';
+} from '#simulator';
 
 const read = readScenario({
   name: 'storm',

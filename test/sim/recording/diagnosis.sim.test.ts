@@ -3,6 +3,7 @@
  * class, a `defineMachine` definition or a protocol.
  */
 import { checkLinearizability } from 'seedraft/check';
+import { describe, expect, test } from 'vitest';
 import {
   defineProtocol,
   expectedOf,
@@ -10,8 +11,7 @@ import {
   run,
   validateProtocol,
   violation,
-} from 'seedraft/sim';
-import { describe, expect, test } from 'vitest';
+} from '#simulator';
 import { CampaignTally } from '../../../packages/testbed/src/campaign/tally.ts';
 import { checkVacuity } from '../../../packages/testbed/src/campaign/vacuity.ts';
 import { differencesOf, pathText } from '../../../sim/src/values/compare.ts';

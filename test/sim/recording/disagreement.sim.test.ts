@@ -3,9 +3,9 @@
  * member answered or holds, and the likely cause. Each test plants one bug.
  */
 import { defineModel } from 'seedraft/check';
-import type { StateMachine } from 'seedraft/replica';
-import { planOptionsOf, readScenario, record, scenarioToPlan, type UserSystem } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
+import type { StateMachine } from '#replica';
+import { planOptionsOf, readScenario, record, scenarioToPlan, type UserSystem } from '#simulator';
 
 class Counters implements StateMachine {
   protected counts = new Map<string, number>();

@@ -1,8 +1,8 @@
 /** Small systems of users, each with one mistake, and a way to record their runs. */
 import { defineConfig, defineMachine, defineProtocol, violation } from 'seedraft';
 import { defineModel } from 'seedraft/check';
-import { defineScenario, planOptionsOf, record, scenarioToPlan } from 'seedraft/sim';
 import { z } from 'zod';
+import { defineScenario, planOptionsOf, record, scenarioToPlan } from '#simulator';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
 
 const CALM = {

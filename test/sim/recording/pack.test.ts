@@ -1,6 +1,8 @@
 /**
  * Proves that a packed recording is shorter and has the same content, also when cut and as JSON.
  */
+
+import { expect, test } from 'vitest';
 import {
   cutRecording,
   packRecording,
@@ -9,8 +11,7 @@ import {
   record,
   scenarioToPlan,
   unpackRecording,
-} from 'seedraft/sim';
-import { expect, test } from 'vitest';
+} from '#simulator';
 
 const read = readScenario({
   name: 'packed',

@@ -4,6 +4,7 @@
  */
 import fc from 'fast-check';
 import { register } from 'seedraft/check';
+import { expect, test } from 'vitest';
 import {
   defineScenario,
   planOptionsOf,
@@ -11,8 +12,7 @@ import {
   relevantPast,
   scenarioToPlan,
   stateAt,
-} from 'seedraft/sim';
-import { expect, test } from 'vitest';
+} from '#simulator';
 import { compare, differencesOf } from '../../../sim/src/values/compare.ts';
 import { copyOf } from '../../../sim/src/values/copy.ts';
 import { updatedCopy } from '../../../sim/src/values/updated-copy.ts';

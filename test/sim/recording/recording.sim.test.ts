@@ -5,6 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { parseScenario } from 'seedraft';
+import { describe, expect, test } from 'vitest';
 import {
   type MemberView,
   type Plan,
@@ -14,8 +15,7 @@ import {
   run,
   scenarioToPlan,
   stateAt,
-} from 'seedraft/sim';
-import { describe, expect, test } from 'vitest';
+} from '#simulator';
 
 const STORMY = {
   name: 'stormy',

@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { parseScenario } from 'seedraft';
+import { expect, test } from 'vitest';
 import {
   planOptionsOf,
   readScenario,
@@ -11,8 +12,7 @@ import {
   relevantPast,
   scenarioToPlan,
   whoWaits,
-} from 'seedraft/sim';
-import { expect, test } from 'vitest';
+} from '#simulator';
 import { repeatedRefusal } from '../../../sim/src/recording/diagnosis/refusals.ts';
 import { importWithBug } from '../../tools/planted.ts';
 import { echo } from '../counter-protocol.ts';

@@ -1,8 +1,9 @@
 /**
  * Proves: the sentence of a user's rule leads to the operations and messages behind a planted bug.
  */
-import { relevantPast } from 'seedraft/sim';
+
 import { expect, test } from 'vitest';
+import { relevantPast } from '#simulator';
 import { fieldsIn, mentionedFields, mentions } from '../../../sim/src/recording/subject/matcher.ts';
 import { soundProtocol } from '../../testbed/hasty.ts';
 import { hasty } from '../counter-protocol.ts';

@@ -5,8 +5,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { assertPass, parseScenario, scenarioTests } from 'seedraft';
-import { run, type Scenario, scenarioJsonSchema, scenarioToPlan } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
+import { run, type Scenario, scenarioJsonSchema, scenarioToPlan } from '#simulator';
 
 const FOLDER = fileURLToPath(new URL('../../../scenarios/', import.meta.url));
 const FILES = readdirSync(FOLDER, { recursive: true, encoding: 'utf8' })

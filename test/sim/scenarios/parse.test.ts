@@ -4,8 +4,8 @@
  */
 import fc from 'fast-check';
 import { parseScenario } from 'seedraft';
-import { defineScenario, ScenarioError, scenarioToPlan } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
+import { defineScenario, ScenarioError, scenarioToPlan } from '#simulator';
 import { property } from '../../tools/property.ts';
 
 const EXAMPLE = `

@@ -3,9 +3,9 @@
  * shrinker's output is exactly what it ran.
  */
 import fc from 'fast-check';
-import { defineScenario, type Plan, planToScenario, scenarioToPlan } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
+import { defineScenario, type Plan, planToScenario, scenarioToPlan } from '#simulator';
 import { parseScenario } from '../../../packages/testbed/src/scenario-file.ts';
 import { property } from '../../tools/property.ts';
 

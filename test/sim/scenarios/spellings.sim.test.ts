@@ -4,8 +4,8 @@
  */
 import fc from 'fast-check';
 import { parseScenario } from 'seedraft';
-import { type Plan, readScenario, scenarioJsonSchema, scenarioToPlan } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
+import { type Plan, readScenario, scenarioJsonSchema, scenarioToPlan } from '#simulator';
 import { exercisedBy } from '../../../packages/testbed/src/campaign/exercised.ts';
 import { ExercisedSums } from '../../../packages/testbed/src/campaign/untested.ts';
 import { readPlan } from '../../../packages/testbed/src/run-folder/plan-file.ts';

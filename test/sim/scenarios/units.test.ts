@@ -2,8 +2,8 @@
  * Proves that durations and ratios are parsed exactly, and that printing is the inverse of parsing.
  */
 import fc from 'fast-check';
-import { formatDuration, formatRatio, parseDuration, parseRatio } from 'seedraft/sim';
 import { expect, test } from 'vitest';
+import { formatDuration, formatRatio, parseDuration, parseRatio } from '#simulator';
 import { property } from '../../tools/property.ts';
 
 test.each([

@@ -3,8 +3,8 @@
  * only what must fail the campaign.
  */
 import { pathToFileURL } from 'node:url';
-import { Credentials, type NodeEvent } from 'seedraft/node';
-import type { StateMachine } from 'seedraft/replica';
+import { Credentials, type NodeEvent } from '#node';
+import type { StateMachine } from '#replica';
 import { createLogger, MEMBER_FLAGS, startMember } from '#server/exports/serve';
 import { schedulesOfEnvironment } from '#server/serve/open-schedule';
 import { setV8Flags } from '#support/v8-flags';

@@ -1,7 +1,7 @@
 /** The key-value store and a table behind one interface. */
 import { fileURLToPath } from 'node:url';
 import { type ConnectOptions, connect } from 'seedraft/client';
-import type { KvItem } from 'seedraft/kv';
+import type { KvItem } from '#kv';
 import documents from './documents.ts';
 
 /** A value of null deletes the key. */

@@ -4,11 +4,10 @@
 import path from 'node:path';
 import type { Plugin } from 'esbuild';
 import { cluster, defineConfig, program, type SeenOperation } from 'seedraft/programs';
-import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import seedrandom from 'seedrandom';
 import { bundleProgram, drive, MEMBER, Program, ProgramsSystem } from '#programs';
 import { machinesOf } from '#programs/config';
-import { Run } from '#simulator';
+import { defineScenario, Run, scenarioToPlan } from '#simulator';
 import { ROOT } from '../../mutants/root.ts';
 import { drawBuffer, drawFaults, IMPORTERS, WITH_LARGE_VALUES } from './faults.ts';
 import { RUN_ENDS, type StoreName } from './setting.ts';

@@ -1,5 +1,5 @@
 /** Draws scripts that call one function of Lua's libraries, mostly with arguments at some edge. */
-import type { Stream } from 'seedraft/sim';
+import type { Stream } from '#simulator';
 
 export interface DrawnScript {
   readonly name: string;

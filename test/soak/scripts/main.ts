@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { parseArgs } from 'node:util';
-import { expandSeed, Stream } from 'seedraft/sim';
+import { expandSeed, Stream } from '#simulator';
 import { RedisPeer } from '../../api/redis-peer.ts';
 import { ROUNDED, ScriptDraws } from './draws.ts';
 import { withServers } from './servers.ts';

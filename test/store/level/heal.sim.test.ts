@@ -6,9 +6,9 @@ import fs, { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } 
 import { syncBuiltinESMExports } from 'node:module';
 import path from 'node:path';
 import fc from 'fast-check';
-import { ByteWriter, writeBatch } from 'seedraft/store';
-import { openDirectory } from 'seedraft/store/level';
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
+import { ByteWriter, writeBatch } from '#store';
+import { openDirectory } from '#store/level';
 import { openDatabase } from '../../../packages/store/src/level/database.ts';
 import { examineRows } from '../../../packages/store/src/level/examine-rows.ts';
 import { DurableFiles, RealDirectory } from '../../../packages/store/src/level/files.ts';

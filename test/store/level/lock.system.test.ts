@@ -5,8 +5,8 @@ import { renameSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { ClassicLevel } from 'classic-level';
-import { forceConfiguration, openRecords } from 'seedraft/store/level';
 import { expect, onTestFinished, test } from 'vitest';
+import { forceConfiguration, openRecords } from '#store/level';
 import { temporaryFolder } from '../../tools/members.ts';
 import { createMember, openMember } from '../real-member.ts';
 

@@ -2,8 +2,8 @@
 import fs, { readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { PassThrough } from 'node:stream';
-import { writeBackup } from 'seedraft/store/level';
 import { expect, test } from 'vitest';
+import { writeBackup } from '#store/level';
 import { replaceFile } from '../../../packages/support/src/replace-file.ts';
 import { spyOnFs } from '../../tools/like-windows.ts';
 import { temporaryFolder } from '../../tools/members.ts';

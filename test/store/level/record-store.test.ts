@@ -2,8 +2,8 @@
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import fc from 'fast-check';
-import { openRecords } from 'seedraft/store/level';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { openRecords } from '#store/level';
 import { DirectoryNames } from '../../../packages/store/src/level/directory-names.ts';
 import { temporaryFolder } from '../../tools/members.ts';
 

@@ -1,8 +1,8 @@
 /** Proves that nothing is acknowledged once another program has taken a file that is needed. */
 import { renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { DurableFiles, openRecords } from 'seedraft/store/level';
 import { expect, test } from 'vitest';
+import { DurableFiles, openRecords } from '#store/level';
 import { openRows } from '../../../packages/store/src/level/level-rows.ts';
 import { spyOnFs } from '../../tools/like-windows.ts';
 import { temporaryFolder } from '../../tools/members.ts';

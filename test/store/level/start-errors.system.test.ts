@@ -2,8 +2,8 @@
 import fs, { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { ClassicLevel } from 'classic-level';
-import { DurableFiles, forceConfiguration, openRecords } from 'seedraft/store/level';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { DurableFiles, forceConfiguration, openRecords } from '#store/level';
 import { openRows } from '../../../packages/store/src/level/level-rows.ts';
 import { entries, write } from '../../sim/disk/fixtures.ts';
 import { spyOnFs } from '../../tools/like-windows.ts';

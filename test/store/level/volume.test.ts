@@ -1,8 +1,8 @@
 /** Proves that free space is counted in the blocks that the file system means. */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { freeBytesOf } from 'seedraft/store/level';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { freeBytesOf } from '#store/level';
 import { watchHeadroom } from '../../../packages/node/src/driver/headroom.ts';
 import { spyOnFs } from '../../tools/like-windows.ts';
 import { temporaryFolder } from '../../tools/members.ts';

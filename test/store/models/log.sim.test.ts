@@ -5,11 +5,11 @@
 import { rmSync } from 'node:fs';
 import fc from 'fast-check';
 import { crc32c } from 'seedraft/codec';
-import type { Store } from 'seedraft/replica';
-import { createByteDisk, createObjectDisk } from 'seedraft/sim';
-import { createDirectory, MemberStore, MemoryEngine, recover } from 'seedraft/store';
-import { openDirectory } from 'seedraft/store/level';
 import { afterAll, expect } from 'vitest';
+import type { Store } from '#replica';
+import { createByteDisk, createObjectDisk } from '#simulator';
+import { createDirectory, MemberStore, MemoryEngine, recover } from '#store';
+import { openDirectory } from '#store/level';
 import { generationPath } from '../../../packages/store/src/level/generation.ts';
 import {
   bootstrap,

@@ -6,10 +6,10 @@
 import * as fc from 'fast-check';
 import { defineMachine, reject, table, violation } from 'seedraft';
 import { machineCommands, runCommands } from 'seedraft/fast-check';
-import { defineScenario, planOptionsOf, record, scenarioToPlan } from 'seedraft/sim';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { LiveQuery } from '#machine';
+import { defineScenario, planOptionsOf, record, scenarioToPlan } from '#simulator';
 import { Quota } from '../../../packages/machine/src/tables/evaluation/quota.ts';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
 import { mayUseKey } from '../../../packages/testbed/src/machine/tables/uses-key.ts';

@@ -3,8 +3,8 @@
  * does not, and that the checks accept both.
  */
 import { defineMachine, parseScenario, simulate, table, testMachine } from 'seedraft';
-import { defineScenario, planOptionsOf, record, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
+import { defineScenario, planOptionsOf, record, scenarioToPlan } from '#simulator';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 

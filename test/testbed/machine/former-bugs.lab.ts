@@ -3,7 +3,7 @@
  * must be part of that bundle, so that they use the same copy of seedraft.
  */
 export { parseScenario } from 'seedraft';
-export { defineScenario } from 'seedraft/sim';
+export { defineScenario } from '#simulator';
 export { systemOf } from '../../../packages/testbed/src/config/define.ts';
 export { default as boxOffice } from '../../machine/box-office.ts';
 export { default as shop } from '../../machine/shop.ts';

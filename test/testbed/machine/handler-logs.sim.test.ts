@@ -2,8 +2,8 @@
  * Proves that what a handler prints is labelled, appears once for each call, and changes no run.
  */
 import { defineMachine, simulate, table } from 'seedraft';
-import { defineScenario, record, scenarioToPlan } from 'seedraft/sim';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { defineScenario, record, scenarioToPlan } from '#simulator';
 import { Counter } from '../../../examples/counter/counter.ts';
 import counter from '../../../examples/counter/seedraft.config.ts';
 import paxos from '../../../examples/multi-paxos/seedraft.config.ts';

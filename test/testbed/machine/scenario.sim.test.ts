@@ -4,6 +4,7 @@
  */
 import { defineConfig, parseScenario, simulate, violation } from 'seedraft';
 import { defineModel } from 'seedraft/check';
+import { describe, expect, test } from 'vitest';
 import {
   defineScenario,
   failureOf,
@@ -12,8 +13,7 @@ import {
   sameFailureAs,
   scenarioToPlan,
   shrinkPlan,
-} from 'seedraft/sim';
-import { describe, expect, test } from 'vitest';
+} from '#simulator';
 import { searchWithoutCluster } from '../../../packages/testbed/src/campaign/solo.ts';
 import { configOf, machineSystemOf } from '../../../packages/testbed/src/config/define.ts';
 import { readPlan } from '../../../packages/testbed/src/run-folder/plan-file.ts';

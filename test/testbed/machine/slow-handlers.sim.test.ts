@@ -3,8 +3,8 @@
  * no leader. These runs catch the bugs in mutants/planted/handlers.ts.
  */
 import { defineMachine, table } from 'seedraft';
-import { defineScenario, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
+import { defineScenario, planOptionsOf, run, scenarioToPlan } from '#simulator';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
 import upgraded from '../../machine/box-office.ts';
 import { slowHandlers } from '../../machine/table-scenarios.ts';

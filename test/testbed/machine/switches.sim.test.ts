@@ -1,6 +1,7 @@
 /** Proves that pauses among crashes, elections and snapshots keep the rules of tables. */
-import { defineScenario, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
+
 import { expect, test } from 'vitest';
+import { defineScenario, planOptionsOf, run, scenarioToPlan } from '#simulator';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
 import boxOffice from '../../machine/box-office.ts';
 import { assertStruck } from '../../tools/struck.ts';

@@ -4,8 +4,8 @@
  */
 import { shrinkRun } from 'seedraft';
 import { defineModel } from 'seedraft/check';
-import { defineScenario, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
+import { defineScenario, planOptionsOf, run, scenarioToPlan } from '#simulator';
 import { withSomeSeed } from '../../tools/seeds.ts';
 
 const ids = (bug: string, more = {}) => ({

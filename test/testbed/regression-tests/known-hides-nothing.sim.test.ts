@@ -12,8 +12,8 @@ import {
 } from 'seedraft';
 import { defineModel } from 'seedraft/check';
 import { runCommands } from 'seedraft/fast-check';
-import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { defineScenario, scenarioToPlan } from '#simulator';
 import { exercisedBy } from '../../../packages/testbed/src/campaign/exercised.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { withoutFile } from '../without-file.ts';

@@ -1,7 +1,7 @@
 /** Proves how the calls of a failure are simplified, and how its regression test lists them. */
 import { defineMachine, table } from 'seedraft';
-import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { expect, test, vi } from 'vitest';
+import { defineScenario, scenarioToPlan } from '#simulator';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
 import { shrinkCalls, withoutCluster } from '../../../packages/testbed/src/shrink/calls.ts';
 import { regressionTest } from '../../../packages/testbed/src/shrink/regression-test.ts';

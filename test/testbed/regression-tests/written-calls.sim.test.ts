@@ -3,9 +3,9 @@
  * those, at the listed times, and no random ones.
  */
 import { defineMachine, simulate, table } from 'seedraft';
-import { readScenario } from 'seedraft/sim';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
+import { readScenario } from '#simulator';
 
 const version = (more = {}, notes = () => new Map()) =>
   defineMachine({

@@ -1,6 +1,6 @@
 /** Runs a search in this process, and the test that its finding prints. */
 import { testMachine } from 'seedraft';
-import { defineScenario, planOptionsOf, record, scenarioToPlan } from 'seedraft/sim';
+import { defineScenario, planOptionsOf, record, scenarioToPlan } from '#simulator';
 import { configOf, systemOf } from '../../../packages/testbed/src/config/define.ts';
 import { replay } from '../../../packages/testbed/src/machine/findings/replay.ts';
 import { shrinkSteps } from '../../../packages/testbed/src/machine/findings/shrink.ts';

@@ -176,7 +176,8 @@ describe('an endless loop under vitest', () => {
 });
 
 test("a test's time limit works even if the simulator has already intercepted the global clocks", async () => {
-  const program = `(await import('seedraft/sim')).setTraps();
+  const simulator = new URL('../../../sim/dist/index.js', import.meta.url);
+  const program = `(await import('${simulator}')).setTraps();
 const { defineMachine, scenarioTests } = await import('seedraft');
 const config = defineMachine({ state: () => ({ n: 0 }), commands: { add: (state) => ++state.n } });
 scenarioTests('short.yaml', { config, seeds: 1 })[0].run();`;

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import type { FirstMember } from 'seedraft/node';
 import type { MemberStatus } from 'seedraft/wire';
+import type { FirstMember } from '#node';
 import { freePort } from '../../node/free-ports.ts';
 import { type Found, until } from '../until.ts';
 

@@ -2,8 +2,8 @@
  * The built-in machine, with a count of the writes to each `once.…` key. A write that was applied
  * twice shows here, whatever its answer was.
  */
-import { KvMachine } from 'seedraft/kv';
-import type { ApplyContext } from 'seedraft/replica';
+import { KvMachine } from '#kv';
+import type { ApplyContext } from '#replica';
 
 /** Keys that are written by one command each. */
 export const ONCE = 'once.';

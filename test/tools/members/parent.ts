@@ -1,8 +1,8 @@
 /** The child's end of the IPC channel to a `Member` of processes.ts. */
 import { existsSync, readdirSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
-import type { NodeMetrics, RunningNode } from 'seedraft/node';
 import type { MemberStatus } from 'seedraft/wire';
+import type { NodeMetrics, RunningNode } from '#node';
 
 /** A request for the metrics, or for a stale query. */
 export type ParentRequest = 'stats' | { readonly query: unknown };

@@ -1,9 +1,9 @@
 /** Members in child processes, to be measured and killed. Each runs program.ts. */
 import { rmSync } from 'node:fs';
 import path from 'node:path';
-import type { ProtocolName } from 'seedraft/api';
-import type { ClientReply } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
+import type { ProtocolName } from '#api';
+import type { ClientReply } from '#replica';
 import { ROOT } from '../../mutants/root.ts';
 import { freePort } from '../../node/free-ports.ts';
 import { Cluster, HOST, planMembers } from './cluster.ts';

@@ -2,8 +2,8 @@
  * Runs one member in a separate process, to be measured and killed. It takes its options as JSON in
  * argv, prints only errors, and answers its parent (parent.ts).
  */
-import { type ApiLimits, MemberGateway, openApi, type ProtocolName } from 'seedraft/api';
-import { type NodeEvent, type NodeOptions, startNode } from 'seedraft/node';
+import { type ApiLimits, MemberGateway, openApi, type ProtocolName } from '#api';
+import { type NodeEvent, type NodeOptions, startNode } from '#node';
 import { CountingMachine } from './counting-machine.ts';
 import { serveParent } from './parent.ts';
 
@@ -33,7 +33,7 @@ const gateway = new MemberGateway(node);
 for (const [protocol, port] of Object.entries(apis)) {
   const listen = { host: '127.0.0.1', port };
   const limits = apiLimits ?? {};
-  await openApi({ protocol: protocol as ProtocolName, listen, door: gateway, limits });
+  await openApi({ protocol: protocol as ProtocolName, listen, gateway, limits });
 }
 await serveParent(
   node,

@@ -6,8 +6,8 @@ import {
   openApi,
   type ProtocolName,
   type TestingControls,
-} from 'seedraft/api';
-import type { RunningNode } from 'seedraft/node';
+} from '#api';
+import type { RunningNode } from '#node';
 import { NodeCluster } from './in-process.ts';
 
 /**
@@ -24,7 +24,7 @@ const RAFT = {
 export interface ApiMember {
   readonly id: number;
   readonly node: RunningNode;
-  readonly door: MemberGateway;
+  readonly gateway: MemberGateway;
   readonly api: OpenedApi;
   readonly host: string;
   readonly port: number;
@@ -62,16 +62,16 @@ export class ApiCluster {
       const api = await openApi({
         protocol,
         listen,
-        door: gateway,
+        gateway,
         ...options,
         ...(testing && { testing: testing(node) }),
       });
       const [host, port] = api.address.split(':') as [string, string];
       void node.stopped.then(() => cluster.#stopped.add(node.id));
-      cluster.members.push({ id: node.id, node, door: gateway, api, host, port: Number(port) });
+      cluster.members.push({ id: node.id, node, gateway, api, host, port: Number(port) });
     }
     await cluster.nodes.leader();
-    for (const { door: gateway } of cluster.members) await cluster.announced(protocol, gateway);
+    for (const { gateway } of cluster.members) await cluster.announced(protocol, gateway);
     return cluster;
   }
 
@@ -81,8 +81,8 @@ export class ApiCluster {
     protocol: ProtocolName,
     options: Partial<ApiOptions>,
   ): Promise<OpenedApi> {
-    const { door: gateway } = member;
-    return openApi({ protocol, listen: { host: '127.0.0.1', port: 0 }, door: gateway, ...options });
+    const { gateway } = member;
+    return openApi({ protocol, listen: { host: '127.0.0.1', port: 0 }, gateway, ...options });
   }
 
   /** Waits until this member knows every member's address for the protocol. */
@@ -124,7 +124,7 @@ export class ApiCluster {
    * Counts from now on how often the member waits for a leader. Requests in flight together share
    * one wait. deadlines.test.ts has the length of a wait.
    */
-  countWaits({ door: gateway }: ApiMember): () => number {
+  countWaits({ gateway }: ApiMember): () => number {
     const ask = gateway.ask.bind(gateway);
     let [waits, inFlight] = [0, 0];
     gateway.ask = (request) => {

@@ -1,5 +1,5 @@
 /** The answers of a machine's HTTP API: `{ result }` or `{ error: { code, message, outcome } }`. */
-import type { ClientReply, HiddenError } from 'seedraft/replica';
+
 import {
   type Culprit,
   culpritIn,
@@ -11,6 +11,7 @@ import {
   UnsendableResult,
   UnstorableError,
 } from '#machine';
+import type { ClientReply, HiddenError } from '#replica';
 import type { Gateway, GatewayRequest } from '../gateway.ts';
 import { type HttpAnswer, json } from '../http.ts';
 import { reasonOf } from '../reason.ts';

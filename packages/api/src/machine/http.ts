@@ -3,7 +3,6 @@
  * input as JSON.
  */
 import { createHash } from 'node:crypto';
-import type { Refusal, StateMachine } from 'seedraft/replica';
 import {
   type Answer,
   type Call,
@@ -16,6 +15,7 @@ import {
   type Spec,
   TableMachine,
 } from '#machine';
+import type { Refusal, StateMachine } from '#replica';
 import { defaultGatewayLimits, type Gateway } from '../gateway.ts';
 import {
   type HttpAnswer,

@@ -1,5 +1,5 @@
 /** How the HTTP API differs between a definition with tables and a replayed machine. */
-import type { HideError, Refusal } from 'seedraft/replica';
+
 import {
   type Caller,
   hasPublicOperations,
@@ -10,6 +10,7 @@ import {
   type User,
   VISITOR,
 } from '#machine';
+import type { HideError, Refusal } from '#replica';
 import type { Gateway } from '../gateway.ts';
 import type { HttpContext, HttpRequest } from '../http.ts';
 import { Failure, TABLE_STATUSES } from './answers.ts';

@@ -1,6 +1,7 @@
 /** What a live query needs from the member in whose process it runs. */
-import type { ClientReply } from 'seedraft/replica';
+
 import type { LiveEnd, LivePort } from '#machine';
+import type { ClientReply } from '#replica';
 import type { Gateway } from '../gateway.ts';
 
 interface Options extends Pick<LivePort, 'lastIndex' | 'beforeClose'> {

@@ -1,6 +1,7 @@
 /** Reads the parts of a request to a machine's HTTP API. All throw Failure. */
-import type { ReadMode } from 'seedraft/replica';
+
 import { fromJson, type Spec } from '#machine';
+import type { ReadMode } from '#replica';
 import type { HttpRequest } from '../http.ts';
 import { parseJsonBytes } from '../json-value.ts';
 import { Failure } from './answers.ts';

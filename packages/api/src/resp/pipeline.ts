@@ -10,8 +10,8 @@
  * Each command gets one reply, in order. Once the cluster cannot be reached, the following commands
  * are refused at once. After the client has disconnected, nothing more is executed.
  */
-import type { KvCommand, KvResult } from 'seedraft/kv';
-import type { ClientReply } from 'seedraft/replica';
+import type { KvCommand, KvResult } from '#kv';
+import type { ClientReply } from '#replica';
 import type { GatewayRequest } from '../gateway.ts';
 import { bytesOfReply, Failure, type Reply, type RespVersion } from './codec/reply.ts';
 import type { Arguments } from './codec/request-parser.ts';

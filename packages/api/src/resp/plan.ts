@@ -4,7 +4,7 @@
  * a transaction.
  */
 
-import type { KvCommand, KvQuery, KvResult } from 'seedraft/kv';
+import type { KvCommand, KvQuery, KvResult } from '#kv';
 import { Failure, type Reply } from './codec/reply.ts';
 import type { TransactionState } from './optimistic/state.ts';
 import type { Work } from './optimistic/transaction.ts';

@@ -17,7 +17,7 @@ import {
   ringAdd,
   ringRemove,
   ringSize,
-} from 'seedraft/kv';
+} from '#kv';
 import type { GatewayRequest } from '../gateway.ts';
 import { DEFAULT_NAMESPACE, RING_NAMESPACE } from '../namespace.ts';
 import type { ProtocolContext } from '../protocol.ts';

@@ -6,9 +6,9 @@
  * commands with the same one are both executed.
  */
 import type { Socket } from 'node:net';
-import { MIN_BANDWIDTH } from 'seedraft/core';
-import type { KvValue } from 'seedraft/kv';
 import type { RawData, WebSocket } from 'ws';
+import { MIN_BANDWIDTH } from '#core';
+import type { KvValue } from '#kv';
 import { waitForDrain } from '../backpressure.ts';
 import { parseJson } from '../json-value.ts';
 import { ownEntry } from '../own-entry.ts';

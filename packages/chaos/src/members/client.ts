@@ -108,10 +108,7 @@ async function get(store: Store, key: string): Promise<void> {
 const open = (api: ChaosApi, hosts = MEMBERS): Promise<Store | null> =>
   STORES[api](() => hosts.map((name) => `${name}:${PORTS[api]}`), TIMEOUT_MS);
 
-export default async function iterate({
-  client,
-  visit: iteration,
-}: ClientIteration): Promise<void> {
+export default async function iterate({ client, iteration }: ClientIteration): Promise<void> {
   if (isTimed(scenario) || scenario === IMPORTS) {
     // The first call of `iterate` runs all the rounds. Later calls do nothing, because the rounds'
     // time limits assume that there is no other traffic.

@@ -2,7 +2,7 @@
  * `seedraft fuzz members`: three members as `seedraft serve` runs them, with clients of all
  * protocols, under every fault that machines can suffer.
  */
-import { kv } from 'seedraft/check';
+
 import {
   cluster,
   defineConfig,
@@ -12,6 +12,7 @@ import {
   type ServiceRules,
   type Settings,
 } from 'seedraft/programs';
+import { kv } from '#check';
 import { BACKUPS } from './background-checks.ts';
 import { CHECKS } from './checks.ts';
 import * as coordination from './coordination-rules.ts';

@@ -2,8 +2,9 @@
  * Checks the documented guarantees of locks, ttls and watches. Times are taken from the simulator's
  * global clock, which does not drift.
  */
-import type { Model, Operation } from 'seedraft/check';
+
 import type { Seen, SeenOperation, ServiceRules } from 'seedraft/programs';
+import type { Model, Operation } from '#check';
 
 export interface LockRequest {
   readonly name: string;

@@ -4,14 +4,8 @@
  */
 import { createServer } from 'node:net';
 import { setTimeout as wait } from 'node:timers/promises';
-import {
-  type Client,
-  type ConnectOptions,
-  connect,
-  openBackup,
-  SeedraftError,
-} from 'seedraft/client';
-import type { Member } from 'seedraft/core';
+import { type Client, type ConnectOptions, connect, openBackup, SeedraftError } from '#client';
+import type { Member } from '#core';
 import { dial, withTimeout } from '../clients/dial.ts';
 import { exchange } from '../clients/http.ts';
 import { RedisConnection, RedisError } from '../clients/redis.ts';

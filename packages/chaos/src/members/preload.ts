@@ -5,10 +5,10 @@
  */
 import type { EventEmitter } from 'node:events';
 import { hostname } from 'node:os';
-import type { NetworkKnobs } from 'seedraft/sim';
 import type { HeldSocket } from '#programs';
 import { createNode, type NodeHandle } from '#server/exports/node';
 import { NODE_STARTED } from '#server/serve/announce';
+import type { NetworkKnobs } from '#simulator';
 import { jobs } from './jobs.ts';
 import { serveCalls } from './json-calls.ts';
 import {

@@ -1,6 +1,6 @@
 /** Encodes a frame, if members accept its size. */
-import { CodecError } from 'seedraft/codec';
-import { type ClientFrame, encodeClient, HEADER_BYTES } from 'seedraft/wire';
+import { CodecError } from '#codec';
+import { type ClientFrame, encodeClient, HEADER_BYTES } from '#wire';
 import type { Unsendable } from './port.ts';
 
 /**

@@ -18,11 +18,11 @@ import type {
   MemberStatus,
   ReplyFrame,
   Welcome,
-} from 'seedraft/wire';
+} from '#wire';
 import { AddressBook } from './address-book.ts';
 import type { Batching } from './batching.ts';
 import type { Call, LocalCode } from './call.ts';
-import type { Connection, ConnectionTimeouts } from './connection.ts';
+import type { Connection } from './connection.ts';
 import { Identity, isIdentified } from './identity.ts';
 import { Ledger } from './ledger.ts';
 import { LARGE_BYTES } from './link-meter.ts';
@@ -37,11 +37,7 @@ import { STRANGER, Survey } from './survey.ts';
 import { Unit } from './unit.ts';
 import { verdictOn } from './verdict.ts';
 
-export interface EngineOptions extends Omit<LinkOptions, 'timeouts'> {
-  /** Required, unless the deprecated `patience` is given. */
-  readonly timeouts?: ConnectionTimeouts;
-  /** @deprecated Use `timeouts`. */
-  readonly patience?: ConnectionTimeouts;
+export interface EngineOptions extends LinkOptions {
   /** At least one, `host:port`. */
   readonly endpoints: readonly string[];
   /**
@@ -81,12 +77,9 @@ export class Engine {
   #isEnded = false;
 
   constructor(port: Port, options: EngineOptions) {
-    const { endpoints, random, sessionTimeout, window } = options;
-    const timeouts = options.timeouts ?? options.patience;
-    if (timeouts === undefined) throw new TypeError('timeouts: give { dial, silence } in ms');
-
+    const { endpoints, random, sessionTimeout, window, timeouts } = options;
     this.#port = port;
-    this.#options = { ...options, timeouts };
+    this.#options = options;
     this.#book = new AddressBook(endpoints, Math.floor(random() * endpoints.length));
     this.#links = new Links(port, this.#book, this.#options);
     this.#redial = new Redial(this.#links, this.#options, (at, one) =>

@@ -7,7 +7,7 @@
  * only after the member's status shows two things: a known incarnation (the random id of a data
  * directory), and a log that reaches the highest index that the client has seen committed.
  */
-import type { MemberStatus } from 'seedraft/wire';
+import type { MemberStatus } from '#wire';
 import { incarnationsOf } from '#wire';
 import type { Connection, Standing } from './connection.ts';
 

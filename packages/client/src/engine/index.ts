@@ -13,33 +13,15 @@
  * the options, so the same inputs give the same outputs. Frames are objects; `encodeWithin` makes
  * bytes of them where a connection needs bytes.
  */
-export type { FailureCode, FinalCode, LocalCode } from './call.ts';
 
-// Other packages of seedraft use the exports below. They are not part of its interface.
-
-/** @internal */
 export { assertAddress, parseAddress } from './address.ts';
-/** @internal */
 export type { Batching } from './batching.ts';
-/** @internal */
+export type { FailureCode } from './call.ts';
 export { type Answered, type Ask, Call, type Failure, isFinal, type Outcome } from './call.ts';
-/** @internal */
-export type {
-  ConnectionTimeouts,
-  /** @deprecated Use `ConnectionTimeouts`. */
-  ConnectionTimeouts as Patience,
-} from './connection.ts';
-/** @internal */
 export { encodeWithin } from './encode.ts';
-/** @internal */
 export { Engine, type EngineOptions } from './engine.ts';
-/** @internal */
 export type { Backoff } from './links.ts';
-/** @internal */
 export type { Port, Unsendable } from './port.ts';
-/** @internal */
 export { type Rejection, rejectionOf, wrongPort } from './rejection.ts';
-/** @internal */
 export { Session } from './session.ts';
-/** @internal */
 export { verdictOn } from './verdict.ts';

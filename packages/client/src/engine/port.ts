@@ -1,4 +1,4 @@
-import type { ClientFrame } from 'seedraft/wire';
+import type { ClientFrame } from '#wire';
 
 /** A frame that no connection can carry. */
 export interface Unsendable {

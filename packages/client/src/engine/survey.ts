@@ -7,7 +7,7 @@
  * addition, either most of its endpoints must belong to the other cluster, or only strangers must
  * have answered for ADOPT_AFTER_MS.
  */
-import type { MemberStatus } from 'seedraft/wire';
+import type { MemberStatus } from '#wire';
 import { isSameCluster } from '#wire';
 import { hasBegun } from './identity.ts';
 

@@ -7,7 +7,7 @@
  * A tuple is a name followed by its fields. A Field validates one value and returns an error
  * message, or null.
  */
-import { isBytes, isWellFormed } from 'seedraft/codec';
+import { isBytes, isWellFormed } from '#codec';
 import {
   type KvWatch,
   MAX_BLOOM_CAPACITY,

@@ -3,8 +3,8 @@
  * that the next one is known at once and keys expire without reading from disk; a page of further
  * ones is read when these are used up.
  */
-import { firstFrom } from 'seedraft/codec';
-import type { RowRange, Rows } from 'seedraft/replica';
+import { firstFrom } from '#codec';
+import type { RowRange, Rows } from '#replica';
 import { endOfNumber, numberAt, numberPart, textAt, textPart } from './row-keys.ts';
 import { NEVER } from './table.ts';
 

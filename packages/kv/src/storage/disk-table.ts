@@ -17,8 +17,8 @@
  * namespace can be dropped at once. The totals and the recently used namespaces are in memory;
  * `save` writes them.
  */
-import { type Digest, decodeOrThrow, encode, Recent, SizedMap, sameBytes } from 'seedraft/codec';
-import type { Row, RowRange, Rows } from 'seedraft/replica';
+import { type Digest, decodeOrThrow, encode, Recent, SizedMap, sameBytes } from '#codec';
+import type { Row, RowRange, Rows } from '#replica';
 import type { KvType } from '../contract/command.ts';
 import { type Deadline, Deadlines } from './deadlines.ts';
 import { namespacesIn } from './disk-audit.ts';

@@ -4,7 +4,7 @@
  * delete never searches the heap. The values themselves are released at once. Entries with equal
  * times may leave in any order.
  */
-import { Heap } from 'seedraft/codec';
+import { Heap } from '#codec';
 import { type Deadline, isLive, type MemoryEntry } from './memory-entry.ts';
 
 export class ExpiryQueue {

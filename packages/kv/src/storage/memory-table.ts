@@ -12,7 +12,7 @@
  * Invariants: a frozen version yields every entry that existed at the freeze exactly once; equal
  * contents have equal digests whatever their history.
  */
-import { firstFrom } from 'seedraft/codec';
+import { firstFrom } from '#codec';
 import { ExpiryQueue } from './expiry.ts';
 import {
   bytesBesideHeapOf,

@@ -9,7 +9,7 @@
  * nevertheless is a broken invariant: it throws, so that the member does not continue with part of
  * the state.
  */
-import type { Digester } from 'seedraft/replica';
+import type { Digester } from '#replica';
 import type { KvType } from '../contract/command.ts';
 import type { StoredEntry } from './disk-entry.ts';
 import { heapBytesOfItem, heapBytesOfPages } from './memory-entry.ts';

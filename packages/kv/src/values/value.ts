@@ -3,7 +3,7 @@
  * client's object cannot reach the state, equality is a comparison of bytes, and snapshots need no
  * encoding. Each read decodes the value.
  */
-import { decodeOrThrow, isBytes, sameBytes, tryEncode, utf8Encode } from 'seedraft/codec';
+import { decodeOrThrow, isBytes, sameBytes, tryEncode, utf8Encode } from '#codec';
 import type { KvExpectation, KvValue } from '../contract/command.ts';
 import type { Content, Entry } from '../storage/table.ts';
 import { Refusal } from './refusal.ts';

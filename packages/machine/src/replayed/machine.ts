@@ -1,12 +1,12 @@
 /** The StateMachine of a definition without tables. Every member runs each of its commands. */
-import type { Digest } from 'seedraft/codec';
+import type { Digest } from '#codec';
 import {
   type ApplyContext,
   type Definition,
   type MachineInfo,
   MemberStopped,
   type StateMachine,
-} from 'seedraft/replica';
+} from '#replica';
 import {
   type Answer,
   digestOfAnswers,

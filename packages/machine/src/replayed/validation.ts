@@ -4,7 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { prototypeOf } from 'seedraft/codec';
+import { prototypeOf } from '#codec';
 import { inputOf, type Request } from '../protocol.ts';
 import { type Rejection, reject } from '../rejection.ts';
 import { parseInput } from '../schema.ts';

@@ -1,5 +1,5 @@
 /** Authenticates tokens, outside any transaction. Only the caller is passed on, never the token. */
-import type { Refusal, Supervisor } from 'seedraft/replica';
+import type { Refusal, Supervisor } from '#replica';
 import { formatBytes } from '../format-limit.ts';
 import { Rejection } from '../rejection.ts';
 import { parseInput } from '../schema.ts';

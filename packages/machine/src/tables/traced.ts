@@ -1,4 +1,4 @@
-import type { Supervisor, UserCode } from 'seedraft/replica';
+import type { Supervisor, UserCode } from '#replica';
 
 /** Runs user code outside a transaction, so that the member can attribute uncaught errors to it. */
 export const traced = <T>({ around }: Supervisor, code: UserCode, run: () => T): T =>

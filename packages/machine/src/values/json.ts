@@ -3,7 +3,7 @@
  * JSON lacks is an object with one key that begins with `$`: `{"$date":
  * "2030-01-01T00:00:00.000Z"}`.
  */
-import { isBytes, isDate, isMap, isSet } from 'seedraft/codec';
+import { isBytes, isDate, isMap, isSet } from '#codec';
 import { MAX_BIGINT_BYTES, MAX_DEPTH, propertyStep, TYPED_ARRAYS } from './kinds.ts';
 
 export type Json = null | boolean | number | string | readonly Json[] | { [key: string]: Json };

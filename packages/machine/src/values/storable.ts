@@ -3,7 +3,7 @@
  * their encoding. Any other would make a member that restored a snapshot differ from the rest.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { isBytes, isMap, isPromise, isSet, isWellFormed, prototypeOf } from 'seedraft/codec';
+import { isBytes, isMap, isPromise, isSet, isWellFormed, prototypeOf } from '#codec';
 import {
   MAX_BIGINT_BYTES,
   MAX_DEPTH,

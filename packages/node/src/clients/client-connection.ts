@@ -4,14 +4,14 @@
  * watches and unread bytes are limited, so a slow or faulty client does not affect others.
  */
 import type { Socket } from 'node:net';
-import { CodecError, encode } from 'seedraft/codec';
+import { CodecError, encode } from '#codec';
 import {
   type ClientRefusalCode,
   type ClientReply,
   ClientWatches,
   type ReadMode,
   refusalMessage,
-} from 'seedraft/replica';
+} from '#replica';
 import {
   type ClientFrame,
   encodeClient,
@@ -24,11 +24,12 @@ import {
   MAX_PAYLOAD_BYTES,
   type Part,
   PartDecoder,
+  type ReplyKind,
   type RequestFrame,
   readClientFrame,
+  replyKindOf,
   WIRE_VERSION,
-} from 'seedraft/wire';
-import { type ReplyKind, replyKindOf } from '#wire';
+} from '#wire';
 import { operationsOf } from '../driver/callers.ts';
 import type { Asker } from '../driver/driver.ts';
 import { FrameSocket, type SocketOwner } from '../net/frame-socket.ts';

@@ -3,9 +3,15 @@
  * the member's memory budgets. It decides when the client's read requests must wait, and detects a
  * client that has stopped reading its socket.
  */
-import type { ClientRefusalCode, ClientReply, ClientWatches } from 'seedraft/replica';
-import { Flow } from 'seedraft/wire';
-import { eventFrame, type OutgoingFrame, type ReplyKind, SendQueue, sharingPort } from '#wire';
+import type { ClientRefusalCode, ClientReply, ClientWatches } from '#replica';
+import {
+  eventFrame,
+  Flow,
+  type OutgoingFrame,
+  type ReplyKind,
+  SendQueue,
+  sharingPort,
+} from '#wire';
 import type { FrameSocket } from '../net/frame-socket.ts';
 import type { Cancel } from '../runtime/clock.ts';
 import type { ClientContext } from './clients.ts';

@@ -3,7 +3,7 @@
  * encoded and counted once, however many clients watch it. Above the budget, the connections that
  * are furthest behind lose their watches.
  */
-import { CodecError } from 'seedraft/codec';
+import { CodecError } from '#codec';
 import { encodeEventValue } from '#wire';
 import type { Clock } from '../runtime/clock.ts';
 

@@ -5,7 +5,7 @@ import type {
   ArchiveStatus,
   DataDirectory,
   Replica,
-} from 'seedraft/replica';
+} from '#replica';
 import type { Problems } from '../runtime/problems.ts';
 import type { NodeArchive } from '../settings/options.ts';
 import type { StoreInbox } from './store-inbox.ts';

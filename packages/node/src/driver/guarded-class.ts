@@ -4,7 +4,7 @@
  * have worked like that for years. Nothing is frozen or copied.
  */
 import { inspect, types } from 'node:util';
-import { hash64, tryEncode } from 'seedraft/codec';
+import { hash64, tryEncode } from '#codec';
 import {
   type ApplyContext,
   BREACHES,
@@ -19,7 +19,7 @@ import {
   SnapshotThrew,
   type StateMachine,
   WRAPPED,
-} from 'seedraft/replica';
+} from '#replica';
 
 type Optional = Required<StateMachine>;
 

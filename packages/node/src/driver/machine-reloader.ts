@@ -3,7 +3,7 @@
  * correct code would then store wrong rows. This gives the machine freshly evaluated modules, or
  * else tells the operator that the member needs a restart.
  */
-import type { Evaluation, StateMachine } from 'seedraft/replica';
+import type { Evaluation, StateMachine } from '#replica';
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
 import type { Problems } from '../runtime/problems.ts';

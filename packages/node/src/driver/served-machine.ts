@@ -5,7 +5,7 @@
  * sooner than the machine's own estimate.
  */
 import { getHeapStatistics } from 'node:v8';
-import { MemberStopped, SnapshotRefused, type StateMachine } from 'seedraft/replica';
+import { MemberStopped, SnapshotRefused, type StateMachine } from '#replica';
 import type { EventLog } from '../runtime/events.ts';
 import type { Problems } from '../runtime/problems.ts';
 import type { CodeTracer } from '../runtime/user-code.ts';

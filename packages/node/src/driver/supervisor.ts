@@ -10,8 +10,8 @@ import {
   type TransactionReport,
   timeLimitsOf,
   type UserCode,
-} from 'seedraft/replica';
-import type { HandlerStatus } from 'seedraft/wire';
+} from '#replica';
+import type { HandlerStatus } from '#wire';
 import type { EventLog } from '../runtime/events.ts';
 import { hiddenErrorLog } from '../runtime/hidden-errors.ts';
 import type { Problems } from '../runtime/problems.ts';

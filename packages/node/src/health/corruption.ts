@@ -1,7 +1,7 @@
 /** Reports rows that have failed their check, and takes the operator's order to accept them. */
 import { existsSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import type { Replica } from 'seedraft/replica';
+import type { Replica } from '#replica';
 import type { NodeEnvironment } from '../node-environment.ts';
 
 /** A file is the order, so that it also reaches a member that has no client port. */

@@ -1,4 +1,4 @@
-import type { Raft } from 'seedraft/core';
+import type { Raft } from '#core';
 import type { OpenedStorage } from '../storage/storage.ts';
 
 /**

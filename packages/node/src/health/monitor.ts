@@ -3,8 +3,8 @@
  * addresses.
  */
 
-import { type Configuration, type Event, type MemberId, memberOf } from 'seedraft/core';
-import type { ClientReply, ClientRequest, Replica } from 'seedraft/replica';
+import { type Configuration, type Event, type MemberId, memberOf } from '#core';
+import type { ClientReply, ClientRequest, Replica } from '#replica';
 import { doubtfulAddresses, newSoleAddress } from '../join/advertised-addresses.ts';
 import { type Observation, startCorrections } from '../join/moved-members.ts';
 import type { NodeEnvironment } from '../node-environment.ts';

@@ -1,5 +1,5 @@
 /** Reports the temporary states of a member that have stopped getting closer to their end. */
-import { type HeldState, type Replica, StateAges, TEMPORARY_STATES } from 'seedraft/replica';
+import { type HeldState, type Replica, StateAges, TEMPORARY_STATES } from '#replica';
 import type { HostClock } from '../runtime/clock.ts';
 import { ifReadable } from './tables.ts';
 

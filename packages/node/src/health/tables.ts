@@ -1,6 +1,6 @@
 /** What an operator is told about a definition with tables. */
-import type { Evaluation, Replica, StateMachine } from 'seedraft/replica';
-import type { MemberStatus } from 'seedraft/wire';
+import type { Evaluation, Replica, StateMachine } from '#replica';
+import type { MemberStatus } from '#wire';
 import type { NodeEnvironment } from '../node-environment.ts';
 import { isInspectorOpen } from '../runtime/time-limit.ts';
 

@@ -1,6 +1,6 @@
 /** Describes members that run different versions. */
-import { type MemberId, memberOf } from 'seedraft/core';
-import type { Replica } from 'seedraft/replica';
+import { type MemberId, memberOf } from '#core';
+import type { Replica } from '#replica';
 
 /** Names the members that hold back the feature level. Returns null if there are none. */
 export function describeUpgrade({ levelHeldBackBy, peers, raft }: Replica): string | null {

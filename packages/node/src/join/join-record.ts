@@ -6,8 +6,8 @@
  */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { memberOf, type Raft } from 'seedraft/core';
-import { DurableFiles } from 'seedraft/store/level';
+import { memberOf, type Raft } from '#core';
+import { DurableFiles } from '#store/level';
 
 type History = Pick<Raft, 'id' | 'commitIndex' | 'configurationIndex' | 'configurationAt'>;
 

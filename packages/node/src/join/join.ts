@@ -11,9 +11,9 @@ import {
   type Member,
   type MemberChange,
   type MemberId,
-} from 'seedraft/core';
-import { HIGHEST_LEVEL, type MachineInfo, refusalMessage } from 'seedraft/replica';
-import { isConfigurationCommitted, type MemberStatus } from 'seedraft/wire';
+} from '#core';
+import { HIGHEST_LEVEL, type MachineInfo, refusalMessage } from '#replica';
+import { isConfigurationCommitted, type MemberStatus } from '#wire';
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
 import {

@@ -3,8 +3,8 @@
  * announces it to its peers, and the leader records it, so that clients, new members and later
  * starts find it.
  */
-import type { Configuration, Member, MemberChange, MemberId } from 'seedraft/core';
-import type { ProcessFacts } from 'seedraft/replica';
+import type { Configuration, Member, MemberChange, MemberId } from '#core';
+import type { ProcessFacts } from '#replica';
 import { isWildcard } from '../net/address.ts';
 import type { Cancel, HostClock } from '../runtime/clock.ts';
 

@@ -50,8 +50,3 @@ export function isLoopbackHost(host: string): boolean {
 export function isReachableFrom(address: string, host: string): boolean {
   return !isWildcard(address) && (!isLoopback(address) || isLoopbackHost(host));
 }
-
-export {
-  /** @deprecated Use `isReachableFrom`. */
-  isReachableFrom as isTrueFrom,
-};

@@ -70,11 +70,6 @@ export class ConnectionLimit {
     this.#fullPort = `New clients are refused: port ${port} has reached its limit of ${limit} connections. Close unused connections, or spread them over the members.`;
   }
 
-  /** @deprecated Use `metrics`. */
-  get figures(): ConnectionMetrics {
-    return this.metrics;
-  }
-
   get metrics(): ConnectionMetrics {
     return {
       openFilesLimit: this.#limit,

@@ -5,8 +5,7 @@
  */
 import { connect as connectTcp, createServer, isIP, Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { type Frame, FrameDecoder, type FrameError } from 'seedraft/wire';
-import { DIAL_OPTIONS } from '#wire';
+import { DIAL_OPTIONS, type Frame, FrameDecoder, type FrameError } from '#wire';
 import type { Clock } from '../runtime/clock.ts';
 import type { Flushable, Turn } from '../runtime/turn.ts';
 import type { Address } from './address.ts';

@@ -1,7 +1,7 @@
 /** A connection that another member has opened, starting with its handshake. */
 import type { Socket } from 'node:net';
-import type { MemberId } from 'seedraft/core';
-import { type About, aboutOldMember } from 'seedraft/replica';
+import type { MemberId } from '#core';
+import { type About, aboutOldMember } from '#replica';
 import {
   encodeRefusal,
   FRAME_KIND,
@@ -12,7 +12,7 @@ import {
   readAddressUpdateFrame,
   readPeerFrame,
   readRefusalFrame,
-} from 'seedraft/wire';
+} from '#wire';
 import { FrameSocket, type SocketOwner } from '../net/frame-socket.ts';
 import type { Cancel } from '../runtime/clock.ts';
 import { Accepting } from './peer-introduction.ts';

@@ -4,7 +4,7 @@
  * a refusal that could stop this member is believed only from an authenticated one.
  */
 import { randomBytes } from 'node:crypto';
-import type { MemberId } from 'seedraft/core';
+import type { MemberId } from '#core';
 import {
   encodeHandshake,
   encodeProof,
@@ -20,7 +20,7 @@ import {
   readHandshakeFrame,
   readProofFrame,
   readRefusalFrame,
-} from 'seedraft/wire';
+} from '#wire';
 import type { OwnIdentity, Prover } from './peer-handshake.ts';
 
 /** What to do after a handshake frame. */

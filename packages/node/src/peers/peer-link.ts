@@ -6,8 +6,8 @@
  * an unreachable peer are dropped, since Raft repeats the important ones. A few are queued while
  * the connection opens, so that the first election needs no second attempt.
  */
-import type { MemberId } from 'seedraft/core';
-import type { MemberMessage } from 'seedraft/replica';
+import type { MemberId } from '#core';
+import type { MemberMessage } from '#replica';
 import {
   type AddressUpdate,
   encodeAddressUpdate,
@@ -21,7 +21,7 @@ import {
   OLDEST_PEER_VERSION,
   type PeerRefusal,
   readRefusalFrame,
-} from 'seedraft/wire';
+} from '#wire';
 import { parseAddress } from '../net/address.ts';
 import { describeFailure } from '../net/dial-failure.ts';
 import { dial, FrameSocket, type SocketOwner } from '../net/frame-socket.ts';

@@ -7,9 +7,9 @@
  * connections is limited.
  */
 import type { Socket } from 'node:net';
-import type { Configuration, MemberId } from 'seedraft/core';
-import { type About, type MemberMessage, VALIDATION_LEVEL } from 'seedraft/replica';
-import { type AddressUpdate, type Handshake, PeerEncoder, type PeerRefusal } from 'seedraft/wire';
+import type { Configuration, MemberId } from '#core';
+import { type About, type MemberMessage, VALIDATION_LEVEL } from '#replica';
+import { type AddressUpdate, type Handshake, PeerEncoder, type PeerRefusal } from '#wire';
 import { isReachableFrom } from '../net/address.ts';
 import type { SocketContext, TlsMaterial } from '../net/frame-socket.ts';
 import type { Clock } from '../runtime/clock.ts';

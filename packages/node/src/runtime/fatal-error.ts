@@ -4,8 +4,8 @@
  */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { InvariantError } from 'seedraft/core';
-import { MachineError, MemberStopped } from 'seedraft/replica';
+import { InvariantError } from '#core';
+import { MachineError, MemberStopped } from '#replica';
 
 export interface StopReason {
   readonly code: string;

@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import { PassThrough } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import { createContext, Script } from 'node:vm';
-import type { Supervisor } from 'seedraft/replica';
+import type { Supervisor } from '#replica';
 import { cpuTime } from './cpu-time.ts';
 import { deferOutput } from './deferred-output.ts';
 import { assertFreeDescriptors } from './free-descriptors.ts';

@@ -1,7 +1,7 @@
 /** Attributes errors to the user code that caused them, and formats them for the member's log. */
 
-import type { TransactionReport, UserCode } from 'seedraft/replica';
 import { ownPath, parseFrame } from '#frames';
+import type { TransactionReport, UserCode } from '#replica';
 
 /** @internal */
 export interface CodeTracer {

@@ -1,15 +1,15 @@
 /** A node's options, their defaults and their validation. */
 
-import { defaultConfig, type MemberId, type RaftConfig, validateConfig } from 'seedraft/core';
+import { defaultConfig, type MemberId, type RaftConfig, validateConfig } from '#core';
 import type {
   BackupProblem,
   BackupScheduleStatus,
   BackupSource,
   ReplicaOptions,
   StateMachine,
-} from 'seedraft/replica';
-import type { StoreThresholds } from 'seedraft/store/level';
-import type { MemberStatus } from 'seedraft/wire';
+} from '#replica';
+import type { StoreThresholds } from '#store/level';
+import type { MemberStatus } from '#wire';
 import type { Address } from '../net/address.ts';
 import { type TlsMaterial, validateTls } from '../net/secure-context.ts';
 import type { NodeEvent } from '../runtime/events.ts';

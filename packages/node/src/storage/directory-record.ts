@@ -5,8 +5,8 @@
  */
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
-import type { DataDirectory, RecoveredMember } from 'seedraft/replica';
-import { DurableFiles } from 'seedraft/store/level';
+import type { DataDirectory, RecoveredMember } from '#replica';
+import { DurableFiles } from '#store/level';
 
 const NAME = /^directory-(\d+-\d+)-(\d+)-(\d+)$/;
 

@@ -1,11 +1,6 @@
 /** Adapts the store's LevelDB engine to `Storage`. */
-import type { MachineInfo } from 'seedraft/replica';
-import {
-  beginJoin,
-  createDirectory,
-  openDirectory,
-  type StoreThresholds,
-} from 'seedraft/store/level';
+import type { MachineInfo } from '#replica';
+import { beginJoin, createDirectory, openDirectory, type StoreThresholds } from '#store/level';
 import { openFor } from './machine-match.ts';
 import type { Storage } from './storage.ts';
 

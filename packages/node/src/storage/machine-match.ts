@@ -2,14 +2,14 @@
  * Keeps a machine away from the data of another one. It would apply the log as unknown commands,
  * and its next snapshot would replace the state.
  */
-import { describeCommand, HAS_NO_TABLES, HAS_TABLES, type RecoveredMember } from 'seedraft/replica';
+import { describeCommand, HAS_NO_TABLES, HAS_TABLES, type RecoveredMember } from '#replica';
 import {
   type MachineMark,
   machineMarkFile,
   readMachineMark,
   refusalOf,
   writeMachineMark,
-} from 'seedraft/store/level';
+} from '#store/level';
 import type { Opening, StorageRefusal } from './storage.ts';
 
 /** A machine of `defineMachine`, or null for any other. */

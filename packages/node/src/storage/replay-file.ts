@@ -9,9 +9,9 @@
  */
 import { closeSync, openSync, readFileSync, renameSync, writeFileSync, writeSync } from 'node:fs';
 import path from 'node:path';
-import { crc32c } from 'seedraft/codec';
-import type { Index } from 'seedraft/core';
-import type { ReplayLog, ReplayRecord } from 'seedraft/replica';
+import { crc32c } from '#codec';
+import type { Index } from '#core';
+import type { ReplayLog, ReplayRecord } from '#replica';
 import type { Identity } from './storage.ts';
 
 export const REPLAY_FILE = 'replay-hashes';

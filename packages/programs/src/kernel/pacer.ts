@@ -3,7 +3,7 @@
  * rate. The pacer keeps its queue short, as Linux does: bytes wait in their connection's buffer,
  * and the connections to one peer take turns. So a full queue blocks writers and loses nothing.
  */
-import type { Micros } from 'seedraft/sim';
+import type { Micros } from '#simulator';
 import { type Link, SLICE, sliceBytes, transmissionTime } from '#simulator';
 import type { Timers } from './timers.ts';
 

@@ -82,7 +82,7 @@ const EXPORTS = /export ?\{[^{}]*\};?(?=\s*(\n\/\/# sourceMappingURL=\S+\s*)?$)/
 
 interface ProgramBuildOptions extends BuildOptions {
   /**
-   * Whether simulated machines also share one copy of `seedraft/api`. Its Lua dependency must then
+   * Whether simulated machines also share one copy of `#api`. Its Lua dependency must then
    * be marked as external.
    */
   readonly sharesApi?: boolean;

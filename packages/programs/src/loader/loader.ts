@@ -17,7 +17,7 @@ import { type Addons, LEFT_OUT, Packages, standInFor } from './packages.ts';
 import { folderOf } from './paths.ts';
 import { notSimulated } from './refusal.ts';
 import type { ImportKind } from './resolver.ts';
-import { isOwnModule, loadOwnModule, OWN_FOLDER } from './shared.ts';
+import { isOwnModule, loadOwnModule, OWN_FOLDER, sharedModule } from './shared.ts';
 import type { Sources } from './sources.ts';
 
 export interface LoaderHost {
@@ -194,9 +194,11 @@ export class Loader implements CommonHost {
     const entry = this.#sources?.project.ownModules[specifier] ?? specifier;
     if (!this.#own.has(entry)) {
       const require = (name: string): unknown =>
-        this.#host.builtin(name) ?? this.Module._load(name, null);
-      const module = this.loading(() => loadOwnModule(specifier, require, entry));
-      this.#own.set(entry, specifier === 'seedraft/core' ? this.#host.core(module) : module);
+        specifier === 'seedraft/core' && name === '#core'
+          ? this.#host.core(sharedModule(name))
+          : (sharedModule(name) ?? this.#host.builtin(name) ?? this.Module._load(name, null));
+      const module = this.loading(() => loadOwnModule(entry, require));
+      this.#own.set(entry, module);
     }
     return this.#own.get(entry);
   }

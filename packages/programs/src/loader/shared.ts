@@ -3,7 +3,8 @@
  * code stays fast only while it sees the same classes. They keep no state between calls, and use
  * the globals and Node modules of whichever machine is running.
  */
-import { resolve } from 'node:path';
+import { createRequire } from 'node:module';
+import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { BuildOptions, Plugin } from 'esbuild';
 import { running } from '../kernel/context.ts';
@@ -14,22 +15,6 @@ import { Program } from './program.ts';
 
 type Values = Readonly<Record<string, unknown>>;
 
-const PACKAGES = [
-  'core',
-  'codec',
-  'wire',
-  'replica',
-  'kv',
-  'kv/lock',
-  'store',
-  'store/level',
-  'node',
-  'node/address',
-  'client',
-  'client/engine',
-];
-/** These need the Lua interpreter, which is too large to load for programs that do not use it. */
-const WITH_LUA = ['api', 'api/protocols'];
 const LUA = 'wasmoon-lua5.1';
 
 const HERE = fileURLToPath(new URL('.', import.meta.url));
@@ -74,7 +59,19 @@ function entryOf(names: readonly string[], resolveDir = HERE): NonNullable<Build
   return { contents, resolveDir };
 }
 
-const SHARED_NAMES = PACKAGES.map((name) => `seedraft/${name}`);
+/**
+ * Returns the names by which the installation around `folder` imports its shared modules. Those of
+ * `api` need the Lua interpreter, which is too large to load for programs that do not use it.
+ */
+function sharedNames(withApi: boolean, folder = HERE): string[] {
+  const listIn = (one: string): string[] | undefined =>
+    createRequire(join(one, 'any.js'))('seedraft/package.json').sharedImports;
+  const own = listIn(HERE)!.filter((name) => withApi || !name.startsWith('#api'));
+  // 0.9.0 imports the same modules by public names.
+  return listIn(folder) ? own : own.map((name) => name.replace('#', 'seedraft/'));
+}
+
+const SHARED_NAMES = sharedNames(false);
 /** Where seedraft's own modules see themselves. By this name they know that they work here. */
 export const OWN_FOLDER = '/seedraft/support/dist/';
 let sharedBundle: string | null = null;
@@ -112,17 +109,18 @@ function bundleOwn(stdin: NonNullable<BuildOptions['stdin']>, external: readonly
   });
 }
 
-/** Loads a module of the running seedraft, from `file`, for a project's program. */
-export function loadOwnModule(
-  specifier: string,
-  require: (name: string) => unknown,
-  file = specifier,
-): unknown {
-  if (SHARED_NAMES.includes(specifier)) {
-    sharedBundle ??= Buffer.from(bundleOwn(entryOf(SHARED_NAMES), [])).toString('base64');
-    return sharedModules(sharedBundle)[specifier];
-  }
+/** Returns one of the shared modules, or undefined if `name` is not among them. */
+export function sharedModule(name: string): unknown {
+  if (!SHARED_NAMES.includes(name)) return undefined;
+  sharedBundle ??= Buffer.from(bundleOwn(entryOf(SHARED_NAMES), [])).toString('base64');
+  return sharedModules(sharedBundle)[name];
+}
 
+/**
+ * Loads a module of the running seedraft, from `file`, for a project's program. The module gets the
+ * shared modules from `require`.
+ */
+export function loadOwnModule(file: string, require: (name: string) => unknown): unknown {
   const stdin = {
     contents: `module.exports = require(${JSON.stringify(file)});`,
     resolveDir: HERE,
@@ -142,15 +140,15 @@ export function sharing(
   bundle: (options: BuildOptions) => Promise<string>,
   folder?: string,
 ): Plugin {
-  const names = [...PACKAGES, ...(withApi ? WITH_LUA : [])].map((name) => `seedraft/${name}`);
+  const names = sharedNames(withApi, folder);
 
   return {
     name: 'shared modules',
     setup: (build) => {
-      build.onResolve({ filter: /^seedraft\// }, ({ path }) =>
+      build.onResolve({ filter: /^(#|seedraft\/)/ }, ({ path }) =>
         names.includes(path) ? { path, namespace: 'shared' } : undefined,
       );
-      build.onLoad({ filter: /^seedraft/, namespace: 'shared' }, ({ path }) => ({
+      build.onLoad({ filter: /^(#|seedraft)/, namespace: 'shared' }, ({ path }) => ({
         contents: `module.exports = require('all')['${path}'];`,
       }));
       build.onResolve({ filter: /^all$/, namespace: 'shared' }, ({ path }) => ({

@@ -1,5 +1,5 @@
 /** Runs the user's client function in a loop on each client machine, with random pauses. */
-import type { Stream } from 'seedraft/sim';
+import type { Stream } from '#simulator';
 import { UserMistake } from '#simulator';
 import type { ClientIteration, SeenOperation } from '../define.ts';
 import type { Timer } from '../kernel/timers.ts';
@@ -179,7 +179,6 @@ export class ClientIterations {
     const iteration: ClientIteration = {
       client: Number(host.name.replace(/\D+/g, '')),
       iteration: iterations,
-      visit: iterations,
     };
 
     const run = async (): Promise<void> => {

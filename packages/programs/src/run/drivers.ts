@@ -1,8 +1,7 @@
 /**
  * With `raft` in the config: sorts the cores that programs create into groups, which check them.
  */
-import type { Effects, Message, Raft, RaftOptions } from 'seedraft/core';
-import { Violation } from 'seedraft/sim';
+import type { Effects, Message, Raft, RaftOptions } from '#core';
 import {
   DrivenGroup,
   type DrivenMember,
@@ -10,6 +9,7 @@ import {
   msg,
   type Phase,
   UserMistake,
+  Violation,
 } from '#simulator';
 import type { ProgramsConfig } from '../define.ts';
 import { describeLosses, failedSyncAdvice } from './disk-advice.ts';

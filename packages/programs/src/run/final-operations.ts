@@ -3,8 +3,8 @@
  * lost data. These final operations may reveal a violation, but otherwise do not change the verdict
  * of a run.
  */
-import type { Model, Operation } from 'seedraft/check';
-import type { Micros } from 'seedraft/sim';
+import type { Model, Operation } from '#check';
+import type { Micros } from '#simulator';
 import {
   acceptedByJson,
   checkAgainstModel,

@@ -3,7 +3,6 @@
  * and must finish their current ones. Then the `eventually` rules must hold. If the config has a
  * model, a few more operations run at the end to detect lost data (final-operations.ts).
  */
-import { Violation } from 'seedraft/sim';
 import {
   type HandlerCount,
   inconclusive,
@@ -14,6 +13,7 @@ import {
   type RunFindings,
   type RunOutcome,
   ref,
+  Violation,
   type Wait,
 } from '#simulator';
 import type { ProgramsConfig } from '../define.ts';

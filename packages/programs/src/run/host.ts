@@ -4,8 +4,17 @@
  * closes its connections. A machine without power sends nothing.
  */
 import { isIP } from 'node:net';
-import { type CrashFate, EventKind, type Flight, type MemberView, type Stream } from 'seedraft/sim';
-import { type DnsFault, type DrivenMember, Process, resolveCrash } from '#simulator';
+import {
+  type CrashFate,
+  type DnsFault,
+  type DrivenMember,
+  EventKind,
+  type Flight,
+  type MemberView,
+  Process,
+  resolveCrash,
+  type Stream,
+} from '#simulator';
 import { Backlog } from '../kernel/backlog.ts';
 import { OS_CONSTANTS } from '../kernel/constants.ts';
 import { SimulatedFileSystem } from '../kernel/file-system.ts';

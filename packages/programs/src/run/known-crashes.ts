@@ -2,7 +2,7 @@
  * Restarts a program after a crash that the config lists as `known`, so that the crash does not
  * hide the bugs behind it.
  */
-import type { FindingIdentity, Micros, Violation } from 'seedraft/sim';
+import type { FindingIdentity, Micros, Violation } from '#simulator';
 import {
   identityText,
   type KnownCrash,

@@ -1,6 +1,6 @@
 /** Validates a configuration of programs, and lists its machines. */
 import { types } from 'node:util';
-import { PROTOCOLS } from 'seedraft/api/protocols';
+import { PROTOCOLS } from '#api/protocols';
 import type {
   ClusterDefinition,
   Files,

@@ -2,21 +2,19 @@
  * The effects of faults on machines with programs: they lose power, their processes are killed, and
  * links, clocks and disks fail.
  */
-import type { MemberId } from 'seedraft/core';
+import type { MemberId } from '#core';
 import {
   type CrashFate,
   currentVoters,
+  type Database,
   type DiskFault,
+  type DnsFault,
   type FaultPlan,
   faultNamed,
-  type MemberView,
-  type NetworkKnobs,
-} from 'seedraft/sim';
-import {
-  type Database,
-  type DnsFault,
   Injector,
   isNamed,
+  type MemberView,
+  type NetworkKnobs,
   type OpenConnection,
   type ProgramFaultWorld,
   type ResetSide,

@@ -1,5 +1,5 @@
 /** Which faults can strike programs. A scenario with another one is refused before it runs. */
-import type { FaultPlan } from 'seedraft/sim';
+import type { FaultPlan } from '#simulator';
 import { faultsFor, UserMistake } from '#simulator';
 import type { ProgramsConfig } from '../define.ts';
 import { impossibleFaults, type Machine, machinesOf } from './machines.ts';

@@ -1,17 +1,18 @@
 /**
  * Everything that the user's rules can see of a run: operations, exposed values, and printed lines.
  */
-import type { Operation } from 'seedraft/check';
-import { hash64 } from 'seedraft/codec';
-import { type OperationCounts, Violation } from 'seedraft/sim';
+import type { Operation } from '#check';
+import { hash64 } from '#codec';
 import {
   acceptedByJson,
   askRule,
   HeldFinding,
   largestDrift,
+  type OperationCounts,
   type OperationOutcomes,
   OutcomeSums,
   UserMistake,
+  Violation,
 } from '#simulator';
 import type { Seen, SeenOperation, ServiceRule, ServiceRules } from '../define.ts';
 import type { ProgramWorld } from './world.ts';

@@ -2,24 +2,22 @@
  * The user's programs and their clients as a `System`. It builds the machines and waits until the
  * programs are ready. An activity (activity.ts) does the rest.
  */
-import type { RunningNode } from 'seedraft/node';
-import {
-  type NetworkKnobs,
-  type Observer,
-  type Plan,
-  type PlayOptions,
-  Violation,
-} from 'seedraft/sim';
+import type { RunningNode } from '#node';
 import {
   inconclusive,
   LimitReached,
   msg,
+  type NetworkKnobs,
+  type Observer,
   outcomeOfError,
   PASS,
   type Phase,
+  type Plan,
+  type PlayOptions,
   type RunFindings,
   type RunOutcome,
   type System,
+  Violation,
   type Wait,
 } from '#simulator';
 import type { ProgramsConfig } from '../define.ts';

@@ -3,19 +3,24 @@
  * asynchronous code. After each event the real event loop turns once, so that promises settle
  * before the next event begins; nothing else is asynchronous, so a seed determines a run.
  */
-import { crc32c, hash64 } from 'seedraft/codec';
+import { crc32c, hash64 } from '#codec';
 import {
   type Choice,
   Clock,
   type CrashFate,
+  Engine,
   EventKind,
+  identityText,
+  LimitReached,
   type Micros,
+  msg,
   type Observer,
   type Plan,
+  UserMistake,
   Violation,
+  type Wait,
   type WorldView,
-} from 'seedraft/sim';
-import { Engine, identityText, LimitReached, msg, UserMistake, type Wait } from '#simulator';
+} from '#simulator';
 import type { TcpActivity, UdpActivity } from '../kernel/activity.ts';
 import { Exit, running, switchTo } from '../kernel/context.ts';
 import type { Connection } from '../kernel/tcp.ts';

@@ -3,7 +3,7 @@
  * server again, they show whether it is deterministic.
  */
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { hash64 } from 'seedraft/codec';
+import { hash64 } from '#codec';
 import { type Frame, frame, framesOf, ServerError, type ServerLink } from './frames.ts';
 
 interface Exchange {

@@ -1,8 +1,6 @@
 /** Answers from the names alone which states the backups and segments of one history can give. */
-import type { Index } from 'seedraft/core';
+import type { Index } from '#core';
 import { ArchiveError, gapAfter } from './errors.ts';
-import { MomentSearch } from './moment.ts';
-import type { ArchivedEntry } from './segment.ts';
 import type { SegmentName } from './segment-name.ts';
 
 export interface BaseBackup {
@@ -136,15 +134,5 @@ export class ArchiveCatalog<Backup extends BaseBackup> {
           `other code was deployed after entry ${last}, and one replay runs only one machine`,
         )
       : gapAfter(last);
-  }
-
-  /** @deprecated Use `MomentSearch`, which reads the neighbouring segments too. */
-  segmentAfter(date: number): SegmentName | undefined {
-    return new MomentSearch(this, date).names.find((name) => name.date > date);
-  }
-
-  /** @deprecated Use `MomentSearch`. */
-  indexAt(date: number, entries: readonly ArchivedEntry[]): Index {
-    return new MomentSearch(this, date).find(entries).index;
   }
 }

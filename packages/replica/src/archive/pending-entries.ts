@@ -2,8 +2,8 @@
  * The applied entries that a member has not seen in the archive, in ascending order. Those that a
  * received snapshot has replaced are missing between them.
  */
-import { firstFrom } from 'seedraft/codec';
-import { type Entry, entrySize, type Index } from 'seedraft/core';
+import { firstFrom } from '#codec';
+import { type Entry, entrySize, type Index } from '#core';
 
 export class PendingEntries {
   bytes = 0;

@@ -1,6 +1,6 @@
 /** The bytes of a segment, which holds consecutive committed entries. README.md has the format. */
-import { crc32c, decodeShared, encodeAfter, Hash64, hash64, hexOf } from 'seedraft/codec';
-import type { Configuration, Entry, Term } from 'seedraft/core';
+import { crc32c, decodeShared, encodeAfter, Hash64, hash64, hexOf } from '#codec';
+import type { Configuration, Entry, Term } from '#core';
 import { assertIntact, BATCH, decodeEnvelope, encodeEvaluated } from '../contract/envelope.ts';
 import type { StateMachine } from '../contract/ports.ts';
 import { comparableDigest, versionOf } from '../guards/comparable.ts';

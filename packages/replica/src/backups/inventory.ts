@@ -1,5 +1,5 @@
 /** Finds out which objects in the store are this cluster's, and what can be restored from them. */
-import type { Index } from 'seedraft/core';
+import type { Index } from '#core';
 import { ArchiveCatalog, type Restorable } from '../archive/catalog.ts';
 import type {
   BackupOrigin,

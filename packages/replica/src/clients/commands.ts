@@ -1,6 +1,6 @@
 /** Turns commands and requests for sessions into proposals, unless a limit forbids them. */
-import { crc32c } from 'seedraft/codec';
-import type { MemberId, Proposal } from 'seedraft/core';
+import { crc32c } from '#codec';
+import type { MemberId, Proposal } from '#core';
 import { type CommandRequest, encodeRequest } from '../contract/envelope.ts';
 import { type ClientReply, refusalMessage } from '../contract/request.ts';
 import type { Member } from '../member.ts';

@@ -1,4 +1,4 @@
-import { type Configuration, type MemberChange, memberOf } from 'seedraft/core';
+import { type Configuration, type MemberChange, memberOf } from '#core';
 
 const SEE = '`npx seedraft member list` shows all members.';
 

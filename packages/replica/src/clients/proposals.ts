@@ -18,7 +18,7 @@ import {
   type MemberId,
   type ProposalOutcome,
   type Term,
-} from 'seedraft/core';
+} from '#core';
 import type { ClientReply } from '../contract/request.ts';
 import { type Outcome, RESULT_LOST } from '../state/execution.ts';
 

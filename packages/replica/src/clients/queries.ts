@@ -4,7 +4,7 @@
  * brought up to date (query-time.ts). A read is also deferred while its connection's send buffer is
  * full, or while the time slice for running reads is used up (deferred-reads.ts).
  */
-import type { Index, ProposalOutcome, ReadOutcome, RefusalCode } from 'seedraft/core';
+import type { Index, ProposalOutcome, ReadOutcome, RefusalCode } from '#core';
 import type { ReadMode } from '../contract/ports.ts';
 import type { ClientReply, ReplyRoom } from '../contract/request.ts';
 import { MachineError, MemberStopped, SnapshotThrew } from '../contract/stopped.ts';

@@ -5,8 +5,8 @@
  * Leaders of 0.1.0 and 0.2.0 append forwarded commands unchanged. A follower of such a leader first
  * learns its time, by a probe: a session that expires at once, for which the leader writes a tick.
  */
-import { crc32c } from 'seedraft/codec';
-import type { Entry, Index, Persist, Receive, Reply, Term } from 'seedraft/core';
+import { crc32c } from '#codec';
+import type { Entry, Index, Persist, Receive, Reply, Term } from '#core';
 import { encodeEnvelope, OPEN_SESSION, restamp, timestampOf } from '../contract/envelope.ts';
 import type { Member } from '../member.ts';
 import type { KnownPeers } from '../membership/known-peers.ts';

@@ -1,4 +1,4 @@
-import type { Index } from 'seedraft/core';
+import type { Index } from '#core';
 
 /** @internal What a data directory has recorded about itself. */
 export interface DataDirectory {

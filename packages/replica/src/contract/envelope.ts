@@ -17,8 +17,8 @@ import {
   decodeShared,
   encode,
   hexOf,
-} from 'seedraft/codec';
-import { type Entry, type Index, InvariantError, type Proposal } from 'seedraft/core';
+} from '#codec';
+import { type Entry, type Index, InvariantError, type Proposal } from '#core';
 import type { Fork } from './cluster-state.ts';
 import { EVALUATION_LEVEL, HIGHEST_LEVEL, HISTORY_LEVEL, VALIDATION_LEVEL } from './levels.ts';
 import type { ClientRequest, Switch } from './request.ts';

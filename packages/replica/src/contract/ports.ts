@@ -13,7 +13,7 @@ import type {
   Persist,
   Recovered,
   SnapshotMetadata,
-} from 'seedraft/core';
+} from '#core';
 import type { ClusterState } from './cluster-state.ts';
 import type { Evaluation } from './evaluation.ts';
 import type { About, FetchSnapshot, Meet, StateDigest } from './messages.ts';

@@ -9,7 +9,7 @@ import {
   type RefusalCode,
   refusalMessage as raftRefusalMessage,
   type Term,
-} from 'seedraft/core';
+} from '#core';
 import type { ReadMode } from './ports.ts';
 
 export type ClientRequest =

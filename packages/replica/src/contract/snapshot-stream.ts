@@ -4,7 +4,7 @@
  * the chunks of the state machine. Pieces are produced one by one, so that a large state is written
  * in small steps. The chunks for store and network are cut independently of the pieces.
  */
-import { allocateOffHeap, crc32c, decodeOrThrow, encodeAfter } from 'seedraft/codec';
+import { allocateOffHeap, crc32c, decodeOrThrow, encodeAfter } from '#codec';
 import type { SnapshotHeader } from './cluster-state.ts';
 
 export const HEADER = 1;

@@ -9,16 +9,8 @@
  *
  * The base does not cover the switches, so nothing is evaluated while one waits to be applied.
  */
-import { crc32c } from 'seedraft/codec';
-import type {
-  Entry,
-  ForwardProposal,
-  Index,
-  Proposal,
-  Propose,
-  Receive,
-  Reply,
-} from 'seedraft/core';
+import { crc32c } from '#codec';
+import type { Entry, ForwardProposal, Index, Proposal, Propose, Receive, Reply } from '#core';
 import {
   BATCH,
   COMMAND,

@@ -10,7 +10,7 @@
  * If no member passes, all keep their rows until an operator accepts those of one. That member then
  * rebuilds its rows from a snapshot of themselves, and passes.
  */
-import { type InstallSnapshot, isVoterIn, type MemberId } from 'seedraft/core';
+import { type InstallSnapshot, isVoterIn, type MemberId } from '#core';
 import type { CheckStatus } from '../contract/messages.ts';
 import type { Member } from '../member.ts';
 import type { IndexJump } from '../membership/index-jump.ts';

@@ -21,7 +21,7 @@ import {
   type MemberId,
   memberOf,
   type PeerMessage,
-} from 'seedraft/core';
+} from '#core';
 
 export class Incarnations {
   /** Number of refused messages. */

@@ -4,8 +4,8 @@
  * needs a level stops each member that cannot read it, so a wrong decision here cannot make states
  * differ.
  */
-import { crc32c } from 'seedraft/codec';
-import { isVoterIn, type MemberId, type Proposal, type Propose } from 'seedraft/core';
+import { crc32c } from '#codec';
+import { isVoterIn, type MemberId, type Proposal, type Propose } from '#core';
 import { encodeRaise } from '../contract/envelope.ts';
 import { EVALUATION_LEVEL, HISTORY_LEVEL, VALIDATION_LEVEL } from '../contract/levels.ts';
 import type { RecoveredMember } from '../contract/ports.ts';

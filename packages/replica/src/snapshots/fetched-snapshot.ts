@@ -2,8 +2,8 @@
  * Fetches a snapshot from another member, one chunk at a time, and yields its bytes. Raft sends no
  * snapshot to a member whose log is complete, however wrong its rows are.
  */
-import { crc32c } from 'seedraft/codec';
-import type { InstallSnapshot, MemberId, SnapshotMetadata } from 'seedraft/core';
+import { crc32c } from '#codec';
+import type { InstallSnapshot, MemberId, SnapshotMetadata } from '#core';
 import type { Member } from '../member.ts';
 import type { LatePieces } from './own-snapshots.ts';
 

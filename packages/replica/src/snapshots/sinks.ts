@@ -1,5 +1,5 @@
 /** The ways in which the bytes of a durable snapshot replace the state. */
-import type { SnapshotMetadata } from 'seedraft/core';
+import type { SnapshotMetadata } from '#core';
 import type { Member } from '../member.ts';
 import type { SnapshotSink } from './transfer.ts';
 

@@ -1,6 +1,6 @@
 /** What the envelope of an entry does: to the sessions and, at most once, to the state machine. */
-import { CodecError, decodeOrThrow, encode } from 'seedraft/codec';
-import type { Entry, Index } from 'seedraft/core';
+import { CodecError, decodeOrThrow, encode } from '#codec';
+import type { Entry, Index } from '#core';
 import {
   BATCH,
   CLOSE_SESSION,

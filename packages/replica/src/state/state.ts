@@ -4,8 +4,8 @@
  * Safety), which `digest` makes verifiable.
  */
 
-import { type Digest, decodeOrThrow } from 'seedraft/codec';
-import type { Configuration, Entry, Index, SnapshotMetadata, Term } from 'seedraft/core';
+import { type Digest, decodeOrThrow } from '#codec';
+import type { Configuration, Entry, Index, SnapshotMetadata, Term } from '#core';
 import { ownsDirectory, streamsRestore } from '../contract/classes.ts';
 import {
   type ClusterState,
@@ -384,11 +384,6 @@ export class ReplicatedState {
       cluster,
       digest: this.#digest(),
     };
-  }
-
-  /** @deprecated Use `metadata`. */
-  get place(): SnapshotMetadata {
-    return this.metadata;
   }
 
   /** Describes the current state as a snapshot without bytes. */

@@ -5,7 +5,7 @@
  * Invariant: a watch receives every change after its index and no other, until it is cancelled or
  * lost.
  */
-import type { Index } from 'seedraft/core';
+import type { Index } from '#core';
 import type { StateMachine } from '../contract/ports.ts';
 
 /** Both methods are called in the middle of the member's work, and must not throw. */

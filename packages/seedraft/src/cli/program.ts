@@ -21,7 +21,7 @@ const operate = () => import('./commands/operate.ts');
 async function serve() {
   process.on('SIGHUP', () => {});
   // Load in two steps: Node opens all files of an import at once, and the limit may be low.
-  await import('seedraft/store/level');
+  await import('#store/level');
   return (await import('./commands/serve.ts')).addServe;
 }
 

@@ -5,8 +5,8 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
 import path from 'node:path';
-import { inspectDirectory } from 'seedraft/store/level';
 import { renameWithRetries } from '#rename';
+import { inspectDirectory } from '#store/level';
 import { UsageError } from '#support/exit-codes';
 import { replaceFile } from '#support/replace-file';
 import { writeProblem } from '#support/write-problem';

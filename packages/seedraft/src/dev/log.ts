@@ -5,8 +5,8 @@
 
 import { stripVTControlCharacters } from 'node:util';
 import pc from 'picocolors';
-import type { NodeEvent } from 'seedraft/node';
 import { withoutFrames } from '#frames';
+import type { NodeEvent } from '#node';
 import { createLogger, eventWriter, type Logger } from '#server/exports/serve';
 import { sanitizeBlock } from '#support/escape';
 import type { ReportedEvent } from '#viewer';

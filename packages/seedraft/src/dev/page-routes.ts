@@ -1,5 +1,5 @@
 /** Answers the requests of the page from the running member. */
-import { parseJson } from 'seedraft/api';
+import { parseJson } from '#api';
 import { ask, sampleInput } from '#api/dev';
 import {
   callerOf,

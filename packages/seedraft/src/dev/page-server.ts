@@ -9,8 +9,8 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
-import { type Address, Credentials, formatAddress } from 'seedraft/node';
 import { NO_SNIFFING, validateRequest } from '#api/origin';
+import { type Address, Credentials, formatAddress } from '#node';
 import type { DevRoutes } from '#viewer';
 
 export type PageRoutes = {

@@ -1,5 +1,5 @@
 /** Finds out whether saved code fits the stored rows, and describes the user's choices if not. */
-import { defaultConfig } from 'seedraft/core';
+import { defaultConfig } from '#core';
 import { checkFit, describeRows, nameOfOtherKind, type TableMachine } from '#machine';
 import { commandLine } from '#support/shell';
 import { type TimeLimit, timeLimit } from '#time-limit';

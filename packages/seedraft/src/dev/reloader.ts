@@ -3,10 +3,10 @@
  * attached. New indexes and versions then take the same path as in a deployment.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Gateway, MemberGateway } from 'seedraft/api';
-import type { RunningNode } from 'seedraft/node';
+import { type Gateway, MemberGateway } from '#api';
 import type { ReloadableApi } from '#api/dev';
 import type { TableMachine } from '#machine';
+import type { RunningNode } from '#node';
 import { type Logger, type MemberOptions, startMember } from '#server/exports/serve';
 import { UsageError } from '#support/exit-codes';
 import type { Choice } from '#viewer';

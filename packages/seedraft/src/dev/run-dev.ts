@@ -1,8 +1,8 @@
 /** Opens the ports of `seedraft dev`, and reloads the code at each save until it is stopped. */
 import { url as debuggerUrl } from 'node:inspector';
 import path from 'node:path';
-import { type Address, formatAddress } from 'seedraft/node';
 import { ReloadableApi } from '#api/dev';
+import { type Address, formatAddress } from '#node';
 import { freePorts } from '#server/exports/local-cluster';
 import {
   type Logger,

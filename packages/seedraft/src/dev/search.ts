@@ -1,7 +1,6 @@
 /** Fuzzes the saved code for a few seconds without a cluster, and describes the result. */
 import { stripVTControlCharacters } from 'node:util';
-import { type RunResult, record } from 'seedraft/sim';
-import { searchBudget, searchPlan, withoutClusterFor } from '#simulator';
+import { type RunResult, record, searchBudget, searchPlan, withoutClusterFor } from '#simulator';
 import { commandLine } from '#support/shell';
 import { withWatchdog } from '#testbed/endless/main-thread';
 import {

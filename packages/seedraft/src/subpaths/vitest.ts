@@ -19,7 +19,6 @@ export {
   assertPass,
   describeRun,
   type FailureDetails,
-  type FailureDetails as Told,
   SimulationFailure,
 } from '#testbed/exports/testing';
 export {

@@ -2,14 +2,7 @@
  * Observes a replay, and reports what it changes. It listens to the machine and does not read the
  * entries, since a repeated, refused or stale entry changes nothing.
  */
-import type { KvChangeKind, KvMachine } from 'seedraft/kv';
-import {
-  type ArchivedEntry,
-  type ArchiveReplay,
-  BATCH,
-  decodeEnvelope,
-  TICK,
-} from 'seedraft/replica';
+import type { KvChangeKind, KvMachine } from '#kv';
 import {
   inputOf,
   isBuiltInName,
@@ -20,6 +13,7 @@ import {
   type TableMachine,
   toJson,
 } from '#machine';
+import { type ArchivedEntry, type ArchiveReplay, BATCH, decodeEnvelope, TICK } from '#replica';
 import { UsageError } from '#support/exit-codes';
 import type { RestoredState } from './restored-state.ts';
 

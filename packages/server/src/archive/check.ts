@@ -1,6 +1,6 @@
 /** Verifies every backup and segment that a restore from an archive could use. */
-import { ArchiveError, SegmentChain } from 'seedraft/replica';
-import type { CheckedBackup } from 'seedraft/store';
+import { ArchiveError, SegmentChain } from '#replica';
+import type { CheckedBackup } from '#store';
 import { BackupDigest, type DigestVerdict, describeWrongDigest } from '../backup-digest.ts';
 import type { ArchiveBackup } from '../s3/archive.ts';
 import { isInvalidBackup, type S3Backups } from '../s3/backups.ts';

@@ -2,8 +2,9 @@
  * Replays segments on a backup. The state moves to the disk when it outgrows its share of memory.
  */
 import path from 'node:path';
-import { KvMachine } from 'seedraft/kv';
-import { stateLimits } from 'seedraft/node';
+import { KvMachine } from '#kv';
+import { machineWithoutCode } from '#machine';
+import { stateLimits } from '#node';
 import {
   ArchiveError,
   ArchiveReplay,
@@ -13,9 +14,8 @@ import {
   type SegmentName,
   type StateMachine,
   snapshotFits,
-} from 'seedraft/replica';
-import type { BackupFile } from 'seedraft/store/level';
-import { machineWithoutCode } from '#machine';
+} from '#replica';
+import type { BackupFile } from '#store/level';
 import type { LoadedMachine } from '../load-machine.ts';
 import { machineOfBackup, partsOf } from '../restore.ts';
 import { RestoredState } from './restored-state.ts';

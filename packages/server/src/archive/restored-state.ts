@@ -1,6 +1,6 @@
 /** A backup as a live state outside any member: in memory, or in temporary rows on disk. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { defaultConfig } from 'seedraft/core';
+import { defaultConfig } from '#core';
 import {
   Capture,
   ClusterTime,
@@ -8,7 +8,7 @@ import {
   ReplicatedState,
   type StateMachine,
   StateOnDisk,
-} from 'seedraft/replica';
+} from '#replica';
 import {
   type BackupFile,
   encodeBackup,
@@ -16,7 +16,7 @@ import {
   readBackup,
   type ScratchRows,
   writeBackup,
-} from 'seedraft/store/level';
+} from '#store/level';
 import { UsageError } from '#support/exit-codes';
 import { partsOf } from '../restore.ts';
 import { TemporaryMachine } from '../temporary-machine.ts';

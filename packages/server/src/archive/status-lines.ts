@@ -1,6 +1,6 @@
 /** The lines of `status` about the history, the scheduled backups and the archive. */
-import { type ArchiveStatus, type BackupScheduleStatus, isUpToDate } from 'seedraft/replica';
-import type { MemberStatus } from 'seedraft/wire';
+import { type ArchiveStatus, type BackupScheduleStatus, isUpToDate } from '#replica';
+import type { MemberStatus } from '#wire';
 import type { ClusterView } from '../cluster-view.ts';
 
 /** How many restorable ranges `status` shows. `backup --check` lists them all. */

@@ -4,7 +4,7 @@
  */
 import { rmSync } from 'node:fs';
 import path from 'node:path';
-import { formatAddress } from 'seedraft/node';
+import { formatAddress } from '#node';
 import { UsageError } from '#support/exit-codes';
 import { addressOf, digestOf, logLevelOf } from './flags.ts';
 import type { Launch } from './launch.ts';

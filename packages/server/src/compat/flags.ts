@@ -1,6 +1,6 @@
 /** Parsing that the imitated command lines share. */
 import { createHash } from 'node:crypto';
-import { type Address, parseAddress } from 'seedraft/node';
+import { type Address, parseAddress } from '#node';
 import { UsageError } from '#support/exit-codes';
 import type { Launch } from './launch.ts';
 

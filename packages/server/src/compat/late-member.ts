@@ -3,10 +3,10 @@
  * answer in the meantime.
  */
 import type { Socket } from 'node:net';
-import type { GatewayHost } from 'seedraft/api';
-import { type RunningNode, VERSION } from 'seedraft/node';
-import type { ClientReply, ClientRequest } from 'seedraft/replica';
-import type { MemberStatus } from 'seedraft/wire';
+import type { GatewayHost } from '#api';
+import { type RunningNode, VERSION } from '#node';
+import type { ClientReply, ClientRequest } from '#replica';
+import type { MemberStatus } from '#wire';
 
 export class LateMember implements GatewayHost {
   readonly #unjoined: MemberStatus;

@@ -6,13 +6,7 @@
  */
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  MemberGateway,
-  type Membership,
-  openApi,
-  openNativePort,
-  type ProtocolName,
-} from 'seedraft/api';
+import { MemberGateway, type Membership, openApi, openNativePort, type ProtocolName } from '#api';
 import {
   type Address,
   Credentials,
@@ -21,7 +15,7 @@ import {
   type RunningNode,
   type Start,
   type StartCode,
-} from 'seedraft/node';
+} from '#node';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { leaderAsker } from '../serve/ask-leader.ts';
 import type { BackupSchedule } from '../serve/backup-schedule.ts';

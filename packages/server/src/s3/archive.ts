@@ -1,7 +1,7 @@
 /** The archives of the log in a bucket. `replica/src/archive/README.md` describes their objects. */
 import { buffer } from 'node:stream/consumers';
-import { MIN_BANDWIDTH } from 'seedraft/core';
-import type { NodeOptions } from 'seedraft/node';
+import { MIN_BANDWIDTH } from '#core';
+import type { NodeOptions } from '#node';
 import {
   claimsFolder,
   decodeSegment,
@@ -11,7 +11,7 @@ import {
   parseSegmentName,
   type Segment,
   type SegmentName,
-} from 'seedraft/replica';
+} from '#replica';
 import type { S3Backups, StoredBackup } from './backups.ts';
 import { ARCHIVE, type ArchivePlace, folderOf } from './location.ts';
 

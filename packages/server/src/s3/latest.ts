@@ -2,7 +2,7 @@
  * Selects the backup for `--latest`. A wrong choice would lose data unnoticed, so the operator must
  * choose unless the backups are those of one cluster and of the recoveries that followed it.
  */
-import { type BackupOrigin, MIN_JUMP } from 'seedraft/replica';
+import { type BackupOrigin, MIN_JUMP } from '#replica';
 import { UsageError } from '#support/exit-codes';
 import { originalName } from '../cluster-name.ts';
 import { concurrently } from './archive.ts';

@@ -4,7 +4,7 @@
  * so the event's name must not change.
  */
 import type { EventEmitter } from 'node:events';
-import type { RunningNode } from 'seedraft/node';
+import type { RunningNode } from '#node';
 
 export const NODE_STARTED = 'seedraft:node-started';
 

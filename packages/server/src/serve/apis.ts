@@ -1,6 +1,6 @@
 /** Opens the ports for other protocols of a member. They share one session. */
 import { X509Certificate } from 'node:crypto';
-import { MemberGateway, type OpenedApi, openApi, openMachineApi } from 'seedraft/api';
+import { MemberGateway, type OpenedApi, openApi, openMachineApi } from '#api';
 import {
   type Credentials,
   type ListenRefusal,
@@ -9,8 +9,8 @@ import {
   parseAddress,
   type RunningNode,
   retryUnresolved,
-} from 'seedraft/node';
-import type { HideError, StateMachine } from 'seedraft/replica';
+} from '#node';
+import type { HideError, StateMachine } from '#replica';
 import { asClient, leaderAsker } from './ask-leader.ts';
 import { connectionGate } from './connection-gate.ts';
 import type { ApiSetting } from './setting-kinds.ts';

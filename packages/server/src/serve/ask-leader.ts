@@ -2,10 +2,10 @@
  * Sends requests to other members on behalf of a member's own clients, for operations that only the
  * leader can execute. Each is sent once, over the native protocol.
  */
-import { type ConnectOptions, connect, SeedraftError } from 'seedraft/client';
-import type { Credentials } from 'seedraft/node';
-import type { ClientRefusalCode, ClientReply, ClientRequest } from 'seedraft/replica';
-import type { MemberStatus } from 'seedraft/wire';
+import { type ConnectOptions, connect, SeedraftError } from '#client';
+import type { Credentials } from '#node';
+import type { ClientRefusalCode, ClientReply, ClientRequest } from '#replica';
+import type { MemberStatus } from '#wire';
 import { isSameCluster } from '#wire';
 
 /** Error codes that come from the client library instead of the leader. */

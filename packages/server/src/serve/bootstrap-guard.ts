@@ -3,7 +3,7 @@
  * writes under the old name, and their first backup would be the newest.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Start } from 'seedraft/node';
+import type { Start } from '#node';
 import { commandLine } from '#support/shell';
 import { S3Backups } from '../s3/backups.ts';
 import type { Logger } from './log.ts';

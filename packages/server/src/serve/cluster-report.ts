@@ -2,9 +2,9 @@
  * The data of a member's status page: asks every member for its status, and applies the same rules
  * as `seedraft status`.
  */
-import { type Client, connect } from 'seedraft/client';
-import type { Credentials, RunningNode } from 'seedraft/node';
-import { formatAddress, isLoopback, isWildcard, parseAddress } from 'seedraft/node/address';
+import { type Client, connect } from '#client';
+import type { Credentials, RunningNode } from '#node';
+import { formatAddress, isLoopback, isWildcard, parseAddress } from '#node/address';
 import type { ClusterReport, ReportedMember } from '#viewer';
 import {
   advice,

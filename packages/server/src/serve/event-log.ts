@@ -1,5 +1,5 @@
 /** The events of a member as lines of a log. */
-import type { NodeEvent } from 'seedraft/node';
+import type { NodeEvent } from '#node';
 import { sanitizeBlock } from '#support/escape';
 import { withLocalCommands } from '#support/shell';
 import { withOptionNames } from '../option-names.ts';

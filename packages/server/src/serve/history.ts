@@ -2,7 +2,7 @@
  * Keeps a member's metrics of the last minutes, so that its status page also shows the time before
  * it was opened.
  */
-import type { NodeMetrics, RunningNode } from 'seedraft/node';
+import type { NodeMetrics, RunningNode } from '#node';
 import type { Sample } from '#viewer';
 
 const EVERY_MS = 5000;

@@ -1,6 +1,7 @@
 /** The host names under which a member's tokenless HTTP ports on loopback may be called. */
-import { type Address, parseAddress } from 'seedraft/node/address';
+
 import { hostName } from '#api/origin';
+import { type Address, parseAddress } from '#node/address';
 import type { MemberOptions } from '../member-options.ts';
 
 type Addresses = Pick<

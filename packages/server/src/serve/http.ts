@@ -5,8 +5,8 @@
  * like a failure. A separate thread listens (http-thread.ts), and this code answers for the member.
  */
 import { Worker } from 'node:worker_threads';
-import { formatAddress, type NameRetry, type RunningNode, retryUnresolved } from 'seedraft/node';
-import type { BackupMetrics } from 'seedraft/replica';
+import { formatAddress, type NameRetry, type RunningNode, retryUnresolved } from '#node';
+import type { BackupMetrics } from '#replica';
 import { withLocalCommands } from '#support/shell';
 import type { ClusterReport } from '#viewer';
 import { describeLag } from '../lag.ts';

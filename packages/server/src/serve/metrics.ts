@@ -4,10 +4,10 @@
  */
 
 import { Counter, Gauge, Registry } from 'prom-client';
-import type { HistogramSnapshot, NodeMetrics } from 'seedraft/node';
-import type { BackupMetrics, BuiltInStatus, MachineInfo, TableStatus } from 'seedraft/replica';
-import { SWITCHES } from 'seedraft/replica';
-import type { HandlerStatus, MemberStatus } from 'seedraft/wire';
+import type { HistogramSnapshot, NodeMetrics } from '#node';
+import type { BackupMetrics, BuiltInStatus, MachineInfo, TableStatus } from '#replica';
+import { SWITCHES } from '#replica';
+import type { HandlerStatus, MemberStatus } from '#wire';
 
 /** `metrics` is null while the member starts, and `backups` is null if none are scheduled. */
 export async function metricsText(

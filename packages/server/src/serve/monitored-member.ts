@@ -2,8 +2,8 @@
  * A member as the HTTP port shows it: its progress while it starts, and then its view of the
  * cluster.
  */
-import { Credentials, type NodeEvent, type RunningNode } from 'seedraft/node';
-import type { BackupMetrics } from 'seedraft/replica';
+import { Credentials, type NodeEvent, type RunningNode } from '#node';
+import type { BackupMetrics } from '#replica';
 import { withLocalCommands } from '#support/shell';
 import type { ClusterReport, ReportedEvent } from '#viewer';
 import type { ClusterReporter } from './cluster-report.ts';

@@ -14,7 +14,7 @@ import {
   type Start,
   type TlsMaterial,
   validateTls,
-} from 'seedraft/node';
+} from '#node';
 import { UsageError } from '#support/exit-codes';
 import { readInput } from '#support/read-input';
 import { readText } from '#support/read-text';

@@ -1,6 +1,6 @@
 /** Creates the schedule of backups from the settings, without a request to the object store. */
 
-import { isLoopbackHost } from 'seedraft/node/address';
+import { isLoopbackHost } from '#node/address';
 import { UsageError } from '#support/exit-codes';
 import { S3Backups } from '../s3/backups.ts';
 import { S3Bucket } from '../s3/bucket.ts';

@@ -4,7 +4,7 @@
  * An unknown name is an error with a suggestion, so that a misspelt setting never silently leaves
  * the default.
  */
-import type { Address } from 'seedraft/node';
+import type { Address } from '#node';
 import { UsageError } from '#support/exit-codes';
 import { didYouMean } from '#support/nearest-names';
 import { ENCRYPTION_FORM } from '../s3/encryption.ts';

@@ -9,9 +9,9 @@
  * also covers its number in the file, so a lost, repeated or moved record is detected. The chunks
  * together are the bytes of a snapshot as the replica writes it; this code does not interpret them.
  */
-import { allocate, crc32c } from 'seedraft/codec';
-import type { BackupHeader } from 'seedraft/replica';
-import { backupHeaderTuple, field, readBackupHeader } from 'seedraft/wire';
+import { allocate, crc32c } from '#codec';
+import type { BackupHeader } from '#replica';
+import { backupHeaderTuple, field, readBackupHeader } from '#wire';
 import { encodeRecord, openRecord } from '../format/record.ts';
 
 export const BACKUP_MAGIC = 'seedraft backup\n';

@@ -2,9 +2,9 @@
  * Snapshot bytes, in records of at most 256 KiB, whose keys contain snapshot and offset. A snapshot
  * exists only if the chain holds a seal or an install for it; other chunks are garbage.
  */
-import { crc32c, firstFrom } from 'seedraft/codec';
-import type { SnapshotMetadata } from 'seedraft/core';
-import { field } from 'seedraft/wire';
+import { crc32c, firstFrom } from '#codec';
+import type { SnapshotMetadata } from '#core';
+import { field } from '#wire';
 import { isIntact } from './integrity.ts';
 import { chunkKey } from './keys.ts';
 import { encodeRecord, type Opened, openRecord } from './record.ts';

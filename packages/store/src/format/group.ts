@@ -3,10 +3,10 @@
  * state, entries and snapshots are stored only here. Each group contains the hash of the previous
  * one, so the newest group of an unbroken chain defines the state of the member.
  */
-import type { Digest } from 'seedraft/codec';
-import { crc32c, hash64, putBytes, putList, putNumber, putText, putValue } from 'seedraft/codec';
-import type { Entry, HardState, Index, SnapshotMetadata } from 'seedraft/core';
-import { field, shape } from 'seedraft/wire';
+import type { Digest } from '#codec';
+import { crc32c, hash64, putBytes, putList, putNumber, putText, putValue } from '#codec';
+import type { Entry, HardState, Index, SnapshotMetadata } from '#core';
+import { field, shape } from '#wire';
 import type { Put } from './engine.ts';
 import { isIntact } from './integrity.ts';
 import { groupKey } from './keys.ts';

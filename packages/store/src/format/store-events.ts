@@ -1,5 +1,5 @@
-import type { Entry, Index } from 'seedraft/core';
-import type { Row } from 'seedraft/replica';
+import type { Entry, Index } from '#core';
+import type { Row } from '#replica';
 
 /**
  * Events of a store, each reported when it becomes true. The driver calls the method of the replica

@@ -9,9 +9,9 @@
  * With only one copy, a single misdirected write could roll back both the marker and the log
  * unnoticed.
  */
-import { allocate, type Digest, putList, putNumber, putText } from 'seedraft/codec';
-import type { HardState, Index } from 'seedraft/core';
-import { field } from 'seedraft/wire';
+import { allocate, type Digest, putList, putNumber, putText } from '#codec';
+import type { HardState, Index } from '#core';
+import { field } from '#wire';
 import { encodeRecordBy, type Opened, openRecord } from './record.ts';
 
 /** Disks write at least this much at once. */
@@ -46,8 +46,6 @@ export type OpenedSlot =
   | {
       readonly status: 'intact';
       readonly tailMarker: TailMarker;
-      /** @deprecated Use `tailMarker`. */
-      readonly witness: TailMarker;
     }
   | Exclude<Opened, { status: 'intact' }>;
 
@@ -94,5 +92,5 @@ export function openTailMarker(slot: Uint8Array): OpenedSlot {
   });
   if (marker === null)
     return { status: 'damaged', reason: 'does not have the shape of a tail marker' };
-  return { status: 'intact', tailMarker: marker, witness: marker };
+  return { status: 'intact', tailMarker: marker };
 }

@@ -17,7 +17,7 @@ import {
 } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { allocate, firstFrom } from 'seedraft/codec';
+import { allocate, firstFrom } from '#codec';
 import { READ_ATTEMPTS } from '../leveldb-reader/directory.ts';
 import { coalesceReads } from '../rows/coalesce-reads.ts';
 import { lengthOfWhole, type Place } from '../rows/sealed-row.ts';

@@ -2,7 +2,7 @@
  * Creates a data directory: a join request, or a member. It needs an explicit call and exclusive
  * access, and leaves either a complete directory or none.
  */
-import type { Configuration } from 'seedraft/core';
+import type { Configuration } from '#core';
 import { createDirectory as layOutNew } from '../log/fresh.ts';
 import { exclusively } from './exclusive.ts';
 import { DurableFiles } from './files.ts';

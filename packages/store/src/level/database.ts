@@ -4,7 +4,7 @@
  * write is synced. Errors are converted to codes here.
  */
 import type { ClassicLevel, DatabaseOptions, Iterator, IteratorOptions } from 'classic-level';
-import { offHeap } from 'seedraft/codec';
+import { offHeap } from '#codec';
 import type { Batch, WriteFailure } from '../format/engine.ts';
 import type { Page } from '../rows/rows.ts';
 import { codeOf } from './refusal.ts';

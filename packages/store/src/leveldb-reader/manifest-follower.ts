@@ -1,5 +1,5 @@
 /** Follows the MANIFEST of a database that may be open, and reads each of its edits only once. */
-import { utf8Decode } from 'seedraft/codec';
+import { utf8Decode } from '#codec';
 import { type Directory, readExtent } from './directory.ts';
 import { LOG_BLOCK_BYTES } from './log-format.ts';
 import { readLog } from './log-reader.ts';

@@ -11,7 +11,7 @@
  * Memory: the live logs, one table at a time, and for each key the position of its newest value.
  * Values in tables are read when they are used.
  */
-import { utf8Decode } from 'seedraft/codec';
+import { utf8Decode } from '#codec';
 import type { Defect, FoundRecord, Place, Scan, SlotCopies } from '../format/engine.ts';
 import { SLOT_BYTES, SLOT_OFFSETS, TAIL_MARKER_FILE } from '../format/tail-marker.ts';
 import { type Directory, type FileContents, readWhole } from './directory.ts';

@@ -7,7 +7,7 @@
  *
  * It merges all tables in one pass, in which the versions of a key come in LevelDB's order.
  */
-import { copyInto } from 'seedraft/codec';
+import { copyInto } from '#codec';
 import { textOfKey } from '../format/keys.ts';
 import type { Directory } from './directory.ts';
 import { DamagedTable, RunCursor } from './run-cursor.ts';

@@ -9,9 +9,9 @@
  * Invariants: no completion before the tail marker is updated; completions in the order of the
  * calls; nothing is deleted before its replacement is durable.
  */
-import { crc32c } from 'seedraft/codec';
-import type { Configuration, HardState, Index, Persist, SnapshotMetadata } from 'seedraft/core';
-import type { Store } from 'seedraft/replica';
+import { crc32c } from '#codec';
+import type { Configuration, HardState, Index, Persist, SnapshotMetadata } from '#core';
+import type { Store } from '#replica';
 import type { Base } from '../format/base.ts';
 import { ChunkIndex, MAX_CHUNK_BYTES } from '../format/chunk.ts';
 import type { Engine, WriteFailure } from '../format/engine.ts';
@@ -311,21 +311,6 @@ export class MemberStore implements Store {
     this.#broken = code;
     const unreported = this.#awaitingMarker.splice(0).flatMap((pending) => pending.operations);
     this.#fail([...unreported, ...this.#queue.splice(0)], code);
-  }
-
-  /** @deprecated Use `tailMarkerWritten`. */
-  witnessWritten(token: number): void {
-    this.tailMarkerWritten(token);
-  }
-
-  /** @deprecated Use `tailMarkerFailed`. */
-  witnessFailed(token: number, code: WriteFailure): void {
-    this.tailMarkerFailed(token, code);
-  }
-
-  /** @deprecated Use `isTailMarkerSynced`. */
-  get isWitnessSynced(): boolean {
-    return this.isTailMarkerSynced;
   }
 
   valueRead(token: number, value: Uint8Array | null): void {

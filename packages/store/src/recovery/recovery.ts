@@ -14,8 +14,8 @@
  * unreadable slot may have been the newer one; then the directory counts as intact only if it shows
  * no other damage.
  */
-import type { Configuration, SnapshotMetadata } from 'seedraft/core';
-import type { RecoveredMember } from 'seedraft/replica';
+import type { Configuration, SnapshotMetadata } from '#core';
+import type { RecoveredMember } from '#replica';
 import type { Base } from '../format/base.ts';
 import { ChunkIndex } from '../format/chunk.ts';
 import { describeDefect, type FoundRecord, type Place, type Scan } from '../format/engine.ts';
@@ -46,8 +46,6 @@ export type Verdict =
        * lost, or a slot may be unreadable.
        */
       readonly tailMarker: SlotWrite | null;
-      /** @deprecated Use `tailMarker`. */
-      readonly witness: SlotWrite | null;
     }
   | {
       readonly outcome: 'repairable';
@@ -59,8 +57,6 @@ export type Verdict =
       readonly rewrite: FreshDirectory | null;
       readonly cut: Place | null;
       readonly tailMarker: SlotWrite | null;
-      /** @deprecated Use `tailMarker`. */
-      readonly witness: SlotWrite | null;
     }
   /** `configuration`: the newest that is known, to tell a successor where the others are. */
   | {
@@ -206,7 +202,6 @@ class Recovery {
         rewrite,
         cut: null,
         tailMarker: null,
-        witness: null,
       };
     }
 
@@ -219,7 +214,6 @@ class Recovery {
       rewrite: null,
       cut: this.#scan.cut,
       tailMarker: markerWrite,
-      witness: markerWrite,
     };
     if (repairUntil === 0) return { outcome: 'intact', ...unchanged };
     const sentence = `an earlier repair up to entry ${repairUntil} was interrupted and continues`;
@@ -288,7 +282,6 @@ class Recovery {
       rewrite,
       cut: null,
       tailMarker: null,
-      witness: null,
     };
   }
 

@@ -6,9 +6,9 @@
  * An entry that is intact in no directory is replaced by a no-op, so that all later entries keep
  * their index.
  */
-import { crc32c } from 'seedraft/codec';
-import type { Configuration, Entry, HardState, Index, SnapshotMetadata } from 'seedraft/core';
-import { MIN_JUMP, type RecoveredMember } from 'seedraft/replica';
+import { crc32c } from '#codec';
+import type { Configuration, Entry, HardState, Index, SnapshotMetadata } from '#core';
+import { MIN_JUMP, type RecoveredMember } from '#replica';
 import { ChunkIndex } from '../format/chunk.ts';
 import type { Put, Scan } from '../format/engine.ts';
 import { Collection } from './collect.ts';

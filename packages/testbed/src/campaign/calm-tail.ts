@@ -2,12 +2,12 @@
 import {
   type FaultPlan,
   faultNamed,
+  formatDuration,
   type Plan,
   type PlanOptions,
   type Scenario,
   scenarioToPlan,
-} from 'seedraft/sim';
-import { formatDuration } from '#simulator';
+} from '#simulator';
 
 const SECOND = 1_000_000;
 /**

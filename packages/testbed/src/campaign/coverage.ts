@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { type Profiler, Session } from 'node:inspector';
-import type { RunResult } from 'seedraft/sim';
+import type { RunResult } from '#simulator';
 
 /** Coverage as a step function: `levels[i]` applies from `places[i]` to the next place. */
 export interface Coverage {

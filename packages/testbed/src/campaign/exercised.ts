@@ -1,6 +1,6 @@
 /** Extracts from a run's result the counts that untested.ts sums over the campaign. */
 
-import type { KnownFinding, Plan, RunResult, Scenario } from 'seedraft/sim';
+import type { KnownFinding, Plan, RunResult, Scenario } from '#simulator';
 import { knownEntryOf, writtenFaultsOf } from '#simulator';
 import { countsByName, type Tried } from './tried.ts';
 import {

@@ -2,8 +2,7 @@
  * Precomputes the data that the campaign driver needs from the simulator, so that the driver does
  * not have to load the simulator.
  */
-import { scenarioToPlan } from 'seedraft/sim';
-import { hasSearch } from '#simulator';
+import { hasSearch, scenarioToPlan } from '#simulator';
 import { planOptions } from '../config/define.ts';
 import { runBundle } from '../config/load.ts';
 import { loadScenario } from '../scenarios.ts';

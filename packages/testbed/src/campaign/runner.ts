@@ -6,6 +6,8 @@
 import {
   type Divergence,
   firstDivergence,
+  NO_SUCCESS,
+  notingSharedState,
   type Plan,
   type PlanOptions,
   planOptionsOf,
@@ -14,10 +16,6 @@ import {
   run,
   type Scenario,
   scenarioToPlan,
-} from 'seedraft/sim';
-import {
-  NO_SUCCESS,
-  notingSharedState,
   searchPlan,
   WARM_UP,
   withCalls,

@@ -5,15 +5,18 @@
  * shrunk.
  */
 import {
+  fitsLog,
+  Pace,
   type Plan,
   planOptionsOf,
   Randomness,
   run,
   type Scenario,
   scenarioToPlan,
+  soloSeeds,
   type UserSystem,
-} from 'seedraft/sim';
-import { fitsLog, Pace, soloSeeds, WorkloadDraw } from '#simulator';
+  WorkloadDraw,
+} from '#simulator';
 import { runAlone, type SoloStep } from '../machine/replayed/run-alone.ts';
 import { loadScenario } from '../scenarios.ts';
 import { within } from '../testing/within.ts';

@@ -3,7 +3,7 @@
  * tallies of two shards add up to that of both. This includes the campaign hash, a sum modulo 2^64
  * of the hashes of all units. It detects accidental differences, not forgery.
  */
-import { hash64, hexOf } from 'seedraft/codec';
+import { hash64, hexOf } from '#codec';
 import type { OperationOutcomes } from '#simulator';
 import { OutcomeSums } from '#simulator/results';
 import { type Tolerated, ToleratedSums, toleratedIn } from './tolerated.ts';

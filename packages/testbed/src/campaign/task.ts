@@ -1,6 +1,5 @@
 /** The data that workers receive: the campaign once, then one task after another. */
-import type { KnownFinding, Scenario } from 'seedraft/sim';
-import type { OwnOperations } from '#simulator';
+import type { KnownFinding, OwnOperations, Scenario } from '#simulator';
 import type { Bundle } from '#support/bundle';
 import type { UnitResult } from './unit.ts';
 

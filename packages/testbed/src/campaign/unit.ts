@@ -4,8 +4,7 @@
  * or in many shards.
  */
 
-import type { Divergence, RunResult } from 'seedraft/sim';
-import type { KnownCrash } from '#simulator';
+import type { Divergence, KnownCrash, RunResult } from '#simulator';
 import { identityText } from '#simulator/results';
 import type { Coverage } from './coverage.ts';
 import type { CampaignWork } from './task.ts';

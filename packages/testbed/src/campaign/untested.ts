@@ -5,8 +5,7 @@
  * and a part is untested if its sum is zero.
  */
 
-import type { RunResult } from 'seedraft/sim';
-import type { HandlerCount, MissedFault, SearchDepth } from '#simulator';
+import type { HandlerCount, MissedFault, RunResult, SearchDepth } from '#simulator';
 import { formatDuration } from '#simulator/results';
 import { sumOfTried, type Tried } from './tried.ts';
 

@@ -13,7 +13,7 @@ import {
   type RunOptions,
   VACUITY_RUNS,
   vacuityGaps,
-} from 'seedraft/sim';
+} from '#simulator';
 import { type CampaignTally, knownRuns } from './tally.ts';
 
 export interface Vacuity {

@@ -3,9 +3,10 @@
  * (the same one that members run) with its workload and model, a protocol, or programs.
  */
 
-import type { Model } from 'seedraft/check';
 import type { ProgramsConfig } from 'seedraft/programs';
-import type { StateMachine } from 'seedraft/replica';
+import type { Model } from '#check';
+import { isMachineDefinition } from '#machine';
+import type { StateMachine } from '#replica';
 import {
   type FindingIdentity,
   type KnownFinding,
@@ -13,16 +14,17 @@ import {
   type Protocol,
   planOptionsOf,
   type RunOptions,
+  rosterOf,
   type ScenarioInput,
   type SimulatedPrograms,
+  seeking,
+  sizesOf,
   type UserClient,
   type UserDraw,
   type UserOperation,
   type UserSystem,
   validateProtocol,
-} from 'seedraft/sim';
-import { isMachineDefinition } from '#machine';
-import { rosterOf, seeking, sizesOf } from '#simulator';
+} from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
 import { definedSystem } from '../machine/system.ts';

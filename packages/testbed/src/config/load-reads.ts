@@ -4,27 +4,25 @@
  */
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
-import { encode } from 'seedraft/codec';
-import type { StateMachine } from 'seedraft/replica';
-import {
-  defineScenario,
-  expandSeed,
-  Randomness,
-  scenarioToPlan,
-  type UserSystem,
-} from 'seedraft/sim';
+import { encode } from '#codec';
+import type { StateMachine } from '#replica';
 import {
   callerOf,
   current,
   type Directories,
+  defineScenario,
+  expandSeed,
   HOST_ADVICE,
   HOSTS,
   type Host,
   type HostUse,
   isFromNode,
   keepingOpen,
+  Randomness,
+  scenarioToPlan,
   setHostTraps,
   snapshotOf,
+  type UserSystem,
   WorkloadDraw,
 } from '#simulator';
 import { userPositionOf } from '#support/import-bundle';

@@ -5,8 +5,7 @@
 
 import { fileURLToPath } from 'node:url';
 import type { ProgramsConfig } from 'seedraft/programs';
-import { type SimulatedPrograms, setTraps, type UserSystem } from 'seedraft/sim';
-import { HOSTS, type Host } from '#simulator';
+import { HOSTS, type Host, type SimulatedPrograms, setTraps, type UserSystem } from '#simulator';
 import type { Bundle } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import { importDefault } from '#support/import-bundle';

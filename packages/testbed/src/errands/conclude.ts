@@ -1,7 +1,7 @@
 /** Judges a campaign of `fuzz` that has ended, and formats its report. */
 
 import { isMainThread } from 'node:worker_threads';
-import { vacuityGaps } from 'seedraft/sim';
+import { vacuityGaps } from '#simulator';
 import { EXIT } from '#support/exit-codes';
 import type { CampaignResult } from '../campaign/campaign.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';

@@ -7,8 +7,9 @@ import {
   type RunOptions,
   type RunResult,
   scenarioToPlan,
-} from 'seedraft/sim';
-import { withCalls, withFound } from '#simulator';
+  withCalls,
+  withFound,
+} from '#simulator';
 import { commandLine, shownPath } from '#support/shell';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import type { ScenarioSource } from '../campaign/task.ts';

@@ -1,7 +1,7 @@
 /** Loads the config and the scenarios of `fuzz`, and summarises them for the main thread. */
 
 import { isMainThread } from 'node:worker_threads';
-import type { Expected, KnownFinding, Scenario } from 'seedraft/sim';
+import type { Expected, KnownFinding, Scenario } from '#simulator';
 import { isFullyRandom } from '#simulator';
 import { calmTailNote } from '../campaign/calm-tail.ts';
 import type { ScenarioSource } from '../campaign/task.ts';

@@ -1,5 +1,5 @@
 /** Moves the keys of operations to where the model expects them. */
-import { hasKeys, joinKeys, mayHaveKeys, type Operation, splitKeys } from 'seedraft/check';
+import { hasKeys, joinKeys, mayHaveKeys, type Operation, splitKeys } from '#check';
 import { UsageError } from '#support/exit-codes';
 import type { ModelChoice } from './models.ts';
 

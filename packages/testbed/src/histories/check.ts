@@ -10,7 +10,7 @@ import {
   type Operation,
   partitionOf,
   type Verdict,
-} from 'seedraft/check';
+} from '#check';
 import { UsageError } from '#support/exit-codes';
 import { arrange } from './arrange.ts';
 import { modelWithInitial } from './initial-state.ts';

@@ -9,7 +9,7 @@ import {
   type Model,
   type Operation,
   partitionOf,
-} from 'seedraft/check';
+} from '#check';
 import type { ModelChoice } from './models.ts';
 
 const MAX_CANDIDATES = 24;

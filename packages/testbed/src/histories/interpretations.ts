@@ -2,7 +2,7 @@
  * Searches for other interpretations under which an illegal history is legal, so that a wrong
  * assumption about the file is not mistaken for a violation.
  */
-import { checkLinearizability, mayHaveKeys, type Operation } from 'seedraft/check';
+import { checkLinearizability, mayHaveKeys, type Operation } from '#check';
 import { shellWord } from '#support/shell';
 import { arrange } from './arrange.ts';
 import type { Assumptions } from './check.ts';

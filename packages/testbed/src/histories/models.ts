@@ -13,7 +13,7 @@ import {
   register,
   ring,
   set,
-} from 'seedraft/check';
+} from '#check';
 import { bundleToImport } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 

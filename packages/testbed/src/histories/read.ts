@@ -1,5 +1,5 @@
 /** Reads and parses a history file. */
-import { type ParsedOperations, parseOperations } from 'seedraft/check';
+import { type ParsedOperations, parseOperations } from '#check';
 import { UsageError } from '#support/exit-codes';
 import { readText } from '#support/read-text';
 import { foreignFormat } from './foreign-formats.ts';

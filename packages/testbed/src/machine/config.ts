@@ -1,9 +1,7 @@
 /**
  * The config of a machine of `defineMachine`. Its workload and model are typed by the definition.
  */
-import type { Model } from 'seedraft/check';
-import type { ReadMode } from 'seedraft/replica';
-import type { KnownFinding, ScenarioInput, UserDraw } from 'seedraft/sim';
+import type { Model } from '#check';
 import type {
   HandlerContext,
   Input,
@@ -15,6 +13,8 @@ import type {
   Table,
   Timer,
 } from '#machine';
+import type { ReadMode } from '#replica';
+import type { KnownFinding, ScenarioInput, UserDraw } from '#simulator';
 
 // biome-ignore lint/suspicious/noExplicitAny: no other type admits every instance of a generic one.
 type Any = any;

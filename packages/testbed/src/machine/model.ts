@@ -3,7 +3,7 @@
  * JSON form, and the cluster time at which the operation took effect.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { Model, Operation } from 'seedraft/check';
+import type { Model, Operation } from '#check';
 import {
   DefinedMachine,
   decodeAnswer,

@@ -1,5 +1,5 @@
 /** A step of a machine, and its outcome. */
-import type { Digest } from 'seedraft/codec';
+import type { Digest } from '#codec';
 import {
   type Answer,
   type DefinedMachine,

@@ -1,6 +1,7 @@
 /** Builds the simulator's `UserSystem` from the config of a machine made by `defineMachine`. */
-import type { UserSystem } from 'seedraft/sim';
+
 import { isMachineDefinition, type Spec } from '#machine';
+import type { UserSystem } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import { Checker } from './checks/checker.ts';

@@ -3,8 +3,8 @@
  * calls. If a search finds a failure, its calls are shrunk, and the result of replaying them is
  * returned.
  */
-import { Hash64 } from 'seedraft/codec';
-import type { FindingIdentity, Plan, Recorded, RunOptions, RunResult } from 'seedraft/sim';
+import { Hash64 } from '#codec';
+import type { FindingIdentity, Plan, Recorded, RunOptions, RunResult } from '#simulator';
 import {
   ChoiceLog,
   EventKind,

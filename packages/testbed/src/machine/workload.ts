@@ -3,8 +3,6 @@
  * upgraded they send only what the earlier version understands, as a careful operator ensures.
  */
 
-import type { ReadMode } from 'seedraft/replica';
-import type { UserClient, UserDraw, UserOperation } from 'seedraft/sim';
 import {
   type Call,
   decodeAnswer,
@@ -16,6 +14,8 @@ import {
   Rejection,
   type Spec,
 } from '#machine';
+import type { ReadMode } from '#replica';
+import type { UserClient, UserDraw, UserOperation } from '#simulator';
 import { askInMix, isRecord, shown, UserMistake } from '#simulator';
 import {
   Callers,

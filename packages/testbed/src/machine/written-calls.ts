@@ -3,8 +3,9 @@
  * since. A call that a fix has made impossible is skipped with a note. One that no longer fits the
  * definition fails the run, since it would pass without testing anything.
  */
-import type { UserClient } from 'seedraft/sim';
+
 import { fromJson, mayCall, parseInput, type Spec } from '#machine';
+import type { UserClient } from '#simulator';
 import {
   type CheckedRun,
   type RunSetting,

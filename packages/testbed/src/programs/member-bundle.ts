@@ -97,7 +97,7 @@ export async function bundleMember(
     entryPoints: [],
     stdin: { contents, resolveDir: path.dirname(main) },
     external: ['classic-level', 'wasmoon-lua5.1', '@aws-sdk/client-s3'],
-    // `seedraft/api` recognises a definition by its class. If the simulated machines shared that
+    // `#api` recognises a definition by its class. If the simulated machines shared that
     // module, it would have one copy of the class, and the extra files bundled here (`additions`)
     // would have another.
     sharesApi: additions === undefined,

@@ -6,6 +6,7 @@ import { appendFileSync } from 'node:fs';
 import path from 'node:path';
 import { isMainThread } from 'node:worker_threads';
 import type { ProgramsConfig } from 'seedraft/programs';
+import { impossibleFaults, machinesOf } from '#programs/config';
 import type {
   Plan,
   PlayOptions,

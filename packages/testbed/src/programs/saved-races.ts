@@ -2,7 +2,7 @@
  * Saves a finding of a search for races in a run folder. Its run is the search up to the end of its
  * race, so nothing has to run again.
  */
-import type { Plan, RaceFinding, RunResult } from 'seedraft/sim';
+import type { Plan, RaceFinding, RunResult } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';
 import type { ActiveConfig } from '../config/load.ts';

@@ -2,7 +2,7 @@
  * Detects failures that occur only when TCP splits a write into two reads, which is rare on a
  * developer's loopback interface.
  */
-import type { Plan, Recorded, RunResult } from 'seedraft/sim';
+import type { Plan, Recorded, RunResult } from '#simulator';
 import { isSameFinding, withoutSplitWrites } from '#simulator';
 
 const ADVICE =

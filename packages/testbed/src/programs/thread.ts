@@ -6,7 +6,6 @@ import { performance } from 'node:perf_hooks';
 import { fileURLToPath } from 'node:url';
 import { type MessagePort, workerData } from 'node:worker_threads';
 import type { ProgramsConfig } from 'seedraft/programs';
-import type { RaceFinding, RecordedEvent, RunResult } from 'seedraft/sim';
 import {
   drive,
   MEMBER,
@@ -22,6 +21,7 @@ import {
   ServerError,
   withAddonsSummarized,
 } from '#programs';
+import type { RaceFinding, RecordedEvent, RunResult } from '#simulator';
 import { identityText, Run, rangeOf } from '#simulator';
 import type { Attached } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';

@@ -1,5 +1,5 @@
 /** Messages to and from the thread in which programs run. */
-import type { Observer, Plan, PlayOptions, RaceFinding, Recording, RunResult } from 'seedraft/sim';
+import type { Observer, Plan, PlayOptions, RaceFinding, Recording, RunResult } from '#simulator';
 import type { Bundle } from '#support/bundle';
 
 export interface Work {

@@ -10,8 +10,8 @@ import {
   type RunResult,
   record,
   relevantPast,
-} from 'seedraft/sim';
-import { withFound } from '#simulator';
+  withFound,
+} from '#simulator';
 import type { ReportedRun } from '#viewer';
 import { recordedRule } from '../rules.ts';
 

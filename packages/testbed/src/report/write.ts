@@ -1,7 +1,7 @@
 /** Writes report.html, for `report`, and automatically for short failures. */
 
 import path from 'node:path';
-import type { RunOptions } from 'seedraft/sim';
+import type { RunOptions } from '#simulator';
 import { buildIdentity } from '#support/build-identity';
 import { UsageError } from '#support/exit-codes';
 import { replaceFile } from '#support/replace-file';

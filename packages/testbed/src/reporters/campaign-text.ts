@@ -1,8 +1,7 @@
 /** The text that `fuzz` prints: progress, then each distinct failure, and the verdict. */
 
 import pc from 'picocolors';
-import { VACUITY_RUNS } from 'seedraft/sim';
-import { identityText, isSoloSeed } from '#simulator';
+import { identityText, isSoloSeed, VACUITY_RUNS } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { EXIT } from '#support/exit-codes';
 import { shellWord } from '#support/shell';

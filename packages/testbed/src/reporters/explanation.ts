@@ -14,7 +14,7 @@ import {
   thinned,
   type Waiting,
   whoWaits,
-} from 'seedraft/sim';
+} from '#simulator';
 import { sanitize, sanitizeLine } from '#support/escape';
 import { maskedValue } from '#support/secrets/masked';
 import { checkJson, recordedRule } from '../rules.ts';

@@ -10,7 +10,7 @@ import {
   explainCounterexample,
   type Found,
   formatStep,
-} from 'seedraft/sim';
+} from '#simulator';
 import { brokenRule, checkJson } from '../rules.ts';
 import { number } from './layout.ts';
 

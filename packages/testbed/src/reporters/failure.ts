@@ -4,8 +4,7 @@
  */
 
 import pc from 'picocolors';
-import type { Diagnosis, Divergence } from 'seedraft/sim';
-import type { OperationOutcomes } from '#simulator';
+import type { Diagnosis, Divergence, OperationOutcomes } from '#simulator';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
 import { shellWord } from '#support/shell';
 import { isFinding } from '../campaign/unit.ts';

@@ -1,6 +1,6 @@
 /** Output about known findings: how to list a finding as known, and which have occurred. */
 import pc from 'picocolors';
-import type { FindingIdentity, KnownFinding, RunResult } from 'seedraft/sim';
+import type { FindingIdentity, KnownFinding, RunResult } from '#simulator';
 import { entryFor, identityText, isKnownByFormerName, knownEntryOf } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { type Tolerated, withKnown } from '../campaign/tolerated.ts';

@@ -1,7 +1,6 @@
 /** How the operations of programs ended, and what was not simulated. */
 import pc from 'picocolors';
-import type { RunResult } from 'seedraft/sim';
-import type { OperationOutcomes } from '#simulator';
+import type { OperationOutcomes, RunResult } from '#simulator';
 import { CLASS_COUNTS } from '#simulator/results';
 import { sanitizeLine } from '#support/escape';
 import { number, plural } from './layout.ts';

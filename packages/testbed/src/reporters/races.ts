@@ -1,6 +1,6 @@
 /** Describes the findings of a search for races, and what it has tried. */
 import pc from 'picocolors';
-import type { RaceFinding, RaceKind, RaceReport, RaceStatement } from 'seedraft/sim';
+import type { RaceFinding, RaceKind, RaceReport, RaceStatement } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { plural, terminalWidth, widthOf, wrap } from './layout.ts';
 

@@ -9,7 +9,7 @@ import {
   type RunResult,
   run,
   type WorldView,
-} from 'seedraft/sim';
+} from '#simulator';
 
 const MAX_LINES = 14;
 

@@ -1,7 +1,7 @@
 /** The output of `run` and `replay`. */
 
 import pc from 'picocolors';
-import type { Plan, RunResult } from 'seedraft/sim';
+import type { Plan, RunResult } from '#simulator';
 import { seriesSeed } from '#simulator';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
 import { shellWord } from '#support/shell';

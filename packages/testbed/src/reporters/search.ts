@@ -1,8 +1,7 @@
 /** What is printed about the search without a cluster: its depth, and the test of a finding. */
 import path from 'node:path';
 import pc from 'picocolors';
-import type { Diagnosis } from 'seedraft/sim';
-import type { HandlerCount } from '#simulator';
+import type { Diagnosis, HandlerCount } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import type { Exercised } from '../campaign/untested.ts';
 import { quoted } from '../machine/findings/source.ts';

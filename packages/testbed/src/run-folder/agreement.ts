@@ -1,5 +1,5 @@
 /** Compares a replay with its run folder. */
-import type { Protocol, RunOptions, RunResult } from 'seedraft/sim';
+import type { Protocol, RunOptions, RunResult } from '#simulator';
 import { describeEvent } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import type { RunFolder } from './read.ts';

@@ -4,7 +4,7 @@
  * same plan. So no separate schema of plans is needed that could become outdated.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { formatPath, type Plan, planToScenario, readScenario, scenarioToPlan } from 'seedraft/sim';
+import { formatPath, type Plan, planToScenario, readScenario, scenarioToPlan } from '#simulator';
 
 export type PlanFile =
   | { readonly ok: true; readonly plan: Plan }

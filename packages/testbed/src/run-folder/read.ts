@@ -5,7 +5,7 @@
 
 import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { isUsersSystem, type Plan, type RunResult } from 'seedraft/sim';
+import { isUsersSystem, type Plan, type RunResult } from '#simulator';
 import { buildIdentity } from '#support/build-identity';
 import type { Bundle } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';

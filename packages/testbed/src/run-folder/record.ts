@@ -6,7 +6,7 @@
  * files do not match it, is incomplete, and is refused.
  */
 import { createHash } from 'node:crypto';
-import type { FindingIdentity, RunResult } from 'seedraft/sim';
+import type { FindingIdentity, RunResult } from '#simulator';
 import type { BuildIdentity } from '#support/build-identity';
 
 export const RUN_FOLDER_FORMAT = 1;

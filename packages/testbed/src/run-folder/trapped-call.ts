@@ -3,7 +3,7 @@
  * and random numbers before it loads a config, but a test has loaded its imports before it calls
  * seedraft. So a library that stores such a function when it loads escapes the traps in a test.
  */
-import type { RunResult } from 'seedraft/sim';
+import type { RunResult } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 
 /** Returns null unless the run of the config in `file` ended at a trapped function. */

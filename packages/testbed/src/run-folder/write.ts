@@ -2,9 +2,8 @@
 
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { printHistory } from 'seedraft/check';
-import { isUsersSystem, type Plan, type RunResult } from 'seedraft/sim';
-import { withFound } from '#simulator';
+import { printHistory } from '#check';
+import { isUsersSystem, type Plan, type RunResult, withFound } from '#simulator';
 import { buildIdentity } from '#support/build-identity';
 import type { Bundle } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';

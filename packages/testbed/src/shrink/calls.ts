@@ -5,16 +5,19 @@
  */
 import {
   type ClientOperation,
+  ddmin,
   defineScenario,
   type Failure,
+  isFailure,
   type Plan,
+  type PlannedCall,
   planOptionsOf,
   run,
   type SameFailure,
   scenarioToPlan,
   type UserSystem,
-} from 'seedraft/sim';
-import { ddmin, isFailure, type PlannedCall, type WrittenCall } from '#simulator';
+  type WrittenCall,
+} from '#simulator';
 import { sentFromJson } from '../machine/view.ts';
 import { EMPTY_READ } from '../machine/workload.ts';
 

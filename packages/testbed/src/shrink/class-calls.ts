@@ -5,24 +5,22 @@
  * cluster.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { checkClaimedOrder, type Operation } from 'seedraft/check';
+import { checkClaimedOrder, type Operation } from '#check';
 import {
+  asHandler,
+  ddmin,
   defineScenario,
+  exceptionOf,
   type Failure,
   type Plan,
   planOptionsOf,
   Randomness,
+  runUserCode,
   type ShrinkBudget,
   sameFailureAs,
   scenarioToPlan,
   type UserOperation,
   type UserSystem,
-} from 'seedraft/sim';
-import {
-  asHandler,
-  ddmin,
-  exceptionOf,
-  runUserCode,
   WorkloadDraw,
   type WrittenCall,
   withHandlerLogs,

@@ -8,8 +8,8 @@ import {
   planToBriefScenario,
   type RunOptions,
   type ScenarioInput,
-} from 'seedraft/sim';
-import { withNames } from '#simulator';
+  withNames,
+} from '#simulator';
 
 /** Returns the plan's options. A plan for the built-in system ignores the current config. */
 export function planOptionsFor({ workload }: Plan, own: RunOptions['own']): PlanOptions {

@@ -3,8 +3,11 @@
  * seed does, so the regression test needs enough seeds to hit the bug again.
  */
 import {
+  derived,
   type Failure,
   type FindingIdentity,
+  identityText,
+  isFailure,
   type Plan,
   type PlanOptions,
   planOptionsOf,
@@ -14,8 +17,7 @@ import {
   type ScenarioInput,
   scenarioToPlan,
   startOf,
-} from 'seedraft/sim';
-import { derived, identityText, isFailure } from '#simulator';
+} from '#simulator';
 import { membersOf, planOptionsFor, scenarioOf } from './scenario.ts';
 
 /** A scenario, and how many of its seeds from 1 to `tried` reproduced the failure. */

@@ -4,8 +4,8 @@
  * terminated wherever it is when the search has to end.
  */
 import { Worker } from 'node:worker_threads';
-import { failureOf, type RunResult, type ShrinkProgress, startOf } from 'seedraft/sim';
-import { timerDelay } from 'seedraft/wire';
+import { timerDelay } from '#codec';
+import { failureOf, type RunResult, type ShrinkProgress, startOf } from '#simulator';
 import type { Smallest } from './shrink-run.ts';
 import type { ShrinkMessage, ShrinkWork } from './work.ts';
 

@@ -1,5 +1,5 @@
 /** Messages to and from the thread that shrinks. */
-import type { Failure, Plan, ShrinkProgress } from 'seedraft/sim';
+import type { Failure, Plan, ShrinkProgress } from '#simulator';
 import type { Bundle } from '#support/bundle';
 import type { Smallest } from './shrink-run.ts';
 

@@ -1,6 +1,6 @@
 /** `fuzz --learn`: a learner for each scenario, and the file that they keep up to date. */
 import { existsSync, statSync } from 'node:fs';
-import type { PlanOptions } from 'seedraft/sim';
+import type { PlanOptions } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { writeProblem } from '#support/write-problem';
 import type { Guide } from '../campaign/campaign.ts';

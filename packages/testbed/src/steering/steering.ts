@@ -3,7 +3,7 @@
  * the file and the unit's number.
  */
 import { existsSync } from 'node:fs';
-import type { PlanOptions } from 'seedraft/sim';
+import type { PlanOptions } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import type { Guide } from '../campaign/campaign.ts';
 import type { CampaignWork } from '../campaign/task.ts';

@@ -3,8 +3,14 @@
  * fewer members, no clock skew and a reliable network.
  */
 import * as fc from 'fast-check';
-import { type Protocol, type ScenarioInput, validateProtocol } from 'seedraft/sim';
-import { classesFor, maxDriftOf, sizesOf } from '#simulator';
+import {
+  classesFor,
+  maxDriftOf,
+  type Protocol,
+  type ScenarioInput,
+  sizesOf,
+  validateProtocol,
+} from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { type Config, configOf } from '../config/define.ts';
 import type { AnyDefinition } from '../machine/config.ts';

@@ -1,17 +1,15 @@
 /** Runs a regression test that `seedraft shrink` has generated, and checks that the bug is gone. */
 import {
   defineScenario,
-  type FindingIdentity,
-  type RunResult,
-  type ScenarioInput,
-  scenarioToPlan,
-} from 'seedraft/sim';
-import {
   entryFor,
+  type FindingIdentity,
   identityText,
   isSameFinding,
   knownEntryOf,
   parseProtocolStep,
+  type RunResult,
+  type ScenarioInput,
+  scenarioToPlan,
   UNSENT,
 } from '#simulator';
 import { sanitizeLine } from '#support/escape';

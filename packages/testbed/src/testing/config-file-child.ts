@@ -50,7 +50,7 @@ async function tryFile(file: string, wanted: Wanted): Promise<SearchResult | nul
     return null;
   // Import the simulator lazily. If the test defines its config inline, often no file gets past the
   // check above.
-  const { run } = await import('seedraft/sim');
+  const { run } = await import('#simulator');
   const { systemOf } = await import('../config/define.ts');
   const { findConfig } = await import('../config/load.ts');
   const { secretFilesReadBy } = await import('../config/secret-reads.ts');

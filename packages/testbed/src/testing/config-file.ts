@@ -4,7 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import type { Plan, RunResult } from 'seedraft/sim';
+import type { Plan, RunResult } from '#simulator';
 import { userFilesOf } from '#support/import-bundle';
 import type { SavedBundle } from '../run-folder/write.ts';
 

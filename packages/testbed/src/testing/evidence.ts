@@ -2,7 +2,7 @@
 
 import { rmSync } from 'node:fs';
 import path from 'node:path';
-import { isUsersSystem, type Plan, type RunResult } from 'seedraft/sim';
+import { isUsersSystem, type Plan, type RunResult } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { commandLine, shellWord, shownPath } from '#support/shell';
 import { DETAILED_FAILURES } from '../campaign/failure-detail.ts';

@@ -5,8 +5,8 @@
  */
 
 import { stripVTControlCharacters } from 'node:util';
-import { explain, type Model, type Verdict } from 'seedraft/check';
-import type { Diagnosis, RunResult } from 'seedraft/sim';
+import { explain, type Model, type Verdict } from '#check';
+import type { Diagnosis, RunResult } from '#simulator';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
 import { masked } from '#support/secrets/masked';
 import { lastEvent } from '../reporters/last-event.ts';

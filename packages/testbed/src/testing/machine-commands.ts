@@ -4,8 +4,8 @@
  */
 
 import * as fc from 'fast-check';
-import { checkLinearizability, explain, type Operation } from 'seedraft/check';
-import type { UserDraw, UserSystem } from 'seedraft/sim';
+import { checkLinearizability, explain, type Operation } from '#check';
+import type { UserDraw, UserSystem } from '#simulator';
 import { knownEntryOf, MachineFailure, RunFindings, withHandlerLogs } from '#simulator';
 import { masked } from '#support/secrets/masked';
 import { configOf, type MachineConfig, machineSystemOf } from '../config/define.ts';

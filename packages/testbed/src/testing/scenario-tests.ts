@@ -5,6 +5,7 @@
 
 import {
   type FindingIdentity,
+  knownEntryOf,
   planOptionsOf,
   type RunOptions,
   type RunResult,
@@ -12,8 +13,9 @@ import {
   type Scenario,
   type ScenarioInput,
   scenarioToPlan,
-} from 'seedraft/sim';
-import { knownEntryOf, searchPlan, withFound } from '#simulator';
+  searchPlan,
+  withFound,
+} from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { UsageError } from '#support/exit-codes';
 import { masked } from '#support/secrets/masked';

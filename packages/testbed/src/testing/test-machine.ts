@@ -1,5 +1,5 @@
 /** Unit tests of a definition with tables, on the runner of the search. */
-import { isError } from 'seedraft/codec';
+import { isError } from '#codec';
 import {
   assertMayCall,
   type Group,

@@ -2,8 +2,9 @@
  * Scenarios as Vitest tests. An inconclusive run shows as skipped, and too many of them fail the
  * suite.
  */
-import type { ScenarioInput } from 'seedraft/sim';
+
 import { afterAll, describe, type TestContext, test } from 'vitest';
+import type { ScenarioInput } from '#simulator';
 import { packageManager } from '#support/package-manager';
 import { shellWord, shownPath } from '#support/shell';
 import { assertPass } from './failure-message.ts';

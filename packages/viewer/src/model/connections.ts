@@ -1,5 +1,5 @@
 /** Connections to databases. Each has a lane beside its server's, with its transactions as bars. */
-import type { EventNumber, RecordedMessage } from 'seedraft/sim';
+import type { EventNumber, RecordedMessage } from '#simulator';
 
 export interface TransactionSpan {
   readonly lane: string;

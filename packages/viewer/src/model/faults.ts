@@ -1,5 +1,5 @@
 /** Places faults as bars beside the lanes, in columns where they overlap. */
-import type { FaultBar } from 'seedraft/sim';
+import type { FaultBar } from '#simulator';
 import type { Position, RunModel } from './run-model.ts';
 
 export interface PlacedFault {

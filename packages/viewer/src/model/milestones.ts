@@ -1,5 +1,5 @@
 /** The milestones of a run: one line for each fault, restart and election. */
-import type { Action } from 'seedraft/sim';
+import type { Action } from '#simulator';
 import type { Position, RunModel } from './run-model.ts';
 
 export interface Milestone {

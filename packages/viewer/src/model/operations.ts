@@ -1,5 +1,5 @@
 /** Client operations as bars in the clients' lanes, from invocation to completion. */
-import type { RecordedOperation } from 'seedraft/sim';
+import type { RecordedOperation } from '#simulator';
 import type { Position, RunModel } from './run-model.ts';
 
 export interface PlacedOperation {

@@ -10,7 +10,7 @@ import {
   type MemberState,
   type RecordedEvent,
   type RecordedMessage,
-} from 'seedraft/sim';
+} from '#simulator';
 import type { ReportedRun } from '../report.ts';
 import { type Connections, connectionsOf } from './connections.ts';
 import { countWhile } from './count-while.ts';

@@ -1,7 +1,7 @@
 /** The selected event: its input, actions, sent messages and causes. */
 
 import type { JSX } from 'preact';
-import { type EventNumber, linkWaitText, type RecordedMessage } from 'seedraft/sim';
+import { type EventNumber, linkWaitText, type RecordedMessage } from '#simulator';
 import { outline } from '../model/outline.ts';
 import { fateText, messageTitle, timeText } from './format.ts';
 import type { PanelProps } from './panel.tsx';

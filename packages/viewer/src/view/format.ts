@@ -1,5 +1,5 @@
 /** Formats times, messages and members. */
-import type { MemberState, RecordedEvent, RecordedMessage, RecordingHeader } from 'seedraft/sim';
+import type { MemberState, RecordedEvent, RecordedMessage, RecordingHeader } from '#simulator';
 
 /** Formats a CSS length, since styles do not accept plain numbers. */
 export const px = (pixels: number): string => `${pixels}px`;

@@ -1,7 +1,7 @@
 /** Keys and legend. */
 
 import { useEffect, useRef } from 'preact/hooks';
-import type { RecordingHeader } from 'seedraft/sim';
+import type { RecordingHeader } from '#simulator';
 import { hasTerms, termHue, userHue } from './format.ts';
 import { KEYS } from './keys.ts';
 

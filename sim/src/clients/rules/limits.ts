@@ -3,16 +3,10 @@
  * needless work (S25), and it finds a member that answers (L2).
  */
 
-import {
-  type Ask,
-  type Batching,
-  type Call,
-  type Outcome,
-  verdictOn,
-} from 'seedraft/client/engine';
-import { encode } from 'seedraft/codec';
-import type { ClientReply } from 'seedraft/replica';
-import type { RequestFrame } from 'seedraft/wire';
+import { type Ask, type Batching, type Call, type Outcome, verdictOn } from '#client/engine';
+import { encode } from '#codec';
+import type { ClientReply } from '#replica';
+import type { RequestFrame } from '#wire';
 import type { ClientOperation } from '../../plan/observer.ts';
 import { seconds } from '../../properties/rule.ts';
 import type { Micros } from '../../time/clock.ts';

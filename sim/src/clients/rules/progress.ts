@@ -4,9 +4,9 @@
  * clock.
  */
 
-import type { Backoff, Call, Outcome } from 'seedraft/client/engine';
-import { type MemberId, MIN_BANDWIDTH } from 'seedraft/core';
-import type { ClientFrame } from 'seedraft/wire';
+import type { Backoff, Call, Outcome } from '#client/engine';
+import { type MemberId, MIN_BANDWIDTH } from '#core';
+import type { ClientFrame } from '#wire';
 import { memberAt } from '../../plan/addresses.ts';
 import type { ClientOperation } from '../../plan/observer.ts';
 import type { Text } from '../../violations/text.ts';

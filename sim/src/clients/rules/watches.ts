@@ -5,10 +5,10 @@
  * index a watch should have received changes, and only a client what has arrived.
  */
 
-import type { Ask, Outcome } from 'seedraft/client/engine';
-import type { Index } from 'seedraft/core';
-import { type KvChange, type KvWatch, MAX_KEY_LENGTH } from 'seedraft/kv';
-import type { ClientReply } from 'seedraft/replica';
+import type { Ask, Outcome } from '#client/engine';
+import type { Index } from '#core';
+import { type KvChange, type KvWatch, MAX_KEY_LENGTH } from '#kv';
+import type { ClientReply } from '#replica';
 import { anyWatch, type ChangesByIndex, describeMismatch } from '../../properties/watch-oracle.ts';
 import type { Stream } from '../../time/random.ts';
 import type { Text } from '../../violations/text.ts';

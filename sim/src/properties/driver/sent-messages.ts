@@ -1,6 +1,6 @@
 /** Checks that each message which a driver delivers is one that a core has sent. */
-import { crc32c } from 'seedraft/codec';
-import type { InstallSnapshot, PeerMessage } from 'seedraft/core';
+import { crc32c } from '#codec';
+import type { InstallSnapshot, PeerMessage } from '#core';
 import { hasSameBytes } from '../../values/equality.ts';
 import { msg, ref } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';

@@ -1,6 +1,6 @@
 /** Chooses the requests of a search from the protocol's workload. */
 
-import { isRecord } from 'seedraft/codec';
+import { isRecord } from '#codec';
 import type { Stream } from '../../time/random.ts';
 import { StreamDraw } from '../../workloads/user-workload.ts';
 import type { WorkloadClient } from '../clients.ts';

@@ -3,13 +3,8 @@
  * complete and restorable (rule S34). Members run the production archiver and backup scheduler
  * against a simulated store.
  */
-import type { Effects, Entry, Index, MemberId, Message } from 'seedraft/core';
-import {
-  type ArchiveOptions,
-  type History,
-  logFolder,
-  type RecoveredMember,
-} from 'seedraft/replica';
+import type { Effects, Entry, Index, MemberId, Message } from '#core';
+import { type ArchiveOptions, type History, logFolder, type RecoveredMember } from '#replica';
 import type { Phase } from '../../engine/system.ts';
 import type { Digest, MemberView, Observer } from '../../plan/observer.ts';
 import type { ArchivePlan } from '../../plan/plan.ts';

@@ -7,7 +7,7 @@ import {
   parseSegmentName,
   type Segment,
   type SegmentName,
-} from 'seedraft/replica';
+} from '#replica';
 import type { Micros } from '../../time/clock.ts';
 import type { CopiedState } from '../backup.ts';
 

@@ -5,8 +5,8 @@
  * entries that it has let the disk delete (S8).
  */
 
-import type { Configuration, Index, Persist, SnapshotMetadata } from 'seedraft/core';
-import type { Replica, Store } from 'seedraft/replica';
+import type { Configuration, Index, Persist, SnapshotMetadata } from '#core';
+import type { Replica, Store } from '#replica';
 import type { Plan } from '../../plan/plan.ts';
 
 import type { Micros } from '../../time/clock.ts';

@@ -1,7 +1,7 @@
 /** Follows the requests that wait in a core, and finds work that it could do without more input. */
 
-import type { Effects, Index, MemberId, Message, Raft, Term } from 'seedraft/core';
-import { decodeProposal, TICK } from 'seedraft/replica';
+import type { Effects, Index, MemberId, Message, Raft, Term } from '#core';
+import { decodeProposal, TICK } from '#replica';
 import { allVoters, isQuorum } from '../../properties/quorum.ts';
 
 interface OpenProposal {

@@ -3,8 +3,8 @@
  * none; in runs with bytes each member instead checks at boot that its own frames can be decoded.
  */
 
-import type { MemberId } from 'seedraft/core';
-import { type About, HIGHEST_LEVEL } from 'seedraft/replica';
+import type { MemberId } from '#core';
+import { type About, HIGHEST_LEVEL } from '#replica';
 import {
   encodeAddressUpdate,
   encodeHandshake,
@@ -21,7 +21,7 @@ import {
   readPeerFrame,
   readProofFrame,
   readRefusalFrame,
-} from 'seedraft/wire';
+} from '#wire';
 import { roundTrip } from '../../engine/frames.ts';
 import { isSame } from '../../values/equality.ts';
 import { msg } from '../../violations/text.ts';

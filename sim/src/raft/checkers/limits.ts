@@ -3,14 +3,8 @@
  * if that is reached (S27).
  */
 
-import type { Entry, ForwardProposal } from 'seedraft/core';
-import {
-  type AskedRequest,
-  BATCH,
-  type ClientReply,
-  COMMAND,
-  decodeEnvelope,
-} from 'seedraft/replica';
+import type { Entry, ForwardProposal } from '#core';
+import { type AskedRequest, BATCH, type ClientReply, COMMAND, decodeEnvelope } from '#replica';
 import type { Submission } from '../../clients/connection.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { memberLimits } from '../../plan/settings.ts';

@@ -55,7 +55,7 @@ export class MajorityService implements Observer {
     // Ignore status requests, which may be addressed to the faulty member.
     if (operation.f === 'status' || this.#isEnded) return;
     // A bootstrap needs all initial members, so until it ends a majority is not enough.
-    const isBootstrapping = this.#world.members.some(({ replica }) => replica?.founding != null);
+    const isBootstrapping = this.#world.members.some(({ replica }) => replica?.bootstrap != null);
     if (!isBootstrapping) this.#open.add(operation);
   }
 

@@ -3,8 +3,8 @@
  * reports its inputs and outputs here, and this class tells each checker what concerns it.
  */
 
-import type { ChangeMembership, Effects, Message } from 'seedraft/core';
-import type { ClientReply, MemberMessage } from 'seedraft/replica';
+import type { ChangeMembership, Effects, Message } from '#core';
+import type { ClientReply, MemberMessage } from '#replica';
 import type { MemberConnections, Submission } from '../../clients/connection.ts';
 import type { ChangesByIndex } from '../../properties/watch-oracle.ts';
 import { EventKind } from '../../time/choices.ts';

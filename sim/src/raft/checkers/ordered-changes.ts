@@ -4,8 +4,8 @@
  * checked in properties/membership-changes.ts.
  */
 
-import { type ChangeMembership, type MemberChange, memberOf } from 'seedraft/core';
-import type { ClientRequest, Replica } from 'seedraft/replica';
+import { type ChangeMembership, type MemberChange, memberOf } from '#core';
+import type { ClientRequest, Replica } from '#replica';
 import { isSame } from '../../values/equality.ts';
 import { msg } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';

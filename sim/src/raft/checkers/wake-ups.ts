@@ -6,8 +6,8 @@
  * consulted, since the bug may be that something is missing from them.
  */
 
-import type { Effects, Index, Message, Reply } from 'seedraft/core';
-import type { AskedRequest, ReadMode, Replica } from 'seedraft/replica';
+import type { Effects, Index, Message, Reply } from '#core';
+import type { AskedRequest, ReadMode, Replica } from '#replica';
 import type { Submission } from '../../clients/connection.ts';
 import type { HostedMachine } from '../../machine/application.ts';
 import { BOUNDS } from '../../violations/checks.ts';

@@ -5,8 +5,8 @@
  * memory, since a restart would hide it.
  */
 
-import { memberOf as entryOf, type Member, type MemberChange } from 'seedraft/core';
-import type { Capture } from 'seedraft/replica';
+import { memberOf as entryOf, type Member, type MemberChange } from '#core';
+import type { Capture } from '#replica';
 import type { Clients } from '../../clients/clients.ts';
 import { typeNumber } from '../../engine/link.ts';
 import type { Phase } from '../../engine/system.ts';

@@ -3,8 +3,8 @@
  * network, so a leader has little reason to send anything twice, and each snapshot needs a cause.
  */
 
-import { type Effects, type Entry, entrySize, type Message } from 'seedraft/core';
-import type { AskedRequest } from 'seedraft/replica';
+import { type Effects, type Entry, entrySize, type Message } from '#core';
+import type { AskedRequest } from '#replica';
 import type { MemberView, Observer } from '../../plan/observer.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { BOUNDS } from '../../violations/checks.ts';

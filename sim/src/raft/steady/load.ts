@@ -3,9 +3,9 @@
  * never pauses, so work that waits for a quiet moment never ends.
  */
 
-import type { MemberId } from 'seedraft/core';
-import * as kv from 'seedraft/kv';
-import type { ClientReply, ClientRequest } from 'seedraft/replica';
+import type { MemberId } from '#core';
+import * as kv from '#kv';
+import type { ClientReply, ClientRequest } from '#replica';
 import type { Clients } from '../../clients/clients.ts';
 import { EventKind } from '../../time/choices.ts';
 import type { Micros } from '../../time/clock.ts';

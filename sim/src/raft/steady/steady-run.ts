@@ -4,8 +4,8 @@
  * their disks and answers, and not at what they report. The phase ends once nothing is pending.
  */
 
-import { memberOf, type Raft } from 'seedraft/core';
-import type { HeldState } from 'seedraft/replica';
+import { memberOf, type Raft } from '#core';
+import type { HeldState } from '#replica';
 import type { Clients } from '../../clients/clients.ts';
 import type { Phase, Wait } from '../../engine/system.ts';
 import type { Observer } from '../../plan/observer.ts';
@@ -78,7 +78,7 @@ export class SteadyRun implements Observer {
     if (healthy === null || !isStable || names !== this.#healthy) rule.restart(now);
     this.#healthy = names;
     if (healthy === null) return;
-    if (healthy.some(({ replica }) => replica!.founding !== null)) {
+    if (healthy.some(({ replica }) => replica!.bootstrap !== null)) {
       this.#sampleBootstrap(healthy);
       return;
     }
@@ -103,8 +103,8 @@ export class SteadyRun implements Observer {
   #sampleBootstrap(healthy: readonly SimMember[]): void {
     const { now, plan } = this.#world;
     const initial = healthy.filter(({ id }) => id <= plan.members.length);
-    const waiting = initial.filter(({ replica }) => replica!.founding !== null);
-    const isRefused = waiting.some(({ replica }) => replica!.founding!.refusedBy.length > 0);
+    const waiting = initial.filter(({ replica }) => replica!.bootstrap !== null);
+    const isRefused = waiting.some(({ replica }) => replica!.bootstrap!.refusedBy.length > 0);
     this.#hasHealthyLeader = false;
     if (initial.length < plan.members.length || isRefused) this.#rule.restart(now);
     else

@@ -1,6 +1,6 @@
 /** Compares what members answered with a replay of the log, which finds state that a class lost. */
-import type { Entry, Index, SnapshotMetadata } from 'seedraft/core';
-import type { StateMachine } from 'seedraft/replica';
+import type { Entry, Index, SnapshotMetadata } from '#core';
+import type { StateMachine } from '#replica';
 import { Replay } from '../../machine/replay.ts';
 import type { Digest, MemberView, Observer } from '../../plan/observer.ts';
 import type { SimMember } from '../../raft/member.ts';

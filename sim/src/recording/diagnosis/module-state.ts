@@ -1,5 +1,5 @@
 /** Finds out whether the instances of a class share a variable, by running two side by side. */
-import type { StateMachine } from 'seedraft/replica';
+import type { StateMachine } from '#replica';
 import { Replay } from '../../machine/replay.ts';
 import { withoutAmbient } from '../../time/ambient.ts';
 import { isSame } from '../../values/compare.ts';

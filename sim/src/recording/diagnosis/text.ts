@@ -1,5 +1,5 @@
 /** Formats operations, values and changes for a diagnosis. */
-import type { Entry } from 'seedraft/core';
+import type { Entry } from '#core';
 import { compare, type Part, pathText } from '../../values/compare.ts';
 import { shown } from '../../values/show.ts';
 import type { RecordedOperation, StateComparison } from '../format/recording.ts';

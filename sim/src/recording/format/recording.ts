@@ -9,7 +9,7 @@
  * events.
  */
 
-import type { Index, Role, Term } from 'seedraft/core';
+import type { Index, Role, Term } from '#core';
 import type { Loss } from '../../engine/link.ts';
 import type { EventKind } from '../../time/choices.ts';
 import type { Micros } from '../../time/clock.ts';
@@ -231,9 +231,6 @@ export type Action = AnyAction &
     /** Anything else worth a line. */
     | { readonly type: 'note' }
   );
-
-/** @deprecated Use `Action`. */
-export type Deed = Action;
 
 /** Entries first..last, all of one term. */
 export interface LogRun {

@@ -3,7 +3,7 @@
  * keeps a pending write, drops it, or leaves a part of it, so the disk is checked after each crash.
  */
 
-import { encode } from 'seedraft/codec';
+import { encode } from '#codec';
 import type { Mutable } from '../../clients/client.ts';
 import { logLine } from '../../engine/log-lines.ts';
 import type { MemberView } from '../../plan/observer.ts';

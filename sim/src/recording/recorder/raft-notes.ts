@@ -3,8 +3,8 @@
  * boots and crashes.
  */
 
-import type { Effects, Entry, MemberId, Message, Persist, SnapshotMetadata } from 'seedraft/core';
-import type { ReadMode, RecoveredMember } from 'seedraft/replica';
+import type { Effects, Entry, MemberId, Message, Persist, SnapshotMetadata } from '#core';
+import type { ReadMode, RecoveredMember } from '#replica';
 import type { ClientOperation, MemberView, WorldView } from '../../plan/observer.ts';
 import {
   formatBoot,

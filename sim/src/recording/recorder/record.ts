@@ -50,19 +50,13 @@ export interface RecordingPrograms extends SimulatedPrograms {
 type AnyWorld = World | ScheduleWorld | ProtocolWorld;
 
 /** Records a run. The options are those of `run`, but no trace is made. */
-export function record(
-  plan: Plan,
-  options: Omit<RunOptions, 'earlyObservers' | 'witnesses'> = {},
-): Recorded {
+export function record(plan: Plan, options: Omit<RunOptions, 'earlyObservers'> = {}): Recorded {
   // Silence the handlers' logs, since the diagnosis runs the user's machine again.
   if (plan.workload.kind !== 'own') return recorded(plan, options);
   return withHandlerLogs(undefined, () => recorded(plan, options));
 }
 
-function recorded(
-  given: Plan,
-  options: Omit<RunOptions, 'earlyObservers' | 'witnesses'>,
-): Recorded {
+function recorded(given: Plan, options: Omit<RunOptions, 'earlyObservers'>): Recorded {
   const { own } = options;
   const withoutCluster = withoutClusterFor(given, own);
   if (withoutCluster !== undefined)

@@ -3,7 +3,7 @@
  * history leads.
  */
 import { logsAgree } from 'seedraft';
-import { defineProtocol } from 'seedraft/sim';
+import { defineProtocol } from '#simulator';
 import {
   appends,
   committed,

@@ -2,7 +2,7 @@
  * Converts stored values to bytes for Redis clients: strings and bytes unchanged, numbers in
  * decimal, all other values as JSON.
  */
-import type { KvItem, KvValue } from 'seedraft/kv';
+import type { KvItem, KvValue } from '#kv';
 import { jsonOf } from '../../json-out.ts';
 
 export function bytesOfValue(value: KvValue): Uint8Array {

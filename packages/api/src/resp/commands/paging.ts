@@ -1,11 +1,5 @@
 /** The commands SCAN and KEYS. */
-import {
-  describe,
-  type KvResult,
-  type KvType,
-  keys as keysFrom,
-  MAX_SCAN_LIMIT,
-} from 'seedraft/kv';
+import { describe, type KvResult, type KvType, keys as keysFrom, MAX_SCAN_LIMIT } from '#kv';
 import { failure, integerOf, optionsOf, SYNTAX, upperCase } from '../codec/arguments.ts';
 import { matches } from '../codec/glob.ts';
 import { bytesOf } from '../codec/redis-key.ts';

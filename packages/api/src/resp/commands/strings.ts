@@ -10,7 +10,7 @@ import {
   persist,
   put,
   remove,
-} from 'seedraft/kv';
+} from '#kv';
 import { arityFailure, failure, integerOf, optionsOf, SYNTAX } from '../codec/arguments.ts';
 import { EXPIRY_UNITS, type ExpiryUnit, optionTime } from '../codec/expiry.ts';
 import { keyOf } from '../codec/redis-key.ts';

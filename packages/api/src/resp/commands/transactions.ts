@@ -3,7 +3,7 @@
  * on the watched keys. WATCH records the revision of a key, so a key that was absent, and is
  * created and deleted again before EXEC, counts as unchanged.
  */
-import { describe, type KvGuard, type KvResult, MAX_LIST_LENGTH, transact } from 'seedraft/kv';
+import { describe, type KvGuard, type KvResult, MAX_LIST_LENGTH, transact } from '#kv';
 import { failure } from '../codec/arguments.ts';
 import { keyOf } from '../codec/redis-key.ts';
 import { bytesOfReply, NULL_ARRAY, OK, type Reply } from '../codec/reply.ts';

@@ -1,5 +1,5 @@
 /** Sends one request to the state machine, and throws a Failure if it fails. */
-import type { KvResult } from 'seedraft/kv';
+import type { KvResult } from '#kv';
 import type { Gateway, GatewayRequest } from '../../gateway.ts';
 import { Failure } from '../codec/reply.ts';
 import { failureOf } from './gateway-failure.ts';

@@ -1,5 +1,5 @@
 /** Reads results of the state machine, and turns its refusals into Redis errors. */
-import type { KvCommand, KvRefusalCode, KvResult, KvTransact } from 'seedraft/kv';
+import type { KvCommand, KvRefusalCode, KvResult, KvTransact } from '#kv';
 import { Failure } from '../codec/reply.ts';
 
 /** Commands that a transaction can contain. */

@@ -5,7 +5,7 @@
  * correct, and a lock that is not released expires.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import { type KvChange, type KvResult, put, removeMany, transact } from 'seedraft/kv';
+import { type KvChange, type KvResult, put, removeMany, transact } from '#kv';
 import type { Gateway } from '../../gateway.ts';
 import { DIRECTORY_NAMESPACE } from '../../namespace.ts';
 import type { TransactionCommand } from '../kv/results.ts';

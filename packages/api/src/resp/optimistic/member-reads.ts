@@ -7,7 +7,7 @@ import {
   type KvQuery,
   type KvResult,
   keys as keysFrom,
-} from 'seedraft/kv';
+} from '#kv';
 import type { Gateway } from '../../gateway.ts';
 import { ask } from '../kv/ask.ts';
 import { expectResult } from '../kv/results.ts';

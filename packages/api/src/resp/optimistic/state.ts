@@ -28,7 +28,7 @@ import {
   put,
   removeMany,
   ringSize,
-} from 'seedraft/kv';
+} from '#kv';
 import type { Reply } from '../codec/reply.ts';
 import type { TransactionCommand } from '../kv/results.ts';
 

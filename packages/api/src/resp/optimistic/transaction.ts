@@ -4,8 +4,8 @@
  * one of them has changed, the work is repeated. So the result is the same as if no other client
  * existed, on every member.
  */
-import { count, type KvGuard, MAX_LIST_LENGTH, transact } from 'seedraft/kv';
-import type { ReadMode } from 'seedraft/replica';
+import { count, type KvGuard, MAX_LIST_LENGTH, transact } from '#kv';
+import type { ReadMode } from '#replica';
 import type { Gateway } from '../../gateway.ts';
 import { Failure, NULL_ARRAY, type Reply } from '../codec/reply.ts';
 import { ask } from '../kv/ask.ts';

@@ -1,7 +1,7 @@
 /** The tasks that run on all three client libraries (targets.ts). */
 import { setTimeout as wait } from 'node:timers/promises';
-import { openBackup } from 'seedraft/client';
 import { expose } from 'seedraft/programs';
+import { openBackup } from '#client';
 import { around, pick, sizeAmong } from './draw.ts';
 import { CALL_TIMEOUT, CREDITS, endpointsAt, isClientError } from './targets.ts';
 import { atOnce, check, type DrawTask, type Task, textOf } from './task.ts';

@@ -3,8 +3,8 @@
  * elections, set ttls and watch, through the real client. coordination-rules.ts checks the results.
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import { type Client, type Kv, type Lock, SeedraftError } from 'seedraft/client';
 import { expose, operation } from 'seedraft/programs';
+import { type Client, type Kv, type Lock, SeedraftError } from '#client';
 import { tryConnect } from '../../clients/native.ts';
 import type { Attempt, FencedWrite, Hold, LockRequest, TtlRequest } from '../coordination-rules.ts';
 import { askRedis } from '../guarantees.ts';

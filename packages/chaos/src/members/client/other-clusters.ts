@@ -3,8 +3,8 @@
  * back, or while another cluster of the same name takes over a member's address.
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import { type Client, type ConnectOptions, connect, type SeedraftError } from 'seedraft/client';
 import { expose } from 'seedraft/programs';
+import { type Client, type ConnectOptions, connect, type SeedraftError } from '#client';
 import { control, within } from '../inspect.ts';
 import { MEMBERS, SPARE_CLIENT_PORT, SPARE_PEER_PORTS } from '../ports.ts';
 import type { SpareCluster } from '../spare-members.ts';

@@ -6,7 +6,7 @@
 import type { Socket } from 'node:net';
 import { setTimeout as wait } from 'node:timers/promises';
 import { expose } from 'seedraft/programs';
-import type { ClientReply, ReadMode } from 'seedraft/replica';
+import type { ClientReply, ReadMode } from '#replica';
 import {
   encodeClient,
   FrameDecoder,
@@ -14,7 +14,7 @@ import {
   type RequestFrame,
   readClientFrame,
   WIRE_VERSION,
-} from 'seedraft/wire';
+} from '#wire';
 import { dial, withTimeout } from '../../clients/dial.ts';
 import { OperationError } from '../../store.ts';
 import { MEMBERS, PORTS } from '../ports.ts';

@@ -3,8 +3,8 @@
  * until its result is committed. Keys are random, since a counter would repeat the keys of writes
  * that a restore has lost.
  */
-import { hash64 } from 'seedraft/codec';
-import type { BuiltInStatus, EffectsStatus } from 'seedraft/replica';
+import { hash64 } from '#codec';
+import type { BuiltInStatus, EffectsStatus } from '#replica';
 import { formatCount } from '../../format-limit.ts';
 import { reject } from '../../rejection.ts';
 import { AFTER, decodeKey, encodeKey, encodePrefix, endOfKey } from '../rows/keys.ts';

@@ -1,6 +1,6 @@
 /** Calls the handlers of effects, in real time. */
 
-import type { Supervisor, UserCode } from 'seedraft/replica';
+import type { Supervisor, UserCode } from '#replica';
 import { parseInput } from '../../schema.ts';
 import type { Spec } from '../../spec.ts';
 import { ownCopy } from '../../values/own-copy.ts';

@@ -4,7 +4,7 @@
  * run an effect twice concurrently. A new leader may repeat the run, which is why effects run at
  * least once.
  */
-import type { Supervisor } from 'seedraft/replica';
+import type { Supervisor } from '#replica';
 import { formatBytes } from '../../format-limit.ts';
 import { encodeRequest, retryDelayOf } from '../../protocol.ts';
 import type { Spec } from '../../spec.ts';

@@ -8,7 +8,7 @@
  * runs and receives its outcome in a single assignment.
  */
 
-import type { EvaluatedEntry, Switch } from 'seedraft/replica';
+import type { EvaluatedEntry, Switch } from '#replica';
 import { isRequest, tryAgain } from '../../protocol.ts';
 import { Rejection } from '../../rejection.ts';
 import { STAYS_DUE } from '../../stays-due.ts';

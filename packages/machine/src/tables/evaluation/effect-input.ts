@@ -9,7 +9,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { isRecord, prototypeOf } from 'seedraft/codec';
+import { isRecord, prototypeOf } from '#codec';
 import { parseInput, type Schema } from '../../schema.ts';
 import type { Spec } from '../../spec.ts';
 import { decodeWritten, encodeRow, encodeValue } from '../../values/cbor.ts';

@@ -2,8 +2,8 @@
  * Runs one function of a definition as a transaction over given rows. It keeps no state of its own.
  */
 
-import { isPromise } from 'seedraft/codec';
-import { MemberStopped, type TransactionKind } from 'seedraft/replica';
+import { isPromise } from '#codec';
+import { MemberStopped, type TransactionKind } from '#replica';
 import { markOwnError } from '../../hidden-errors.ts';
 import { type Answer, encodeAnswer } from '../../protocol.ts';
 import { Rejection } from '../../rejection.ts';

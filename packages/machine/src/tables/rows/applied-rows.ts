@@ -1,7 +1,7 @@
 /** The committed rows of one member, on disk or in memory. No code of the user's runs here. */
 
-import { type Digest, decodeOrThrow, encode, Hash64 } from 'seedraft/codec';
-import { MemberStopped, type Rows } from 'seedraft/replica';
+import { type Digest, decodeOrThrow, encode, Hash64 } from '#codec';
+import { MemberStopped, type Rows } from '#replica';
 import { assertInvariant } from './invariant.ts';
 import {
   type Counted,

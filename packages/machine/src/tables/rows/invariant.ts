@@ -1,4 +1,4 @@
-import { MemberStopped } from 'seedraft/replica';
+import { MemberStopped } from '#replica';
 
 /** A broken invariant stops the member. Any other error would count as a failure of the handler. */
 export function assertInvariant(holds: boolean, invariant: string): asserts holds {

@@ -6,8 +6,8 @@
  * inside the page could not.
  */
 
-import { crc32c } from 'seedraft/codec';
-import type { Rows } from 'seedraft/replica';
+import { crc32c } from '#codec';
+import type { Rows } from '#replica';
 import { Branch, type Page } from './branch.ts';
 import { assertInvariant } from './invariant.ts';
 import { type Counted, FIRST_LEAF, nameOfPage } from './layout.ts';

@@ -3,7 +3,7 @@
  * is acceptable because members have always held the old state in memory.
  */
 
-import { isMap, isSet, prototypeOf } from 'seedraft/codec';
+import { isMap, isSet, prototypeOf } from '#codec';
 import { readWritten } from '../../replayed/snapshot.ts';
 import { SnapshotError, writerOf } from '../../snapshot.ts';
 import type { MigrationContext } from '../../types.ts';

@@ -3,7 +3,7 @@
  * cached until an fsync, and names until journal.ts commits them. Modes and times are durable at
  * once.
  */
-import type { CrashFate, DiskKnobs } from 'seedraft/sim';
+import type { CrashFate, DiskKnobs } from '#simulator';
 import { type Fate, FileBytes, resolveCrash, SECTOR_BYTES, TransientFault } from '#simulator';
 import type { FileActivity } from '../activity.ts';
 import { Exit } from '../context.ts';

@@ -1,6 +1,5 @@
 /** Runs the user's client function up to one of its steps, and keeps that step from being sent. */
-import { Randomness } from 'seedraft/sim';
-import { type Phase, UserMistake } from '#simulator';
+import { type Phase, Randomness, UserMistake } from '#simulator';
 import type { ClientIteration } from '../../define.ts';
 import type { ClientModule } from '../client-iterations.ts';
 import type { Host } from '../host.ts';
@@ -209,7 +208,7 @@ export class Flows {
     this.#current.set(host, flow);
     const { run, random } = this.#clients.get(host)!;
     const client = Number(host.name.replace(/\D+/g, ''));
-    const argument: ClientIteration = { client, iteration: number, visit: number };
+    const argument: ClientIteration = { client, iteration: number };
     const draws = new Randomness(this.#world.plan.root).stream('races.choices', choices ?? 0);
 
     const start = async (): Promise<void> => {

@@ -3,13 +3,17 @@
  * workload.
  */
 import {
+  inconclusive,
+  PASS,
+  type Phase,
   type PlayOptions,
   type RaceKind,
   type RacePlan,
   type RaceReport,
+  type RunOutcome,
+  UserMistake,
   Violation,
-} from 'seedraft/sim';
-import { inconclusive, PASS, type Phase, type RunOutcome, UserMistake } from '#simulator';
+} from '#simulator';
 import type { RacesOptions, Seen } from '../../define.ts';
 import type { Machine } from '../machines.ts';
 import type { Startup } from '../startup.ts';

@@ -1,6 +1,5 @@
 /** Reads, restores and restarts the services and their databases between two trials. */
-import { EventKind, Violation } from 'seedraft/sim';
-import { type Phase, UserMistake } from '#simulator';
+import { EventKind, type Phase, UserMistake, Violation } from '#simulator';
 import type { ChangeReader, Reading, RowChange } from '../../servers/changes/changes.ts';
 import { PostgresChanges } from '../../servers/changes/postgres.ts';
 import { RedisChanges } from '../../servers/changes/redis.ts';

@@ -1,5 +1,5 @@
 /** Learns the steps of the user's client from a few of its iterations. */
-import type { RacePlan } from 'seedraft/sim';
+import type { RacePlan } from '#simulator';
 import { type Phase, UserMistake } from '#simulator';
 import { type Flow, type Performed, stepKey } from './flows.ts';
 import { raceName } from './trial.ts';

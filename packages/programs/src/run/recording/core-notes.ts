@@ -1,7 +1,7 @@
 /**
  * Records the terms and logs of the cores that programs drive, and their steps that explain most.
  */
-import type { Effects, Message, Raft } from 'seedraft/core';
+import type { Effects, Message, Raft } from '#core';
 import { changeOf, type StateLog, wholeState } from '#simulator';
 import type { DriversObserver } from '../drivers.ts';
 import type { Host } from '../host.ts';

@@ -2,7 +2,7 @@
  * What the programs of a run did, as they would see it: connections with their messages and closes,
  * file operations, printed lines. Segments, acknowledgements and probes do not occur.
  */
-import type { RecordedMessage } from 'seedraft/sim';
+import type { RecordedMessage } from '#simulator';
 import { type Moment, seconds } from '#simulator';
 import type { FileActivity, TcpActivity } from '../../kernel/activity.ts';
 import type { Connection } from '../../kernel/tcp.ts';

@@ -3,7 +3,7 @@
  * is unknown, so elections and failovers are recognised by log lines and messages that are rare in
  * the run.
  */
-import type { RecordedOperation, Recording, RunResult } from 'seedraft/sim';
+import type { RecordedOperation, Recording, RunResult } from '#simulator';
 import { fieldsIn, fieldValue, mentions } from '#simulator';
 import type { Entry, Journal, Message } from './journal.ts';
 

@@ -13,7 +13,7 @@ import type {
   RecordedOperation,
   Recording,
   RunResult,
-} from 'seedraft/sim';
+} from '#simulator';
 import {
   EventNotes,
   eventRecorder,

@@ -3,7 +3,7 @@
  * to host, the connections and files that failed them, and the faults.
  * Programs do not say which request they work on, so it is inferred from values and times.
  */
-import type { Diagnosis, FaultBar } from 'seedraft/sim';
+import type { Diagnosis, FaultBar } from '#simulator';
 import { linkWaitText, mentions, seconds } from '#simulator';
 import { shortened } from '../../servers/sessions/session.ts';
 import { datagramLine, datagramsDuring, mishapsOf } from './datagram-steps.ts';

@@ -2,8 +2,9 @@
  * An open LevelDB: the files and memtable of sim/src/disk/leveldb.ts, with snapshots, the order of
  * keys, and LevelDB's handling of errors. Nothing here takes time; handle.ts decides when it runs.
  */
-import type { Batch } from 'seedraft/store';
+
 import type { SimulatedLevel } from '#simulator';
+import type { Batch } from '#store';
 import { Exit } from '../../kernel/context.ts';
 import { type Directory, isCompression, type OpenOptions } from './directory.ts';
 

@@ -1,6 +1,7 @@
 /** What `getProperty` returns, in LevelDB's formats. Unknown names give an empty string. */
-import type { TableFile } from 'seedraft/store';
+
 import type { SimulatedLevel } from '#simulator';
+import type { TableFile } from '#store';
 import { BINARY_KEYS } from './values.ts';
 
 const LEVELS = [0, 1, 2, 3, 4, 5, 6];

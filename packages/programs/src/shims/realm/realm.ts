@@ -2,7 +2,7 @@
 import { EventEmitter } from 'node:events';
 import process from 'node:process';
 import { getDefaultHighWaterMark, setDefaultHighWaterMark } from 'node:stream';
-import { setTraps } from 'seedraft/sim';
+import { setTraps } from '#simulator';
 import { assertInteger } from '../../kernel/errors.ts';
 import { installStackTraces } from '../../loader/stack-traces.ts';
 import { GLOBALS, namesIn } from '../builtin-names.ts';

@@ -3,8 +3,7 @@
  * reads it back before it reports success.
  */
 
-import { ArchiveError } from 'seedraft/replica';
-import type { BackupAbout, CheckedBackup } from 'seedraft/store';
+import { ArchiveError } from '#replica';
 import {
   checkArchive,
   checkWithDigest,
@@ -14,6 +13,7 @@ import {
 } from '#server/exports/backups';
 import { isInvalidBackup, lineageOf } from '#server/exports/s3';
 import { S3Failure } from '#server/s3/failure';
+import type { BackupAbout, CheckedBackup } from '#store';
 import { UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import { note } from '../output.ts';

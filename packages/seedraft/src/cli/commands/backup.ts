@@ -3,15 +3,8 @@
  * such a backup.
  */
 
-import { type Backup, openBackup, SeedraftError } from 'seedraft/client';
-import { describeMachine } from 'seedraft/node';
-import {
-  type BackupFile,
-  encodeBackup,
-  type Refused,
-  readBackup,
-  writeBackup,
-} from 'seedraft/store/level';
+import { type Backup, openBackup, SeedraftError } from '#client';
+import { describeMachine } from '#node';
 import {
   askStatus,
   BackupDigest,
@@ -26,6 +19,7 @@ import { isS3 } from '#server/exports/s3';
 import { STATUS_TIMEOUT_MS } from '#server/exports/status';
 import { S3Failure } from '#server/s3/failure';
 import { readAhead } from '#server/s3/read-ahead';
+import { type BackupFile, encodeBackup, type Refused, readBackup, writeBackup } from '#store/level';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import { facts } from '#testbed/exports/terminal';

@@ -1,7 +1,6 @@
 /** `seedraft call`: calls an operation of a user's state machine with JSON. */
 import { Option } from 'commander';
-import type { Client } from 'seedraft/client';
-import type { MachineInfo, ReadMode } from 'seedraft/replica';
+import type { Client } from '#client';
 import {
   culpritIn,
   encodeCheck,
@@ -14,6 +13,7 @@ import {
   toJson,
   UnstorableError,
 } from '#machine';
+import type { MachineInfo, ReadMode } from '#replica';
 import { machineLabel } from '#server/exports/status';
 import { sanitize, sanitizeJson, sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';

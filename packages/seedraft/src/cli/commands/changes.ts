@@ -1,8 +1,8 @@
 /** `seedraft changes`: lists what has changed between two moments, by a replay of the archive. */
 import { once } from 'node:events';
 import path from 'node:path';
-import { ArchiveError, MomentSearch, type Segment } from 'seedraft/replica';
 import { isBuiltInName } from '#machine';
+import { ArchiveError, MomentSearch, type Segment } from '#replica';
 import {
   type Change,
   observeChanges,

@@ -7,7 +7,6 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import pc from 'picocolors';
-import type { NetworkKnobs, Plan, Scenario } from 'seedraft/sim';
 import { CHAOS_APIS, type ChaosApi } from '#chaos/apis';
 import {
   CHAOS_CLASS_NAMES,
@@ -22,6 +21,7 @@ import { type ChaosResult, runChaos } from '#chaos/run';
 import { chaosPlan, flagScenario, refusalsOf, whyNoPause } from '#chaos/scenario';
 import { SLOW_CLASS, SLOW_SUMMARY } from '#chaos/slow-callers';
 import type { LoadedMachine } from '#server/load-machine';
+import type { NetworkKnobs, Plan, Scenario } from '#simulator';
 import { UserMistake } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';

@@ -2,7 +2,7 @@
 
 import { Option } from 'commander';
 import pc from 'picocolors';
-import { explain, plain, readEdn, type Verdict } from 'seedraft/check';
+import { explain, plain, readEdn, type Verdict } from '#check';
 import { sanitize } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
 import {

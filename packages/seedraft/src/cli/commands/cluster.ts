@@ -5,9 +5,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Option } from 'commander';
 import pc from 'picocolors';
-import { quorumSize } from 'seedraft/core';
-import { parseAddress } from 'seedraft/node';
-import type { BackupFile } from 'seedraft/store/level';
+import { quorumSize } from '#core';
+import { parseAddress } from '#node';
 import { assertOpens, needsDisk, restoredClusterId, restoreMember } from '#server/exports/backups';
 import {
   type Exit,
@@ -27,6 +26,7 @@ import {
 import { withPaused } from '#server/pause-backup';
 import { API_NAMES, unfitApi } from '#server/serve/api-names';
 import { type ApiSetting, parseApi } from '#server/serve/setting-kinds';
+import type { BackupFile } from '#store/level';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';
 import { wholeNumber } from '#support/whole-number';

@@ -3,11 +3,11 @@
  * commands.
  */
 import { existsSync } from 'node:fs';
-import type { Client } from 'seedraft/client';
-import type { Entry } from 'seedraft/core';
-import { decodeEnvelope, describeCommand } from 'seedraft/replica';
-import { readMachineMark } from 'seedraft/store/level';
+import type { Client } from '#client';
+import type { Entry } from '#core';
 import { inputOf, isRequest, readChange, toJson } from '#machine';
+import { decodeEnvelope, describeCommand } from '#replica';
+import { readMachineMark } from '#store/level';
 import { sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { wholeNumber } from '#support/whole-number';

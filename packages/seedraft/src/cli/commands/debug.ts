@@ -3,8 +3,8 @@
  * anything.
  */
 
-import { describeMachine } from 'seedraft/node';
-import { latestConfiguration, readMachineMark } from 'seedraft/store/level';
+import { describeMachine } from '#node';
+import { latestConfiguration, readMachineMark } from '#store/level';
 import { EXIT } from '#support/exit-codes';
 import { withLocalCommands } from '#support/shell';
 import { facts } from '#testbed/exports/terminal';

@@ -1,7 +1,7 @@
 /**
  * `seedraft effects`: the effects of a definition that have been emitted, and have no result yet.
  */
-import type { Client } from 'seedraft/client';
+import type { Client } from '#client';
 import {
   type EffectsRequest,
   type ListedEffect,

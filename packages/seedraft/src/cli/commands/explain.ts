@@ -1,7 +1,7 @@
 /** `seedraft explain`: explains how a run broke its rule, as text or as a log for other tools. */
 
-import { printHistory } from 'seedraft/check';
-import { type RunResult, record } from 'seedraft/sim';
+import { printHistory } from '#check';
+import { type RunResult, record } from '#simulator';
 import { sanitize } from '#support/escape';
 import { UsageError } from '#support/exit-codes';
 import { systemOf } from '#testbed/exports/config';

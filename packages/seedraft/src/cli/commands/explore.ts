@@ -9,7 +9,7 @@ import {
   EXPLORED_RULES,
   Exploration,
   validateBounds,
-} from 'seedraft/sim';
+} from '#simulator';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { wholeNumber } from '#support/whole-number';
 import {

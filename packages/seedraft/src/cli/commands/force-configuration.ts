@@ -3,14 +3,9 @@
  * Shows what may be lost, and asks for confirmation.
  */
 import { createInterface } from 'node:readline/promises';
-import { describeRanges } from 'seedraft/store';
-import {
-  type Forceable,
-  type Forced,
-  forceConfiguration,
-  readMachineMark,
-} from 'seedraft/store/level';
 import { forcedClusterId } from '#server/exports/backups';
+import { describeRanges } from '#store';
+import { type Forceable, type Forced, forceConfiguration, readMachineMark } from '#store/level';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';
 import type { CliCommand } from '../command.ts';

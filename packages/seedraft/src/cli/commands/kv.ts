@@ -2,8 +2,8 @@
 
 import { isUtf8 } from 'node:buffer';
 import { Argument } from 'commander';
-import type { Client } from 'seedraft/client';
-import type { KvItem, KvValue } from 'seedraft/kv';
+import type { Client } from '#client';
+import type { KvItem, KvValue } from '#kv';
 import { parseJsonText } from '#parse-json';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { shellWord } from '#support/shell';

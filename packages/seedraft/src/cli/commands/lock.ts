@@ -2,9 +2,9 @@
  * `seedraft lock` and `seedraft elect`: run a command on one machine at a time, or only on the
  * elected one.
  */
-import { type Client, type Lock, SeedraftError } from 'seedraft/client';
-import type { KvValue } from 'seedraft/kv';
-import { holderOf } from 'seedraft/kv/lock';
+import { type Client, type Lock, SeedraftError } from '#client';
+import type { KvValue } from '#kv';
+import { holderOf } from '#kv/lock';
 import { EXIT, UsageError } from '#support/exit-codes';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';

@@ -3,8 +3,8 @@
  * all of them voters in one change.
  */
 
-import type { Client } from 'seedraft/client';
-import { formatAddress, parseAddress } from 'seedraft/node/address';
+import type { Client } from '#client';
+import { formatAddress, parseAddress } from '#node/address';
 import { UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import type { CliCommand } from '../command.ts';

@@ -3,10 +3,7 @@
  * definition without them. Needs no running member.
  */
 
-import { defaultConfig } from 'seedraft/core';
-import { describeMachine, mayContinue } from 'seedraft/node';
-import { machineChunksIn } from 'seedraft/replica';
-import { type BackupFile, writeBackup } from 'seedraft/store/level';
+import { defaultConfig } from '#core';
 import {
   type Conversion,
   previewMigration,
@@ -14,8 +11,11 @@ import {
   type TableMachine,
   tryMigration,
 } from '#machine';
+import { describeMachine, mayContinue } from '#node';
+import { machineChunksIn } from '#replica';
 import { convertBackup, machineOfBackup, partsOf, whyUnrestorable } from '#server/exports/backups';
 import { isS3 } from '#server/exports/s3';
+import { type BackupFile, writeBackup } from '#store/level';
 import { sanitize, sanitizeBlock } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';

@@ -1,6 +1,6 @@
 /** Commands for operators: `member`, `leader`, `snapshot`, `level`. */
 
-import type { Client } from 'seedraft/client';
+import type { Client } from '#client';
 import { UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import { table } from '#testbed/exports/terminal';

@@ -1,8 +1,8 @@
 /** `seedraft pause` and `seedraft resume`: the switches for an incident. */
 import { createInterface } from 'node:readline';
-import type { Client } from 'seedraft/client';
-import { HISTORY_LEVEL, type SwitchRequest } from 'seedraft/replica';
+import type { Client } from '#client';
 import { resultOf, sendUntilRun } from '#machine';
+import { HISTORY_LEVEL, type SwitchRequest } from '#replica';
 import { UsageError } from '#support/exit-codes';
 import type { CliCommand } from '../command.ts';
 import { remark, warn } from '../output.ts';

@@ -1,7 +1,6 @@
 /** `seedraft protocol`: runs a member of the user's own protocol, or calls one. */
 import { Option } from 'commander';
-import { SeedraftError } from 'seedraft/client';
-import type { Protocol } from 'seedraft/sim';
+import { SeedraftError } from '#client';
 import { toJson } from '#machine';
 import { type ConnectProtocolOptions, connectProtocol, serveProtocol } from '#protocol';
 import { NodeStartError } from '#server/exports/node';
@@ -11,6 +10,7 @@ import {
   peerSecurity,
   type ServeSettings,
 } from '#server/exports/serve';
+import type { Protocol } from '#simulator';
 import { bundleToImport } from '#support/bundle';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { importDefault } from '#support/import-bundle';

@@ -1,7 +1,7 @@
 /** `seedraft races`: finds races between the requests of the user's client. */
 
 import pc from 'picocolors';
-import { type Plan, type RaceFinding, type RunResult, run, scenarioToPlan } from 'seedraft/sim';
+import { type Plan, type RaceFinding, type RunResult, run, scenarioToPlan } from '#simulator';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';

@@ -3,8 +3,7 @@
  * backup. Needs no running member.
  */
 
-import { type FirstMember, parseAddress } from 'seedraft/node';
-import { refuseOccupied } from 'seedraft/store/level';
+import { type FirstMember, parseAddress } from '#node';
 import {
   assertOpens,
   machineOfBackup,
@@ -15,6 +14,7 @@ import {
 import type { LoadedMachine } from '#server/load-machine';
 import { pausedIn, withPaused } from '#server/pause-backup';
 import { parseFirstMember } from '#server/serve/setting-kinds';
+import { refuseOccupied } from '#store/level';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';
 import type { CliCommand } from '../command.ts';

@@ -1,10 +1,10 @@
 /** `seedraft rows drop`: deletes a table or field that the definition no longer declares. */
-import type { Client } from 'seedraft/client';
-import type { MemberStatus } from 'seedraft/wire';
+import type { Client } from '#client';
 import { type DroppedRows, dropRequest, RejectedError, resultOf, sendUntilRun } from '#machine';
 import { ask } from '#server/exports/status';
 import { sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
+import type { MemberStatus } from '#wire';
 import type { CliCommand } from '../command.ts';
 import { remark } from '../output.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';

@@ -1,9 +1,9 @@
 /** `seedraft rows export`: prints a table from the stream of a backup. */
 import { once } from 'node:events';
-import { openBackup, SeedraftError } from 'seedraft/client';
-import { isFirstChunk } from 'seedraft/kv';
-import { MACHINE, PieceReader } from 'seedraft/replica';
+import { openBackup, SeedraftError } from '#client';
+import { isFirstChunk } from '#kv';
 import { SnapshotError, TableReader, toJson } from '#machine';
+import { MACHINE, PieceReader } from '#replica';
 import { partsOf } from '#server/exports/backups';
 import { sanitizeJson, sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';

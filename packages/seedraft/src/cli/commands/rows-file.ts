@@ -1,6 +1,6 @@
 /** Reads the JSON lines that `rows import` takes. */
-import { parseJson } from 'seedraft/api';
-import { contentOf, type KvValue } from 'seedraft/kv';
+import { parseJson } from '#api';
+import { contentOf, type KvValue } from '#kv';
 import { assertStorable, fromJson, isKey, type Key } from '#machine';
 import { sanitizeLine } from '#support/escape';
 import { UsageError } from '#support/exit-codes';

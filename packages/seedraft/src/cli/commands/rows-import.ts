@@ -1,7 +1,7 @@
 /** `seedraft rows import`: sets the rows of a file in a table, a batch at a time. */
 import { statSync } from 'node:fs';
-import { type Client, SeedraftError } from 'seedraft/client';
-import type { KvResult } from 'seedraft/kv';
+import { type Client, SeedraftError } from '#client';
+import type { KvResult } from '#kv';
 import { encodeImport, encodeKey, RejectedError, resultOf, sendUntilRun } from '#machine';
 import { sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';

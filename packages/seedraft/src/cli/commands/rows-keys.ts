@@ -1,6 +1,6 @@
 /** Reads one namespace of the key-value store from the chunks of a state, for `rows export`. */
-import { decodeOrThrow } from 'seedraft/codec';
-import { keysInChunk } from 'seedraft/kv';
+import { decodeOrThrow } from '#codec';
+import { keysInChunk } from '#kv';
 import { SnapshotError, toJson } from '#machine';
 
 const MAX_NAMED = 20;

@@ -1,7 +1,6 @@
 /** `seedraft run`: runs one scenario with one seed. */
 
-import { type Plan, type RunResult, scenarioToPlan } from 'seedraft/sim';
-import { withFound } from '#simulator';
+import { type Plan, type RunResult, scenarioToPlan, withFound } from '#simulator';
 import { sanitizeBlock } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';

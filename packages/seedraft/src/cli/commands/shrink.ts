@@ -4,12 +4,13 @@ import path from 'node:path';
 import {
   type FindingIdentity,
   failureOf,
+  isSameFinding,
   type Plan,
   type RunResult,
   run,
   type ShrinkProgress,
-} from 'seedraft/sim';
-import { isSameFinding, withFound } from '#simulator';
+  withFound,
+} from '#simulator';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';
 import { wholeNumber } from '#support/whole-number';

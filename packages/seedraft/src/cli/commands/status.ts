@@ -3,9 +3,8 @@
  * advice for the operator. Unknown values are shown as `?`.
  */
 
-import type { Client } from 'seedraft/client';
-import type { Member } from 'seedraft/core';
-import type { MemberStatus } from 'seedraft/wire';
+import type { Client } from '#client';
+import type { Member } from '#core';
 import {
   type Answer,
   advice,
@@ -29,6 +28,7 @@ import { sanitize, sanitizeLine } from '#support/escape';
 import { EXIT } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import { table, wrap } from '#testbed/exports/terminal';
+import type { MemberStatus } from '#wire';
 import { isSameCluster } from '#wire';
 import type { CliCommand } from '../command.ts';
 import {

@@ -1,5 +1,5 @@
 /** Runs a job while a lock is held, and stops it on a signal or when the lock is lost. */
-import type { Lock } from 'seedraft/client';
+import type { Lock } from '#client';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { note } from '../output.ts';
 import { Job } from './job.ts';

@@ -1,7 +1,7 @@
 /**
  * Builds the messages that say what an archive can restore, and what to do when a restore fails.
  */
-import { ArchiveError, type RestorableRange } from 'seedraft/replica';
+import { ArchiveError, type RestorableRange } from '#replica';
 import type { Flaw, StoredHistory } from '#server/exports/backups';
 import type { ArchiveBackup } from '#server/exports/s3';
 import { S3Failure } from '#server/s3/failure';

@@ -1,5 +1,5 @@
 /** Connects commands to a running cluster, and explains failures. */
-import { type Client, type ConnectOptions, connect, SeedraftError } from 'seedraft/client';
+import { type Client, type ConnectOptions, connect, SeedraftError } from '#client';
 import { CLUSTER_FILE, isAlive, readClusterFile } from '#server/local-cluster/cluster-file';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { readText } from '#support/read-text';

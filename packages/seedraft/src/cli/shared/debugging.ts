@@ -1,6 +1,6 @@
 /** Lets a person follow one run, by its log lines or in a debugger. */
 import inspector from 'node:inspector';
-import type { Plan, RunOptions } from 'seedraft/sim';
+import type { Plan, RunOptions } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { note } from '../output.ts';
 

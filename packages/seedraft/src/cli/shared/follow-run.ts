@@ -1,6 +1,6 @@
 /** Runs one plan for `run` and `replay`, and shows what a long run of programs does meanwhile. */
 import { runInNewContext } from 'node:vm';
-import type { Plan, RunOptions } from 'seedraft/sim';
+import type { Plan, RunOptions } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { runWithStory } from '#testbed/exports/reports';
 import { note, out } from '../output.ts';

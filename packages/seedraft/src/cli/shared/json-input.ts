@@ -1,5 +1,5 @@
 /** Reads the input of an operation: JSON in an argument, or on stdin for `-`. */
-import { parseJson } from 'seedraft/api';
+import { parseJson } from '#api';
 import { fromJson } from '#machine';
 import { UsageError } from '#support/exit-codes';
 import { readText } from '#support/read-text';

@@ -1,5 +1,5 @@
 /** `--jump` of the commands that begin a new cluster from the data of an old one. */
-import { MIN_JUMP } from 'seedraft/replica';
+import { MIN_JUMP } from '#replica';
 import { UsageError } from '#support/exit-codes';
 import type { CliCommand } from '../command.ts';
 

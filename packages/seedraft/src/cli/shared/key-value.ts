@@ -1,5 +1,5 @@
 /** Connects the commands that need the key-value store. */
-import { type Client, SeedraftError } from 'seedraft/client';
+import { type Client, SeedraftError } from '#client';
 import { UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import { withClient } from './connect.ts';

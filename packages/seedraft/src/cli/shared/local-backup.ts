@@ -2,14 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import {
-  ArchiveError,
-  codeOf,
-  HIGHEST_LEVEL,
-  levelOfSnapshot,
-  type Segment,
-} from 'seedraft/replica';
-import { type BackupFile, readBackup } from 'seedraft/store/level';
+import { ArchiveError, codeOf, HIGHEST_LEVEL, levelOfSnapshot, type Segment } from '#replica';
 import {
   checkDigest,
   describeWrongDigest,
@@ -21,6 +14,7 @@ import {
 } from '#server/exports/backups';
 import { isInvalidBackup, isS3, type S3Backups } from '#server/exports/s3';
 import { S3Failure } from '#server/s3/failure';
+import { type BackupFile, readBackup } from '#store/level';
 import { UsageError } from '#support/exit-codes';
 import { STOP_SIGNALS } from '../interrupt.ts';
 import { note } from '../output.ts';

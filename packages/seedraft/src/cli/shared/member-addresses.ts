@@ -1,4 +1,4 @@
-import { parseAddress } from 'seedraft/node/address';
+import { parseAddress } from '#node/address';
 import { UsageError } from '#support/exit-codes';
 
 /** Addresses of a member, as given by flags. */

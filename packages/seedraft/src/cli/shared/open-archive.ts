@@ -1,5 +1,5 @@
 /** Selects the archived history that a CLI command should use, and refuses if that is ambiguous. */
-import { MomentSearch } from 'seedraft/replica';
+import { MomentSearch } from '#replica';
 import {
   isIdleUntil,
   linkHistories,

@@ -1,5 +1,5 @@
 /** Opens a data directory for inspection, or throws UsageError if there is none. */
-import { type Inspection, inspectDirectory } from 'seedraft/store/level';
+import { type Inspection, inspectDirectory } from '#store/level';
 import { UsageError } from '#support/exit-codes';
 
 export type OpenedDirectory = Extract<Inspection, { outcome: 'found' }>;

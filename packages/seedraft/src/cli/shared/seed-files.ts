@@ -1,5 +1,5 @@
 /** Opens the files of `--learn`, `--steer` and `--results`. This module imports the simulator. */
-import type { PlanOptions } from 'seedraft/sim';
+import type { PlanOptions } from '#simulator';
 import type { CampaignWork } from '#testbed/exports/campaigns';
 import { planOptions, reload } from '#testbed/exports/config';
 import type { FuzzRequest } from '#testbed/exports/driving';

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { type FindingIdentity, type Plan, type RunResult, run } from 'seedraft/sim';
+import { type FindingIdentity, type Plan, type RunResult, run } from '#simulator';
 import { sanitizeBlock } from '#support/escape';
 import { UsageError } from '#support/exit-codes';
 import { type ActiveConfig, activate, locateConfig, systemOf } from '#testbed/exports/config';

@@ -1,7 +1,7 @@
 /** The switches on the command line: their names, and `--pause` of a restore. */
-import { HISTORY_LEVEL, SWITCHES, type Switch } from 'seedraft/replica';
-import type { BackupFile } from 'seedraft/store/level';
+import { HISTORY_LEVEL, SWITCHES, type Switch } from '#replica';
 import { pausedIn } from '#server/pause-backup';
+import type { BackupFile } from '#store/level';
 import { UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import type { CliCommand } from '../command.ts';

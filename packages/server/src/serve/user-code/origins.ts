@@ -4,8 +4,8 @@
  * callback begins, and the sampling thread needs that to name a callback that never returns.
  */
 import { createHook, executionAsyncResource } from 'node:async_hooks';
-import { describeCode } from 'seedraft/node';
-import type { UserCode } from 'seedraft/replica';
+import { describeCode } from '#node';
+import type { UserCode } from '#replica';
 
 /**
  * The origin of anything that the machine's file starts at load time, such as a connection pool.

@@ -2,8 +2,9 @@
  * Logs uncaught exceptions and unhandled rejections from user code, and keeps the member running.
  * All other errors go to the process's previous listeners, which end the process.
  */
-import { describeError } from 'seedraft/node';
+
 import { errorOf } from '#machine';
+import { describeError } from '#node';
 import type { Logger } from '../log.ts';
 import { LogThrottle } from '../log-throttle.ts';
 import { describeOrigin, type Origin, type Origins } from './origins.ts';

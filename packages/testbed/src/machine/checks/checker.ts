@@ -1,6 +1,6 @@
 /** Calls the checks of a run. It tracks which handler is running, to attribute exceptions to it. */
 
-import { isError } from 'seedraft/codec';
+import { isError } from '#codec';
 import { ownPath, parseFrame } from '#frames';
 import { type Operation, Rejection, SnapshotError, type Spec, UnstorableError } from '#machine';
 import { HeldFinding, locationOf, MachineFailure } from '#simulator';

@@ -3,7 +3,7 @@
  * default. A replayed machine gets a copy of it only in new entries, and not beside an older member.
  * The change is undone immediately, so that later runs start with the same constant.
  */
-import { isDate, isMap, isRecord, isSet } from 'seedraft/codec';
+import { isDate, isMap, isRecord, isSet } from '#codec';
 import { stepOf } from '#simulator';
 
 /** Each constant is compared after every handler, and a schema may pick from a large table. */

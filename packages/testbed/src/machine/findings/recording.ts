@@ -1,5 +1,5 @@
 /** Builds the recording of a run without a cluster, for `explain` and the report page. */
-import type { Diagnosis, Plan, Recording, RunResult, StateComparison } from 'seedraft/sim';
+import type { Diagnosis, Plan, Recording, RunResult, StateComparison } from '#simulator';
 import { FIRST_DATE, headerOf, identityText, type MachineFailure } from '#simulator';
 import { withDates } from './dates.ts';
 import { needsRepeats, type Replayed } from './replay.ts';

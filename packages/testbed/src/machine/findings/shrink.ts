@@ -1,8 +1,8 @@
 /** Reduces the steps of a finding to a few simple ones that fail in the same way. */
 
-import { hash64 } from 'seedraft/codec';
-import type { Plan } from 'seedraft/sim';
+import { hash64 } from '#codec';
 import { parseInput } from '#machine';
+import type { Plan } from '#simulator';
 import { ddmin, isSame, type MachineFailure, shown, UserMistake } from '#simulator';
 import { isValidCaller, listedCallers } from '../callers.ts';
 import { ALL_CHECKS, type Checks, type Runner } from '../runner/runner.ts';

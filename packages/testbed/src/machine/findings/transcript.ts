@@ -1,6 +1,7 @@
 /** Describes the steps of a finding: each call with its caller, its result and its changed rows. */
-import type { StateComparison } from 'seedraft/sim';
+
 import { answerOf, decodeAnswer } from '#machine';
+import type { StateComparison } from '#simulator';
 import { differencesOf, shown, stepOf } from '#simulator';
 import type { Taken, Transaction } from '../runner/steps.ts';
 import { idOfCaller } from '../search/known.ts';

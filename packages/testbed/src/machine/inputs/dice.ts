@@ -1,5 +1,5 @@
 /** The random choices from which one input is made. */
-import type { UserDraw } from 'seedraft/sim';
+import type { UserDraw } from '#simulator';
 import { type Known, knownFor } from './known.ts';
 import type { Below } from './pattern.ts';
 

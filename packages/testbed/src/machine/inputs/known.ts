@@ -3,7 +3,7 @@
  * inputs and results of accepted operations. They come in rows, so that the fields of one input can
  * belong together, as the id and the owner of a lock do.
  */
-import { isMap, isSet } from 'seedraft/codec';
+import { isMap, isSet } from '#codec';
 import { isRecord } from '#simulator';
 import type { Below } from './pattern.ts';
 

@@ -2,14 +2,7 @@
  * The machine of a simulated member, in either version. The reference checks each of its steps, or
  * those that the sampler chooses.
  */
-import type { Digest } from 'seedraft/codec';
-import {
-  type ApplyContext,
-  type Definition,
-  type MachineInfo,
-  MemberStopped,
-  type StateMachine,
-} from 'seedraft/replica';
+import type { Digest } from '#codec';
 import {
   type Answer,
   DefinedMachine,
@@ -19,6 +12,13 @@ import {
   type Spec,
   type Validation,
 } from '#machine';
+import {
+  type ApplyContext,
+  type Definition,
+  type MachineInfo,
+  MemberStopped,
+  type StateMachine,
+} from '#replica';
 import {
   type FarDeadlines,
   NEWER_MACHINE,

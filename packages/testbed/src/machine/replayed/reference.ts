@@ -6,7 +6,7 @@
  *
  * The reference makes no verdicts. It reports what happened to the checks in ../checks/checks.ts.
  */
-import type { Digest } from 'seedraft/codec';
+import type { Digest } from '#codec';
 import { type Answer, DefinedMachine, decodeAnswer, digestOfState, type Spec } from '#machine';
 import { firstDifferingPart, type Host, onHost, snapshotOf } from '#simulator';
 import type { Checker } from '../checks/checker.ts';

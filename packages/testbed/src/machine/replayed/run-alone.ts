@@ -3,10 +3,10 @@
  * cluster: for `runCommands`, and for the search before the first seed of `fuzz`. A definition gets
  * the checks that it gets in a cluster. A class is not wrapped, so that a test sees what it throws.
  */
-import type { Operation } from 'seedraft/check';
-import { decodeOrThrow, tryEncode } from 'seedraft/codec';
-import type { ApplyContext, StateMachine } from 'seedraft/replica';
-import type { UserClient, UserDraw, UserOperation, UserSystem } from 'seedraft/sim';
+import type { Operation } from '#check';
+import { decodeOrThrow, tryEncode } from '#codec';
+import type { ApplyContext, StateMachine } from '#replica';
+import type { UserClient, UserDraw, UserOperation, UserSystem } from '#simulator';
 import {
   encodedOr,
   hasSameBytes,

@@ -1,8 +1,7 @@
 /** Plays the steps of `runCommands` on a runner. */
-import type { Operation } from 'seedraft/check';
-import { Randomness, type UserClient } from 'seedraft/sim';
+import type { Operation } from '#check';
 import { decodeAnswer } from '#machine';
-import { FIRST_DATE, TIMER_HORIZON, withoutAmbient } from '#simulator';
+import { FIRST_DATE, Randomness, TIMER_HORIZON, type UserClient, withoutAmbient } from '#simulator';
 import type { SoloStep } from '../replayed/run-alone.ts';
 import { Random } from '../search/random.ts';
 import { GuidedCalls } from '../tables/guided-calls.ts';

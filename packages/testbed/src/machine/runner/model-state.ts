@@ -3,7 +3,7 @@
  * share it.
  */
 
-import type { Operation } from 'seedraft/check';
+import type { Operation } from '#check';
 import {
   type Answer,
   answerOf,

@@ -1,6 +1,7 @@
 /** The state that all copies of a runner share: each version's leader, and the work counters. */
-import type { Plan } from 'seedraft/sim';
+
 import { Executor, LocalLeader, type Outcome, type RowView, type Task } from '#machine';
+import type { Plan } from '#simulator';
 import { ENTRY_BYTES } from '#simulator';
 import type { RunParts, TableApplication } from '../tables/application.ts';
 import type { Version } from '../tables/version.ts';

@@ -2,9 +2,9 @@
  * The clients of a user's workload in a search. Their internal state cannot be copied, so a
  * checkpoint records all calls of `next` and `learn`, and replays them on new clients.
  */
-import { type Plan, Randomness } from 'seedraft/sim';
+
 import { type Answer, decodeAnswer, encodeRequest, inputOf, mayCall } from '#machine';
-import { askInMix, runUserCode, WorkloadDraw } from '#simulator';
+import { askInMix, type Plan, Randomness, runUserCode, WorkloadDraw } from '#simulator';
 import { callersOfClients } from '../callers.ts';
 import type { AnyClient } from '../config.ts';
 import type { Session } from '../runner/session.ts';

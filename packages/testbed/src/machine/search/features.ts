@@ -3,7 +3,7 @@
  * describes what a transaction did, coarsely enough that only a limited number exist. A state that
  * produces a new feature is worth exploring further.
  */
-import { isDate } from 'seedraft/codec';
+import { isDate } from '#codec';
 import { answerOf } from '#machine';
 import { FIRST_DATE, isRecord } from '#simulator';
 import { hasWritten, type Transaction } from '../runner/steps.ts';

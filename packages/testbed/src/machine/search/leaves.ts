@@ -1,5 +1,5 @@
 /** Visits and replaces the scalar values inside inputs, results and rows. */
-import { isDate, isMap, isSet } from 'seedraft/codec';
+import { isDate, isMap, isSet } from '#codec';
 import { isRecord } from '#simulator';
 
 export type Leaf = string | number | bigint | Date;

@@ -2,8 +2,9 @@
  * A mix holds the probabilities for one stretch of steps. Many bugs need some operations to run
  * often and others never, so each mix nearly disables a random subset (swarm testing).
  */
-import type { WorkloadPlan } from 'seedraft/sim';
+
 import { publicNames, type Spec } from '#machine';
+import type { WorkloadPlan } from '#simulator';
 import type { Progress } from '../progress.ts';
 import type { Runner } from '../runner/runner.ts';
 import type { WaitStep } from '../runner/steps.ts';

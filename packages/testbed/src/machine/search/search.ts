@@ -3,9 +3,15 @@
  * and bursts, which mostly begin at a checkpoint of its corpus. README.md explains why each part is
  * there.
  */
-import { type Plan, Randomness } from 'seedraft/sim';
+
 import { publicNames } from '#machine';
-import { type ChoiceLog, MachineFailure, type SearchDepth } from '#simulator';
+import {
+  type ChoiceLog,
+  MachineFailure,
+  type Plan,
+  Randomness,
+  type SearchDepth,
+} from '#simulator';
 import type { Session } from '../runner/session.ts';
 import type { RunnerStep } from '../runner/steps.ts';
 import type { Version } from '../tables/version.ts';

@@ -2,8 +2,9 @@
  * The walker holds the current state of a search. It generates and takes each step that the search
  * asks for, remembers the path to this state, and reports each outcome to the guide.
  */
-import type { Plan } from 'seedraft/sim';
+
 import { parseInput } from '#machine';
+import type { Plan } from '#simulator';
 import { type ChoiceLog, EventKind, TIMER_HORIZON } from '#simulator';
 import { isValidCaller, listedCallers } from '../callers.ts';
 import { ALL_CHECKS, Runner } from '../runner/runner.ts';

@@ -1,8 +1,8 @@
 /** The prepared config of a machine with tables, shared by clusters, searches and unit tests. */
 
-import type { Model } from 'seedraft/check';
-import type { Plan } from 'seedraft/sim';
+import type { Model } from '#check';
 import { type Spec, TUNING } from '#machine';
+import type { Plan } from '#simulator';
 import { isRecord } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { candidatesOf, type SimulatedCaller } from '../callers.ts';

@@ -2,8 +2,9 @@
  * Computes from the committed rows when a leader's effects, timers and migrations are due, for the
  * check S23.wake-up. The dates that the member has noted must not be later.
  */
-import type { Evaluation } from 'seedraft/replica';
+
 import { deadlineTask, type EntryWithSteps, nextExpiry, retryDelayOf } from '#machine';
+import type { Evaluation } from '#replica';
 import { BrokenRule, msg, ref } from '#simulator';
 import type { Effects, Place } from './effects.ts';
 import { type Head, MAX_TIMER_RETRY } from './reference.ts';

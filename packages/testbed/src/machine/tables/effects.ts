@@ -2,8 +2,7 @@
  * Tracks each effect of a simulated run from its commit to its completion. This plays the external
  * system when a member runs an effect, and checks rule S30.
  */
-import { hash64 } from 'seedraft/codec';
-import type { Randomness, Stream } from 'seedraft/sim';
+import { hash64 } from '#codec';
 import {
   answerOf,
   BuiltInAnswer,
@@ -18,6 +17,7 @@ import {
   type Run,
   type Task,
 } from '#machine';
+import type { Randomness, Stream } from '#simulator';
 import { type Backlog, BrokenRule, type MachineHost, msg, ref, shown } from '#simulator';
 import type { Checker } from '../checks/checker.ts';
 import { fixedDraw } from '../inputs/inputs.ts';

@@ -1,6 +1,7 @@
 /** Picks a random outcome for each run of an effect. The effect's real handler is never called. */
-import type { Stream } from 'seedraft/sim';
+
 import { parseInput, type Schema, type Spec } from '#machine';
+import type { Stream } from '#simulator';
 import { FIRST_DATE, isRecord, withSubstitutes } from '#simulator';
 import type { Draw, Sources } from '../inputs/dice.ts';
 import { type Inputs, inputsOf } from '../inputs/inputs.ts';

@@ -3,7 +3,7 @@
  * being rejected, the search's guide tries other calls on the committed rows, and learns from those
  * dry runs. It starts afresh in each run, so a seed can be replayed without any earlier search.
  */
-import type { Stream } from 'seedraft/sim';
+
 import {
   callerOf,
   decodeWritten,
@@ -15,6 +15,7 @@ import {
   type Task,
   tableOfRow,
 } from '#machine';
+import type { Stream } from '#simulator';
 import { listedCallers } from '../callers.ts';
 import type { Progress } from '../progress.ts';
 import { WatchedRows } from '../runner/rows.ts';

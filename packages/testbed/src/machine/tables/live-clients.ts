@@ -2,8 +2,9 @@
  * In some runs, clients also subscribe to their queries, through the production `LiveQuery`. This
  * checks rule S32 on the results that they receive.
  */
-import type { Randomness } from 'seedraft/sim';
+
 import { type Answer, type Call, decodeAnswer, type Indexed, isRequest, LiveQuery } from '#machine';
+import type { Randomness } from '#simulator';
 import { type Backlog, type LiveClient, msg, ref, violated } from '#simulator';
 import { showReturned, showSent } from '../view.ts';
 import type { LiveResults } from './live-results.ts';

@@ -4,7 +4,6 @@
  * reference finds the entry's evaluation.
  */
 
-import type { Evaluation, Row } from 'seedraft/replica';
 import {
   type Answer,
   type Call,
@@ -20,6 +19,7 @@ import {
   TUNING,
   UNSUPERVISED,
 } from '#machine';
+import type { Evaluation, Row } from '#replica';
 import {
   BrokenRule,
   type ClockReading,

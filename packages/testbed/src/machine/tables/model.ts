@@ -2,7 +2,7 @@
  * The models of a definition with tables. The inputs of its histories are those of timeline.ts, or
  * on real members `{ input, time }`.
  */
-import type { Model, Operation } from 'seedraft/check';
+import type { Model, Operation } from '#check';
 import {
   decodeAnswer,
   decodeState,

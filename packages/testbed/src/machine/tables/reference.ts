@@ -6,8 +6,7 @@
  * Its judge reports to the checks. A failure that no definition could cause is a bug in seedraft,
  * and is thrown as a plain MachineError, which violates rule S22.
  */
-import { firstFrom } from 'seedraft/codec';
-import { MachineError } from 'seedraft/replica';
+import { firstFrom } from '#codec';
 import {
   type Answer,
   answerOf,
@@ -19,6 +18,7 @@ import {
   type Request,
   type Task,
 } from '#machine';
+import { MachineError } from '#replica';
 import type { MachineHost, RunSetting } from '#simulator';
 import type { Checker } from '../checks/checker.ts';
 import type { ReferenceStep } from '../checks/hooks.ts';

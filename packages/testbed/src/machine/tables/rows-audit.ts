@@ -1,5 +1,5 @@
 /** Compares the rows that a member would return with the committed ones (S22.cache). */
-import { decodeOrThrow } from 'seedraft/codec';
+import { decodeOrThrow } from '#codec';
 import { layoutOf, tableOfRow } from '#machine';
 import type { ListedRows } from './rows.ts';
 import { isSameBytes } from './same.ts';

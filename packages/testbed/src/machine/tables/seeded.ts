@@ -1,7 +1,6 @@
 /** The clock and the random values of one run of a handler. The same seed gives the same ones. */
-import { hash64 } from 'seedraft/codec';
-import { Randomness, type Root } from 'seedraft/sim';
-import { type ClockReading, FIRST_DATE, type Substitutes } from '#simulator';
+import { hash64 } from '#codec';
+import { type ClockReading, FIRST_DATE, Randomness, type Root, type Substitutes } from '#simulator';
 import { noteCall } from './library-state.ts';
 
 /**

@@ -3,8 +3,9 @@
  * it gives tasks random durations and checks S33.blame. A simulated stop cannot skip `finally`
  * blocks, so test/machine/tables/hard-stops.system.test.ts covers real ones.
  */
-import { type Supervisor, type TransactionReport, timeLimitsOf } from 'seedraft/replica';
+
 import { type Answer, decodeAnswer, isRequest, type Outcome, Rejection, type Task } from '#machine';
+import { type Supervisor, type TransactionReport, timeLimitsOf } from '#replica';
 import { BrokenRule, type HandlerFault, type HandlerTime, msg } from '#simulator';
 
 const HARD_STOP = new Error('a simulated hard stop');

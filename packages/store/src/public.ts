@@ -1,0 +1,6 @@
+/**
+ * Encodes the core's writes for a log file of your own.
+ *
+ * @module seedraft/store
+ */
+export { decodeWrites, encodeWrites } from '#store';

@@ -1,0 +1,6 @@
+/**
+ * Encodes the core's messages for a transport of your own.
+ *
+ * @module seedraft/wire
+ */
+export { decodeMessage, encodeMessage, type MemberStatus, MessageDecoder } from '#wire';
