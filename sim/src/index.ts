@@ -328,7 +328,6 @@ export {
   exceptionOf,
   IDENTITY_FIELDS,
   identityText,
-  isKnownByFormerName,
   isSameFinding,
   knownEntryOf,
 } from './violations/identity.ts';

@@ -94,23 +94,3 @@ test.each([
   expect(parseFrame(`    at ${text}`)).toEqual({ called, file, position: '1:2', owner: 'user' });
 });
 
-test('an entry of 0.8.0 covers what it did, and an entry of today only its finding', () => {
-  const findingsIn = (folder) =>
-    [['price', 'run'], ['discount', 'run'], ['run']].map((functions) =>
-      identityOf({
-        rule: 'MACHINE.exception',
-        operation: 'buy',
-        ...exceptionOf(errorIn(`/app/${folder}/machine.js`, ...functions)),
-      }),
-    );
-  const [merged, plain] = [findingsIn('packages/machine/dist'), findingsIn('src')];
-  const old = [{ rule: 'MACHINE.exception', error: 'TypeError', operation: 'buy', reason: 'r' }];
-  const covered = (known, all) => all.filter((one) => knownEntryOf(known, one));
-
-  expect(covered(old, merged)).toEqual(merged);
-  expect(covered(old, plain)).toEqual([plain[2]]);
-  expect(merged.map((one) => isKnownByFormerName(old, one))).toEqual([true, true, false]);
-  expect(merged.map(entryFor)).toEqual(plain.map(entryFor));
-  for (const one of merged)
-    expect(covered([{ ...entryFor(one), reason: 'r' }], merged)).toEqual([one]);
-});

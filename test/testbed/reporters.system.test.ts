@@ -142,12 +142,6 @@ test('the progress line has the singular for one run', () => {
   expect(campaignProgress(progress, 5, 1)).toBe('10 s: 1 of 5 runs, 0 failed');
 });
 
-test('an identity in JSON has only the keys that `known` accepts', () => {
-  const identity = { rule: 'S5', error: 'Error', function: 'pay', formerly: '' };
-  const report = reportOf([unitResult(2, { verdict: 'violation', rule: 'S5', identity })]);
-  expect(JSON.stringify(campaignJson(report))).toMatch(/^(?!.*formerly).*"function":"pay"/);
-});
-
 describe('text of a pass', () => {
   const linesOf = (report: CampaignReport, isVerbose = false) =>
     stripVTControlCharacters(campaignText(report, isVerbose)).split('\n');

@@ -3,7 +3,7 @@
  * entries. It has to survive unrelated edits, so it holds only names: no line number, member or
  * drawn value.
  */
-import { type Frame, fileName, framesIn, ownPath } from '#frames';
+import { type Frame, fileName, framesIn } from '#frames';
 
 /** Tells one bug from another. Runs with equal identities count as one finding. */
 export interface FindingIdentity {
@@ -19,11 +19,9 @@ export interface FindingIdentity {
   readonly function?: string;
   /** The command, query, timer, effect or type of message that is to blame, if one is. */
   readonly operation?: string;
-  /** @internal The `function` that 0.8.0 gave this finding, or '' for none, if that differs. */
-  readonly formerly?: string;
 }
 
-export type ExceptionIdentity = Pick<FindingIdentity, 'error' | 'code' | 'function' | 'formerly'>;
+export type ExceptionIdentity = Pick<FindingIdentity, 'error' | 'code' | 'function'>;
 
 /** An entry of `known` in a config. Findings that match all its fields do not fail a campaign. */
 export interface KnownFinding extends Partial<FindingIdentity> {
@@ -61,20 +59,15 @@ export function identityOf(
     key,
     named[key],
   ]);
-  const formerly = unlessHandler(fields.formerly ?? fields.function);
-  if (formerly !== named.function) entries.push(['formerly', formerly ?? '']);
   return Object.fromEntries(entries) as FindingIdentity;
 }
 
 /** As the `function` of a `known` entry, this stands for the handler of the operation. */
 const HANDLER = 'run';
 
-/**
- * Returns the fields of a `known` entry that matches this finding alone. An entry without a
- * function might also be an earlier version's name for other findings.
- */
+/** Returns the fields of a `known` entry that matches this finding alone. */
 export function entryFor(identity: FindingIdentity): FindingIdentity {
-  const { formerly: _, operation, ...fields } = identity;
+  const { operation, ...fields } = identity;
   if (operation === undefined) return fields;
   const isInHandler = fields.error !== undefined && fields.function === undefined;
   return { ...fields, ...(isInHandler && { function: HANDLER }), operation };
@@ -101,37 +94,18 @@ export function identityText(identity: Partial<FindingIdentity>): string {
 const isRenamed = (one: string | undefined, other: string | undefined): boolean =>
   one !== undefined && other !== undefined && one.replace(/(?<=\D)[2-9]$/, '') === other;
 
-/** Returns the first `known` entry that matches this finding, by its present or former name. */
+/**
+ * Returns the first `known` entry that matches this finding. An entry with a rule matches an
+ * exception only if it names that exception, so that an entry copied from `fuzz` cannot hide a
+ * different crash.
+ */
 export function knownEntryOf(
   known: readonly KnownFinding[] | undefined,
   identity: FindingIdentity | undefined,
 ): KnownFinding | undefined {
   if (identity === undefined) return undefined;
-  const { formerly } = identity;
-  const entry = entryWith(identity.function, known, identity);
-  if (entry !== undefined || formerly === undefined) return entry;
-  // The handler's own entry never was the name of another finding.
-  const earlier = known?.filter((one) => one.function !== HANDLER);
-  return entryWith(formerly || undefined, earlier, identity);
-}
-
-/** Whether `known` covers this finding only by the name that an earlier version gave it. */
-export const isKnownByFormerName = (
-  known: readonly KnownFinding[] | undefined,
-  identity: FindingIdentity,
-): boolean => knownEntryOf(known, identity) !== entryWith(identity.function, known, identity);
-
-/**
- * An entry with a rule matches an exception only if it names that exception, so that an entry
- * copied from `fuzz` cannot hide a different crash.
- */
-function entryWith(
-  thrower: string | undefined,
-  known: readonly KnownFinding[] | undefined,
-  identity: FindingIdentity,
-): KnownFinding | undefined {
   const fits = (entry: KnownFinding, key: keyof FindingIdentity): boolean => {
-    const [wanted, found] = [entry[key], key === 'function' ? thrower : identity[key]];
+    const [wanted, found] = [entry[key], identity[key]];
     if (wanted === found) return true;
     if (key === 'function' && wanted === HANDLER)
       return found === undefined && identity.error !== undefined;
@@ -164,25 +138,12 @@ export function exceptionOf(thrown: unknown): ExceptionIdentity {
   const thrower = throwerAmong(
     frames.filter(({ owner }) => owner === 'user' || owner === 'library'),
   );
-  const formerly = throwerAmong(frames.filter(wasCounted));
   return {
     error: typeof own === 'string' && own !== '' ? own.replace(/^_/, '') : 'Error',
     ...coded,
     ...(thrower !== undefined && { function: thrower }),
-    ...(formerly !== thrower && { formerly: formerly ?? '' }),
   };
 }
-
-/**
- * Up to 0.8.0, frames in these places did not identify a bug, also if the folder was the user's.
- * The `known` entries and regression tests of those versions rely on that.
- */
-const FORMERLY_SKIPPED =
-  /^(?:node|seedraft):|<anonymous>|\.chunk\.js$|node_modules[/\\]seedraft[/\\]|[/\\](?:sim|packages[/\\](?:machine|programs|testbed))[/\\]dist[/\\]/;
-
-/** Our sources appear in a stack only while we develop them. */
-const wasCounted = ({ file }: Frame): boolean =>
-  !FORMERLY_SKIPPED.test(file) && ownPath(file)?.includes('/src/') !== true;
 
 /**
  * Returns the innermost named function of the user's code, or else of a library. If all of them are

@@ -53,7 +53,6 @@ export function identityOfFinding(check: string, finding: MachineFinding): Findi
     ...finding.exception,
     // Omit the function's name if it only repeats that of the invariant or rule.
     ...(finding.exception?.function === name && { function: undefined }),
-    ...(name !== undefined && finding.exception?.formerly === name && { formerly: '' }),
     operation: finding.effect ?? handler,
   });
 }

@@ -98,22 +98,14 @@ declare class Untyped implements StateMachine {
   restore(): void;
 }
 
-export async function writtenFor020(options: CreateNodeOptions, body: unknown): Promise<void> {
+export async function withoutTypes(options: CreateNodeOptions, body: unknown): Promise<void> {
   let node = await createNode(options);
   node = await createNode({ ...member, machine: () => new Scheduler() });
   (await node.propose('anything')) as string;
 
   const untyped = await createNode({ ...member, machine: () => new Untyped() });
-  (await untyped.propose(['anything'])) as string;
-  (await untyped.query(null)) as string;
-
-  const typed = await createNode({ ...member, machine: () => new Scheduler() });
-  const [command, query] = [{ op: 'take', count: 1 }, ['has', 'a']];
-  await typed.propose(command);
-  await typed.query(query);
-  await typed.propose(body);
-  await typed.propose(body as Record<string, unknown>);
-  await typed.propose(JSON.parse('{}'));
+  (await untyped.propose(['anything'])) satisfies number;
+  (await untyped.query(null)) satisfies number;
 
   const client: Awaited<ReturnType<typeof connect>> = await connect({ endpoints });
   (await client.command(body)) as string;

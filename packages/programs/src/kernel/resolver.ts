@@ -9,8 +9,6 @@ export interface Resolved {
   readonly address: string;
   /** The faults that lookups of its name suffer now. */
   readonly dnsFaults: ReadonlySet<DnsFault>;
-  /** Set when its program looks up its own name in vain. */
-  lacksOwnName: boolean;
   /** Whether TLS to this port ends before its server, as it does at a provider's proxy. */
   offloadsTls(port: number): boolean;
 }
@@ -18,7 +16,6 @@ export interface Resolved {
 export type LookupFailure = NonNullable<DnsFault['code']>;
 
 export interface ResolverHost {
-  readonly address: string;
   readonly timers: Timers;
   /** Finds a machine by name or address, whatever the faults. Returns null if it is unknown. */
   resolve(name: string): Resolved | null;
@@ -38,7 +35,6 @@ export function lookUp(
 
   const faults = found === null || name === 'localhost' ? [] : [...found.dnsFaults];
   const answer = faults.find(({ code }) => code !== undefined)?.code ?? found ?? 'ENOTFOUND';
-  if (typeof answer === 'string' && found?.address === host.address) found.lacksOwnName = true;
   const delay = Math.max(0, ...faults.map((fault) => fault.delay ?? 0));
   if (delay === 0) done(answer);
   else host.timers.set(() => done(answer), delay / 1000);

@@ -18,8 +18,8 @@ const AsyncFunction = (async () => {}).constructor as new (
 type Values = Readonly<Record<string, unknown>>;
 
 /**
- * A file and all its imports, bundled and compiled to one function: seedraft's own code, or a
- * program in a run folder of 0.2.0 or earlier. Each start calls the function again.
+ * A file and all its imports, bundled and compiled to one function. Only seedraft's own code
+ * runs this way. Each start calls the function again.
  */
 export class Program {
   readonly #run: (...values: unknown[]) => Promise<unknown>;

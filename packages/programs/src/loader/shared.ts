@@ -44,9 +44,7 @@ export function sharedModules(bundle: string): Values {
   if (known !== undefined) return known;
   const text = Buffer.from(bundle, 'base64').toString();
   const modules: Values = {};
-  // Bundles in run folders of 0.2.0 read their globals from `HERE`.
-  const values = { require: load, HERE: { globals: globalThis }, MODULES: modules };
-  new Program(text, ['HERE', 'MODULES']).start(values);
+  new Program(text, ['MODULES']).start({ require: load, MODULES: modules });
   evaluated.set(bundle, modules);
   return modules;
 }

@@ -14,22 +14,16 @@ const CONVERGE_TIMEOUT = 15_000_000;
 
 /** The exit code of a member that is stopped during startup. */
 const INTERRUPTED = 130;
-const BAD_ADDRESS = 64;
-
-const HIDDEN = `${SAME} cannot see the members that this run folder has saved. Run its scenario and seed with your own config.`;
 
 export class ClusterMembers {
   readonly #world: ProgramWorld;
   readonly #machines: readonly Machine[];
-  /** True for a run folder of 0.3.0, whose members do not announce their nodes. */
-  readonly #areHidden: boolean;
   /** The latest node of each member, by machine. */
   readonly #nodes = new Map<string, RunningNode>();
 
-  constructor(world: ProgramWorld, machines: readonly Machine[], areHidden: boolean) {
+  constructor(world: ProgramWorld, machines: readonly Machine[]) {
     this.#world = world;
     this.#machines = machines;
-    this.#areHidden = areHidden;
   }
 
   /** A member's program calls this with the node that it has started. */
@@ -61,19 +55,10 @@ export class ClusterMembers {
   /** Whether the member was stopped on purpose or had a disk fault. */
   mayEnd(host: Host, code: number): boolean {
     const isStopped = code === INTERRUPTED && host.wasTerminated;
-    // Releases up to 0.3.0 end with this code if their own name does not resolve.
-    const isReleased = host.options.before !== undefined || this.#areHidden;
-    const cannotListen = code === BAD_ADDRESS && host.lacksOwnName && isReleased;
-    return code === 0 || isStopped || cannotListen || host.diskFaults !== 'none';
-  }
-
-  /** A run cannot pass if its members could not be compared. */
-  conclude(outcome: RunOutcome): RunOutcome {
-    return this.#areHidden && outcome.verdict === 'pass' ? inconclusive(HIDDEN) : outcome;
+    return code === 0 || isStopped || host.diskFaults !== 'none';
   }
 
   *converge(): Phase<void> {
-    if (this.#areHidden) return;
     const world = this.#world;
     const clusters = new Set(this.#machines.map(({ member }) => member?.names ?? []));
     for (const names of clusters) {

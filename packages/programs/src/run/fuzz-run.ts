@@ -180,7 +180,7 @@ export class FuzzRun implements Activity {
     const outcome = this.#checkOperations();
     if (outcome.verdict === 'pass' && this.#parts.drivers?.hasCores === false)
       return inconclusive(NO_CORE);
-    return this.#parts.members.conclude(outcome);
+    return outcome;
   }
 
   #checkOperations(): RunOutcome {

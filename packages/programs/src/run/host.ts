@@ -90,7 +90,6 @@ export class Host extends Process implements MemberView {
   udp: UdpStack;
   readonly backlog: Backlog = new Backlog(this, () => this.#wake());
   readonly dnsFaults = new Set<DnsFault>();
-  lacksOwnName = false;
   /** The names that its program has looked up, and that no machine has. */
   readonly unknownNames = new Set<string>();
   /** Promises must settle between two inputs, also after a pause. */
@@ -244,7 +243,6 @@ export class Host extends Process implements MemberView {
     this.isAlive = true;
     this.boots += 1;
     this.#wasConnected = false;
-    this.lacksOwnName = false;
     this.wasTerminated = false;
 
     const { before, extras, env, settings } = this.options;

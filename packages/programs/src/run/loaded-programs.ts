@@ -14,8 +14,6 @@ export interface LoadedPrograms {
   readonly config: ProgramsConfig;
   /** The bundled programs, keyed by the file name in the config. */
   readonly programs: ReadonlyMap<string, Program>;
-  /** True for a run folder of 0.3.0, whose members do not announce their nodes. */
-  readonly hidesMembers?: boolean;
   /** Has all other programs. */
   readonly project?: {
     readonly code: ProjectCode;
@@ -47,7 +45,6 @@ export function programOf(
   const bundled = programs.get(file);
   if (bundled !== undefined) return bundled;
   const { code, configFolder } = project!;
-  // In 0.2.0, a machine only had these files, and programs found them from `/`.
   const start = cwd ?? (Object.keys(files).length === 0 ? '.' : '/');
   return {
     project: code,

@@ -131,7 +131,7 @@ export class ProgramsSystem implements System {
       sharedLocalhost: config.sharedLocalhost,
     });
 
-    this.#members = new ClusterMembers(this.world, machines, loaded.hidesMembers === true);
+    this.#members = new ClusterMembers(this.world, machines);
     this.seen = new SeenRun(this.world, () => this.#checkNew());
     this.exchanges = new Exchanges(this.world);
     // A search for races restores the data of programs, which looks like lost writes.

@@ -68,7 +68,6 @@ export function kindOf({ verdict, rule, check, identity, culprit, sentence }: Un
   if (identity !== undefined && isFinding({ verdict, rule })) return identityText(identity);
   // Without a rule the message is all that tells failures apart, and its numbers vary.
   if (rule === null) return `${verdict}: ${sentence?.replaceAll(/\d+/g, '')}`;
-  // The results of 0.6.0 and earlier have no identity.
   return [check ?? rule, culprit ?? []].flat().join(' ');
 }
 

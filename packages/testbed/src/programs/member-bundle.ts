@@ -9,34 +9,6 @@ import { TOP, version } from '#support/installation';
 
 const MAIN = path.join(TOP, 'packages/seedraft/dist/main.js');
 
-/** The files in which `serve` of 0.1.0 and 0.2.0, and of 0.3.0, calls `startNode`. */
-const RELEASED_CALLERS = /dist.(verbs.serve|server.serve.converted-settings)\.js$/;
-
-/** Makes the releases up to 0.3.0 announce their node, as later ones do themselves. */
-const ANNOUNCE_NODE: Plugin = {
-  name: 'shown node',
-  setup: (build) => {
-    build.onResolve({ filter: /^@?seedraft\/node$/ }, ({ path: node, importer, resolveDir }) =>
-      RELEASED_CALLERS.test(importer)
-        ? { path: node, namespace: 'shown', pluginData: resolveDir }
-        : undefined,
-    );
-    build.onLoad({ filter: /./, namespace: 'shown' }, ({ path: node, pluginData: resolveDir }) => ({
-      resolveDir,
-      contents: `
-        import { startNode as start } from '${node}';
-        export * from '${node}';
-        export async function startNode(options) {
-          const started = await start(options);
-          if (started.ok) process.emit('${NODE_STARTED}', started.node);
-          return started;
-        }`,
-    }));
-  },
-};
-
-const MANIFEST = /readFileSync\(new URL\('\.\.\/package\.json', import\.meta\.url\), 'utf8'\)/;
-
 /** Replaces the module that reads package.json, since simulated machines do not have that file. */
 function installedAs(release: string): Plugin {
   const contents = `export const TOP = '/', version = () => ${JSON.stringify(release)};`;
@@ -47,29 +19,21 @@ function installedAs(release: string): Plugin {
 }
 
 /** Leaves out the other commands, and the files of the package, which no simulated machine has. */
-function serveOnly(main: string): Plugin {
-  return {
+const SERVE_ONLY: Plugin = {
     name: 'one command',
     setup: (build) => {
-      // 0.1.0 reads its version here.
-      build.onLoad({ filter: /[/\\]main\.js$/ }, ({ path: file }) => {
-        if (file !== main) return undefined;
-        const manifest = () => JSON.stringify('{ "version": "0.1.0" }');
-        return { contents: readFileSync(file, 'utf8').replace(MANIFEST, manifest) };
-      });
       // It needs the compiler.
       build.onResolve({ filter: /\/(load|traced)-machine(\.[jt]s)?$/ }, ({ path: name }) => ({
         path: name,
         external: true,
       }));
-      build.onResolve({ filter: /^\.\/(verbs|commands)\// }, ({ path: name, kind }) =>
+      build.onResolve({ filter: /^\.\/commands\// }, ({ path: name, kind }) =>
         kind !== 'dynamic-import' || /\/serve\./.test(name)
           ? undefined
           : { path: name, external: true },
       );
     },
-  };
-}
+};
 
 function replaceSdk(file: string): Plugin {
   return {
@@ -87,7 +51,7 @@ export async function bundleMember(
   }: BuildOptions & { readonly additions?: ClusterDefinition['additions'] } = {},
   main = MAIN,
 ): Promise<string> {
-  // 0.1.0 refuses variables that it does not know.
+  // `serve` would take the simulator's variable for a misspelt setting.
   const contents = `
     delete process.env.SEEDRAFT_SIMULATION;
     process.on('${NODE_STARTED}', MACHINE.runs);
@@ -106,7 +70,7 @@ export async function bundleMember(
     plugins: [
       ...plugins,
       installedAs(version()),
-      serveOnly(main),
+      SERVE_ONLY,
       ...(additions ? [replaceSdk(additions.s3)] : []),
     ],
   });
@@ -143,7 +107,9 @@ export async function bundleEarlierMember(folder: string): Promise<string> {
     readonly bin?: { readonly seedraft?: string };
   };
   if (bin?.seedraft === undefined) throw new Error('it is not the folder of the package seedraft');
+  if (/^0\.[0-8]\./.test(release))
+    throw new Error(`it has version ${release}, and only 0.9.0 or later can run beside this version`);
   const main = path.join(folder, path.dirname(bin.seedraft), '../dist/main.js');
   // The folder may be a symbolic link, as under pnpm, and esbuild names files by their real paths.
-  return await cachedMember(undefined, realpathSync(main), [ANNOUNCE_NODE, installedAs(release)]);
+  return await cachedMember(undefined, realpathSync(main), [installedAs(release)]);
 }

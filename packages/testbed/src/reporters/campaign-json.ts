@@ -4,7 +4,7 @@ import { bareCounts } from '../campaign/tally.ts';
 import { byFinding, isFinding, kindOf, type UnitResult } from '../campaign/unit.ts';
 import { checkJson } from '../rules.ts';
 import type { CampaignReport } from './campaign-report.ts';
-import { knownCounts, unusedEntries, withoutFormerName } from './known.ts';
+import { knownCounts, unusedEntries } from './known.ts';
 
 export function campaignJson(report: CampaignReport): Record<string, unknown> {
   const { result, failures, vacuity, verdict } = report;
@@ -66,7 +66,7 @@ export function campaignJson(report: CampaignReport): Record<string, unknown> {
     })),
     knownRuns: tally.known,
     known: knownCounts(report).map(({ identity, runs, reason }) => ({
-      identity: withoutFormerName(identity),
+      identity,
       runs,
       reason,
     })),
@@ -76,7 +76,7 @@ export function campaignJson(report: CampaignReport): Record<string, unknown> {
 }
 
 const identityIn = (unit: UnitResult): UnitResult['identity'] | null =>
-  isFinding(unit) && unit.identity ? withoutFormerName(unit.identity) : null;
+  isFinding(unit) && unit.identity ? unit.identity : null;
 
 function failureJson(failure: DetailedFailure): Record<string, unknown> {
   const { unit, replay, folder, picture, note, shrunk = null } = failure;

@@ -1,7 +1,7 @@
 /** Output about known findings: how to list a finding as known, and which have occurred. */
 import pc from 'picocolors';
 import type { FindingIdentity, KnownFinding, RunResult } from '#simulator';
-import { entryFor, identityText, isKnownByFormerName, knownEntryOf } from '#simulator';
+import { entryFor, identityText, knownEntryOf } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { type Tolerated, withKnown } from '../campaign/tolerated.ts';
 import { sourceOf } from '../machine/findings/source.ts';
@@ -37,27 +37,8 @@ export const knownText = ({ identity, runs, reason }: KnownCount): string =>
 export const unusedText = (entry: KnownFinding): string =>
   `the known finding ${identityText(entry)} did not occur. If it is fixed, remove it from known`;
 
-/** Users copy an identity from JSON into `known`, which refuses this internal key. */
-export const withoutFormerName = ({ formerly: _, ...fields }: FindingIdentity): FindingIdentity =>
-  fields;
-
 const entrySource = (identity: FindingIdentity, reason: string): string =>
   sourceOf({ ...entryFor(identity), reason }, () => undefined);
-
-/** Prints separate entries in place of each that covers findings by an earlier version's name. */
-function outdatedLines(report: Report): string[] {
-  const { known = [] } = report;
-  const met = knownCounts(report).map(({ identity }) => identity);
-  return known.flatMap((entry) => {
-    const covered = met.filter((one) => knownEntryOf(known, one) === entry);
-    if (!covered.some((one) => isKnownByFormerName(known, one))) return [];
-    const text = `the known entry ${identityText(entry)} is from an earlier version, and can hide other bugs. Replace it in known with:`;
-    return [
-      `${pc.yellow('note:')} ${sanitizeLine(text)}`,
-      ...covered.map((one) => unwrapped(`  ${entrySource(one, entry.reason)},`)),
-    ];
-  });
-}
 
 export function knownLines(report: Report): string[] {
   return [
@@ -65,7 +46,6 @@ export function knownLines(report: Report): string[] {
       `${pc.yellow('known:')} ${sanitizeLine(knownText(count))}`,
       ...(count.example ? [`  ${report.lineOf(count.example)}`] : []),
     ]),
-    ...outdatedLines(report),
     ...unusedEntries(report).map((one) => `${pc.yellow('note:')} ${sanitizeLine(unusedText(one))}`),
   ];
 }

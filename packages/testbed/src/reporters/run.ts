@@ -8,7 +8,6 @@ import { shellWord } from '#support/shell';
 import type { JudgedResult } from '../campaign/untested.ts';
 import { checkJson } from '../rules.ts';
 import { type FailureReport, failureText } from './failure.ts';
-import { withoutFormerName } from './known.ts';
 import { plural, wrap } from './layout.ts';
 import { caveatLines, mostlyFailedLines, outcomeLines } from './outcomes.ts';
 import { depthLines, testToKeep } from './search.ts';
@@ -54,8 +53,8 @@ export function runJson({
     scenario: plan.scenario,
     seed: plan.seed,
     ...rest,
-    ...(result.identity && { identity: withoutFormerName(result.identity) }),
-    ...(result.known && { known: result.known.map(withoutFormerName) }),
+    ...(result.identity && { identity: result.identity }),
+    ...(result.known && { known: result.known }),
     ...checkJson(result),
     folder,
     replay,

@@ -9,7 +9,6 @@ import { brokenRule, checkJson } from '../rules.ts';
 import { weaknessOf } from '../shrink/regression-test.ts';
 import type { ShrunkRun } from '../shrink/shrink-run.ts';
 import { type Cause, causeLines, ruleText, storyLines } from './failure.ts';
-import { withoutFormerName } from './known.ts';
 import { lastEvent } from './last-event.ts';
 import { plural, wrap } from './layout.ts';
 
@@ -34,7 +33,7 @@ export function shrunkJson(report: ShrunkReport): Record<string, unknown> {
   const { failure, plan, result, rawEvents, planEvents, runs, finished, story, artifacts } = shrunk;
   return {
     ...failure,
-    ...(failure.identity && { identity: withoutFormerName(failure.identity) }),
+    ...(failure.identity && { identity: failure.identity }),
     ...checkJson(result),
     sentence: result.sentence,
     scenario: plan.scenario,

@@ -117,7 +117,7 @@ export function* learnSteps(trials: Trials): Phase<KnownStep[]> {
   }
 
   const writes = repeated.filter((one) => one.hasWritten && !one.seemsToRead).map(stepKey);
-  // Saved plans name a step by its position, and those of 0.4.0 count only the first rounds.
+  // Users' regression tests name a step by its position, so this order must stay.
   const rank = ({ step }: KnownStep): number => Number(step.occurrence > FIRST_ROUNDS);
   return [...known]
     .map(([key, one]) => ({ ...one, repeatsWrite: writes.includes(key) }))
