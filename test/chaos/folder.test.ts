@@ -1,8 +1,8 @@
 /** Proves: the folder of a run against real processes keeps no secret. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
+import { defineScenario, scenarioToPlan } from '#simulator';
 import { ChaosFolder } from '../../packages/chaos/src/folder.ts';
 import { learnFile } from '../../packages/support/src/secrets/learn.ts';
 import { temporaryFolder } from '../tools/members.ts';

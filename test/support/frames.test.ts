@@ -6,13 +6,7 @@ import { logExcerpt } from '../../packages/programs/src/run/causes/excerpts.ts';
 import { withoutOwnFrames } from '../../packages/seedraft/src/dev/log.ts';
 import { userPositionOf } from '../../packages/support/src/import-bundle.ts';
 import { locationOf } from '../../sim/src/engine/stop-reason.ts';
-import {
-  entryFor,
-  exceptionOf,
-  identityOf,
-  isKnownByFormerName,
-  knownEntryOf,
-} from '../../sim/src/violations/identity.ts';
+import { exceptionOf } from '../../sim/src/violations/identity.ts';
 
 const OURS = new URL('../../packages/machine/dist/tables/evaluation/a.js', import.meta.url).href;
 
@@ -93,4 +87,3 @@ test.each([
 ])('the frame %s', (text, called, file) => {
   expect(parseFrame(`    at ${text}`)).toEqual({ called, file, position: '1:2', owner: 'user' });
 });
-

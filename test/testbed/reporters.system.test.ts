@@ -18,7 +18,6 @@ import { CampaignTally } from '../../packages/testbed/src/campaign/tally.ts';
 import type { UnitResult } from '../../packages/testbed/src/campaign/unit.ts';
 import { Unreached } from '../../packages/testbed/src/campaign/unreached.ts';
 import { campaignVerdict } from '../../packages/testbed/src/campaign/verdict.ts';
-import { campaignJson } from '../../packages/testbed/src/reporters/campaign-json.ts';
 import { campaignProgress } from '../../packages/testbed/src/reporters/campaign-progress.ts';
 import type { CampaignReport } from '../../packages/testbed/src/reporters/campaign-report.ts';
 import { campaignText } from '../../packages/testbed/src/reporters/campaign-text.ts';

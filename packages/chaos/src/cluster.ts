@@ -13,7 +13,9 @@ import {
   type LocalMember,
   type LogRecord,
 } from '#server/exports/local-cluster';
+import type { Plan } from '#simulator';
 import { masked } from '#support/secrets/masked';
+import type { MemberStatus } from '#wire';
 import type { ChaosApi } from './apis.ts';
 import { LinkRules } from './link-rules.ts';
 import { ChaosMember } from './member.ts';

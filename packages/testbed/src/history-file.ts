@@ -3,7 +3,7 @@
  * the same verdict.
  */
 
-import type { HistoryEvent, Operation } from 'seedraft/check';
+import type { HistoryEvent, Operation } from '#check';
 import { acceptedByJson } from '#simulator';
 import { maskedValue } from '#support/secrets/masked';
 

@@ -104,8 +104,8 @@ export async function withoutTypes(options: CreateNodeOptions, body: unknown): P
   (await node.propose('anything')) as string;
 
   const untyped = await createNode({ ...member, machine: () => new Untyped() });
-  (await untyped.propose(['anything'])) satisfies number;
-  (await untyped.query(null)) satisfies number;
+  (await untyped.propose(['anything'])) as string;
+  (await untyped.query(null)) as string;
 
   const client: Awaited<ReturnType<typeof connect>> = await connect({ endpoints });
   (await client.command(body)) as string;

@@ -1,6 +1,6 @@
 /** The machines of a run that are members of a seedraft `cluster()`. */
 import type { RunningNode } from '#node';
-import { inconclusive, join, msg, type Phase, type RunOutcome, Violation } from '#simulator';
+import { join, msg, type Phase, Violation } from '#simulator';
 import type { MemberStart } from '../define.ts';
 import type { Host } from './host.ts';
 import type { Machine } from './machines.ts';

@@ -5,7 +5,7 @@
 import { appendFileSync } from 'node:fs';
 import path from 'node:path';
 import type { ProgramsConfig } from 'seedraft/programs';
-import { type Copies, machinesOf } from '#programs/config';
+import { machinesOf } from '#programs/config';
 import type { Bundle } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import { sha256 } from '../run-folder/record.ts';
@@ -15,13 +15,10 @@ import type { RemotePrograms } from './remote.ts';
 
 /** The exports that `withPrograms` adds to a bundle. */
 export interface Added {
-  /** The members. In run folders of 0.2.0 and earlier, all programs. */
+  /** The bundled members. */
   readonly seedraftPrograms: Readonly<Record<string, string>>;
-  readonly seedraftSources?: Sources;
-  /** Run folders of 0.5.0 and earlier have this in place of `seedraftSources`. */
-  readonly seedraftFiles?: Copies;
-  /** Missing in run folders of 0.2.0 and earlier. */
-  readonly seedraftLayout?: Layout;
+  readonly seedraftSources: Sources;
+  readonly seedraftLayout: Layout;
   /** Only in the module, since the text must be the same on every machine. */
   readonly seedraftLocation: Location;
 }
@@ -37,6 +34,10 @@ export async function withPrograms(
   const folder = path.dirname(file);
   // A bundle from a run folder is complete already.
   const isSaved = bundle.text.includes(EXPORT);
+  if (isSaved && !bundle.text.includes(', seedraftSources = '))
+    throw new UsageError(
+      `${bundle.file} is from a run folder that is too old for this version. Run its scenario and seed with your own config.`,
+    );
   const location = locationOf(folder, isSaved);
   appendFileSync(bundle.module, `\nexport const seedraftLocation = ${JSON.stringify(location)};\n`);
   const { system: attachments } = config as ProgramsConfig & { readonly system: RemotePrograms };

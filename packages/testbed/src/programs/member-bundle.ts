@@ -20,19 +20,19 @@ function installedAs(release: string): Plugin {
 
 /** Leaves out the other commands, and the files of the package, which no simulated machine has. */
 const SERVE_ONLY: Plugin = {
-    name: 'one command',
-    setup: (build) => {
-      // It needs the compiler.
-      build.onResolve({ filter: /\/(load|traced)-machine(\.[jt]s)?$/ }, ({ path: name }) => ({
-        path: name,
-        external: true,
-      }));
-      build.onResolve({ filter: /^\.\/commands\// }, ({ path: name, kind }) =>
-        kind !== 'dynamic-import' || /\/serve\./.test(name)
-          ? undefined
-          : { path: name, external: true },
-      );
-    },
+  name: 'one command',
+  setup: (build) => {
+    // It needs the compiler.
+    build.onResolve({ filter: /\/(load|traced)-machine(\.[jt]s)?$/ }, ({ path: name }) => ({
+      path: name,
+      external: true,
+    }));
+    build.onResolve({ filter: /^\.\/commands\// }, ({ path: name, kind }) =>
+      kind !== 'dynamic-import' || /\/serve\./.test(name)
+        ? undefined
+        : { path: name, external: true },
+    );
+  },
 };
 
 function replaceSdk(file: string): Plugin {
@@ -108,7 +108,9 @@ export async function bundleEarlierMember(folder: string): Promise<string> {
   };
   if (bin?.seedraft === undefined) throw new Error('it is not the folder of the package seedraft');
   if (/^0\.[0-8]\./.test(release))
-    throw new Error(`it has version ${release}, and only 0.9.0 or later can run beside this version`);
+    throw new Error(
+      `it has version ${release}, and only 0.9.0 or later can run beside this version`,
+    );
   const main = path.join(folder, path.dirname(bin.seedraft), '../dist/main.js');
   // The folder may be a symbolic link, as under pnpm, and esbuild names files by their real paths.
   return await cachedMember(undefined, realpathSync(main), [installedAs(release)]);

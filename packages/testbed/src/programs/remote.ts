@@ -14,8 +14,7 @@ import type {
   RecordingPrograms,
   RunResult,
   WorldView,
-} from 'seedraft/sim';
-import { impossibleFaults, machinesOf } from '#programs/config';
+} from '#simulator';
 import type { Attached, Attachments } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import { type OnProgress, ProgramsThread } from './programs-thread.ts';

@@ -8,7 +8,6 @@ import { type MessagePort, workerData } from 'node:worker_threads';
 import type { ProgramsConfig } from 'seedraft/programs';
 import {
   drive,
-  MEMBER,
   Program,
   ProgramRecorder,
   ProgramsSystem,
@@ -64,36 +63,24 @@ const EXCHANGE_EVERY_TRACED = 500;
 async function load() {
   const config = (await runBundle(bundle)) as ProgramsConfig;
   const added = (await importBundle(bundle.module, '')) as Added;
-  const {
-    seedraftPrograms,
-    seedraftFiles = {},
-    seedraftSources = {},
-    seedraftLayout: layout,
-  } = added;
+  const { seedraftPrograms, seedraftSources, seedraftLayout: layout } = added;
   const programs = new Map(
     Object.entries(seedraftPrograms).map(([file, text]) => [
       file,
       new Program(text, ['SEEDRAFT', 'MACHINE']),
     ]),
   );
-  const hidesMembers = seedraftPrograms[MEMBER]?.includes('MACHINE.runs') === false;
-  if (layout === undefined)
-    return {
-      loaded: { config, programs, copies: seedraftFiles, hidesMembers },
-      files: null,
-      servers: null,
-    };
 
   const files = projectOf(added.seedraftLocation, layout);
   for (const file of envFilesAmong(seedraftSources, config)) files.envFiles.add(file);
-  const copies = { ...seedraftFiles, ...readCopies(seedraftSources, files) };
+  const copies = readCopies(seedraftSources, files);
   const { replace = {}, addons = [] } = config;
   const packages = { replace, addons, configFolder: layout.configFolder };
   const scripts = new ScriptCache(added.seedraftLocation.root);
   const project = { ...layout, code: new ProjectCode(files, OWN_MODULES, packages, scripts) };
   const realFolder = realPathOf(added.seedraftLocation.root, layout.configFolder)!;
   const servers = new RealServers(config, { ...project, realFolder });
-  return { loaded: { config, programs, copies, hidesMembers, project }, files, servers };
+  return { loaded: { config, programs, copies, project }, files, servers };
 }
 
 let loading: ReturnType<typeof load> | null = null;
@@ -137,7 +124,7 @@ async function executeOnce(request: RunRequest, sendsTrace = true): Promise<RunA
   const { loaded: first, servers } = await loading!;
   rules ??= freshRules(bundle.module, first.config);
   const loaded = { ...first, config: await (await rules)() };
-  const links = replies === undefined ? await servers?.begin() : playReplies(replies);
+  const links = replies === undefined ? await servers.begin() : playReplies(replies);
   const faults: FaultEvent[] = [];
   const system = new ProgramsSystem(plan, { ...loaded, ...(links && { servers: links }) }, options);
   const { world } = system;
@@ -177,7 +164,7 @@ async function executeOnce(request: RunRequest, sendsTrace = true): Promise<RunA
   // A search for races is long, and a replay of its finding shows an unsteady server as well.
   const isVerified =
     plan.races === undefined && (isSampled || (options.record?.choices && !isRecorded));
-  const unrepeatable = isVerified && replies === undefined ? servers?.verify(countStep) : null;
+  const unrepeatable = isVerified && replies === undefined ? servers.verify(countStep) : null;
   const result = { ...ran, ...caveatsOf(world, ran), ...(unrepeatable && { unrepeatable }) };
   lastPlan = options.stopAt === undefined && replies === undefined ? JSON.stringify(plan) : '';
   isLast ||= !world.sharedChanges.isUndone;
@@ -205,22 +192,22 @@ function caveatsOf(
 async function valueFor(request: Request): Promise<unknown> {
   loading ??= load();
   const { files, servers } = await loading;
-  if ('prepare' in request) return await servers?.prepare();
+  if ('prepare' in request) return await servers.prepare();
   if (!('attachmentsOf' in request)) return await execute(request);
 
   const { attachmentsOf: plan } = request;
   if (JSON.stringify(plan) !== lastPlan) await execute({ plan, options: {}, isRecorded: false });
-  const saved = servers?.saved();
-  const project = files?.divide();
+  const saved = servers.saved();
+  const project = files.divide();
   return {
     files: {
-      ...(project && { [PROJECT_FILE]: encodeSaved(project.saved) }),
+      [PROJECT_FILE]: encodeSaved(project.saved),
       ...(saved && {
         [SERVERS_FILE]: Buffer.from(`${JSON.stringify(saved.versions, null, 2)}\n`),
         [REPLIES_FILE]: saved.replies,
       }),
     },
-    secretFiles: project?.secretFiles ?? new Map(),
+    secretFiles: project.secretFiles,
   } satisfies Attached;
 }
 

@@ -7,7 +7,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { deflateRawSync } from 'node:zlib';
-import { cutRecording, packRecording, type Recording } from 'seedraft/sim';
+import { cutRecording, packRecording, type Recording } from '#simulator';
 import { maskedValue } from '#support/secrets/masked';
 import type { DATA_ELEMENT, PackedReport, Report } from '#viewer';
 

@@ -39,11 +39,11 @@ export interface RunRecord extends Pick<RunResult, 'verdict' | 'rule' | 'hash' |
   readonly seed: string;
   /** The hash of the bundled config, or null for the built-in system. */
   readonly config: string | null;
-  /** The file of that config, for printed commands. Older folders lack it. */
+  /** The file of that config, for printed commands. */
   readonly configFile?: string;
   /** The version of Node that ran the programs. Absent if the run does not depend on it. */
   readonly node?: string;
-  /** Which of the run's findings was saved. Absent in folders written by 0.7.0 or earlier. */
+  /** Which of the run's findings was saved. Absent if the run has none. */
   readonly finding?: FindingIdentity;
   /** The hashes of the files with secrets that the run has read, if any (secret-files.ts). */
   readonly secretFiles?: Readonly<Record<string, string>>;

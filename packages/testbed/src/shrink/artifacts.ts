@@ -11,7 +11,7 @@ import {
   run,
   type Scenario,
   scenarioToPlan,
-} from 'seedraft/sim';
+} from '#simulator';
 import { masked } from '#support/secrets/masked';
 import { safeName } from '#support/shell';
 import { loadYaml } from '#yaml';

@@ -1,7 +1,13 @@
 /** Generates the regression test for a shrunk failure. The test calls testing/assert-fixed.ts. */
 
-import { isUsersSystem, type Plan, type RunResult, type ScenarioInput } from 'seedraft/sim';
-import { entryFor, identityText } from '#simulator';
+import {
+  entryFor,
+  identityText,
+  isUsersSystem,
+  type Plan,
+  type RunResult,
+  type ScenarioInput,
+} from '#simulator';
 import { masked } from '#support/secrets/masked';
 import { type SeedSample, seedsFor, WANTED_FAILURES } from './seeds.ts';
 

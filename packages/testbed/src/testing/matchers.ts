@@ -3,8 +3,8 @@
  * `.not`.
  */
 
-import { checkLinearizability, explain, type Model, type Operation } from 'seedraft/check';
-import type { RunResult } from 'seedraft/sim';
+import { checkLinearizability, explain, type Model, type Operation } from '#check';
+import type { RunResult } from '#simulator';
 import { masked } from '#support/secrets/masked';
 import { describeAndSave } from './failure-message.ts';
 import { runningTest } from './vitest-state.ts';

@@ -1,7 +1,13 @@
 /** Runs one scenario in this process, for tests. */
 
-import { type RunResult, run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
-import { NO_SUCCESS, withFound } from '#simulator';
+import {
+  NO_SUCCESS,
+  type RunResult,
+  run,
+  type ScenarioInput,
+  scenarioToPlan,
+  withFound,
+} from '#simulator';
 import { masked } from '#support/secrets/masked';
 import { withUntested } from '../campaign/exercised.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
