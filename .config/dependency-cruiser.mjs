@@ -82,6 +82,7 @@ const ALLOWED = {
 };
 /** The npm packages that each package may import. */
 const PACKAGES = {
+  codec: ['fastest-levenshtein'],
   sim: ['seedrandom', 'zod'],
   store: ['classic-level'],
   viewer: ['preact'],
@@ -94,6 +95,7 @@ const PACKAGES = {
   support: ['es-module-lexer', 'esbuild'],
   server: ['@aws-sdk/client-s3', 'esbuild', 'picocolors', 'pino', 'prom-client', 'yaml'],
   testbed: [
+    '@exodus/bytes',
     'acorn',
     'esbuild',
     'fast-check',

@@ -48,9 +48,7 @@ function startMember(onLoad) {
 /** Node 20 joins a line without an assignment to the next name, so it parses only the values. */
 function variablesIn(file) {
   if (!statSync(file, { throwIfNoEntry: false })?.isFile()) return [];
-  const bytes = readFileSync(file);
-  // Windows PowerShell writes UTF-16.
-  const text = bytes.toString(bytes[0] === 0xff ? 'utf16le' : 'utf8').replace(/\r\n?/g, '\n');
+  const text = readFileSync(file, 'utf8').replace(/\r\n?/g, '\n');
   const assignment =
     /^[^\S\n]*(?:export\s+)?([\w.-]+)[^\S\n]*=[^\S\n]*("[^"]*"|'[^']*'|`[^`]*`|.*)(.*)/gm;
   return [...text.matchAll(assignment)]

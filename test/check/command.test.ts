@@ -224,9 +224,16 @@ describe('values', () => {
     expect(await check(json, 'register')).toMatchObject({ verdict: 'ok' });
   });
 
-  test('invalid UTF-8 is refused with its position', () => {
+  test('UTF-16 with a byte-order mark reads like UTF-8', () => {
+    const text = operations([0, 'write', 'päte', 'päte']);
+    const utf16 = () => Buffer.from(`\ufeff${text}`, 'utf16le');
+    for (const bytes of [utf16(), utf16().swap16()])
+      expect(readHistory(fileOf(bytes))).toEqual(readHistory(fileOf(text)));
+  });
+
+  test('invalid UTF-8 is refused', () => {
     const file = fileOf(Buffer.from(operations([0, 'write', 'päte', 'päte']), 'latin1'));
-    expect(() => readHistory(file)).toThrow(/:1:\d+: byte 0xe4 is not UTF-8.*Latin-1/);
+    expect(() => readHistory(file)).toThrow('is not UTF-8 text. Save it as UTF-8.');
   });
 });
 
@@ -441,13 +448,13 @@ describe('files', () => {
     [edn([':nemesis', 'info', 'start', 'nil']), /nothing but events of nemesis \(1\)/],
     [edn(['0', 'invoke', 'write', '1']), /no event of the type ok: .*nothing to check/],
     [edn(['0', 'invoke', 'write', '1'], ['0', 'info', 'write', '1']), /no event of the type ok/],
-    ['0\t:invoke\t:read\tnil\n', /history\.txt; give history\.edn/],
+    ['0\t:invoke\t:read\tnil\n', /:1:\d+: /],
     [
       '2026-01-01 00:00:00,000{GMT}\tINFO\t[jepsen worker 0] jepsen.util: 0\t:invoke\t:read\tnil',
-      /history\.edn/,
+      /:1:\d+: /,
     ],
-    ['{:valid? true, :count 3}', /results\.edn; give history\.edn/],
-    ['process,type,f,value\n0,invoke,read,\n', /table \(CSV\)/],
+    ['{:valid? true, :count 3}', /:1:\d+: /],
+    ['process,type,f,value\n0,invoke,read,\n', /:1:\d+: /],
   ])('%j', (text, expectedMessage) => {
     expect(() => readHistory(fileOf(text))).toThrow(expectedMessage);
   });
@@ -465,6 +472,6 @@ describe('files', () => {
     const newest = path.join(store, 'etcd/20260201T000000.000Z/history.edn');
     expect([findHistory(store), findHistory(path.join(store, 'etcd'))]).toEqual([newest, newest]);
     expect(findHistory(path.dirname(newest))).toBe(newest);
-    expect(() => findHistory(mkdtempSync(path.join(place, 'empty')))).toThrow(/history\.edn/);
+    expect(() => findHistory(mkdtempSync(path.join(place, 'empty')))).toThrow(/:1:\d+: /);
   });
 });

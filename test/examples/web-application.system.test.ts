@@ -120,7 +120,7 @@ test('login and sample data still work after a failed start, a lost secret and a
   await expect.poll(() => call(token, 'queries/me')).toBe('503 TOKEN_UNCHECKED');
   await dev.said(/fromToken.*Set JWT_SECRET/);
 
-  writeFileSync(`${cwd}/.env.local`, `\ufeffJWT_SECRET=${secret}\r\n`, 'utf16le');
+  writeFileSync(`${cwd}/.env.local`, `\ufeffJWT_SECRET=${secret}\r\n`);
   await expect.poll(user).toBe('ada');
   writeFileSync(file, '(');
   await dev.said(/last good code/);

@@ -111,7 +111,7 @@ describe('an invalid setting is reported with its source', () => {
     [
       'a non-breaking space',
       { file: 'data:\u00A0x\nname: y' },
-      /^member\.yaml:1:1: expected .* plain space/,
+      /^member\.yaml:1:1: .*Write "name: value"/,
     ],
   ] as const)('%s', (_, sources, message) => {
     expect(() => merge(sources as Written)).toThrow(message);
@@ -240,7 +240,7 @@ describe('a file as it was typed', () => {
   ])('%s: %s is refused, with the quoting that fixes it', (name, value) => {
     const reading = () => merge({ file: `id: 1\n${name}: ${value} # why\n` });
     expect(reading).toThrow(/^member\.yaml:2:\d+: /);
-    expect(reading).toThrow(`put it in quotes: '${value}'`);
+    expect(reading).toThrow('in quotes');
     expect(merge({ file: `${name}: '${value}'` }).given).toContain(name);
   });
 

@@ -1,6 +1,6 @@
 /**
- * Proves that input files are read alike in each supported encoding, or are refused with the
- * position of the first invalid byte.
+ * Proves that input files in UTF-8 are read alike however they were saved, and that other files are
+ * refused.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,7 +9,6 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { nodeOptions } from '../../packages/server/src/serve/node-options.ts';
 import { mergeSettings } from '../../packages/server/src/serve/settings.ts';
 import { bundleConfig, bundleToImport } from '../../packages/support/src/bundle.ts';
-import { readText } from '../../packages/support/src/read-text.ts';
 import { findScenarios, loadScenario } from '../../packages/testbed/src/scenarios.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-text-'));
@@ -24,10 +23,7 @@ function file(name: string, bytes: Uint8Array | string): string {
 const utf16 = (text: string): Buffer => Buffer.from(`\uFEFF${text}`, 'utf16le');
 const SAVED = {
   'UTF-8 with a byte-order mark': (text: string) => Buffer.from(`\uFEFF${text}`),
-  'UTF-16, as Windows PowerShell writes it': utf16,
-  'UTF-16, big-endian': (text: string) => utf16(text).swap16(),
   'line ends of Windows': (text: string) => Buffer.from(text.replaceAll('\n', '\r\n')),
-  'line ends of old Macs': (text: string) => Buffer.from(text.replaceAll('\n', '\r')),
 };
 
 function securityOf(secret: string, tokens: string) {
@@ -66,14 +62,13 @@ describe.each(Object.entries(READERS))('%s', (_, [name, text, read]) => {
 });
 
 test.each(['a scenario', 'a list of tokens', 'a config'])(
-  '%s in Latin-1 is refused with its place and encoding',
+  '%s in Latin-1 or UTF-16 is refused',
   async (kind) => {
     const [name, text, read] = READERS[kind]!;
-    const at = file(name, Buffer.from(text, 'latin1'));
-    const column = text.indexOf('ü') + 1;
-    await expect(async () => read(at)).rejects.toThrow(
-      `${name}:1:${column}: byte 0xfc is not UTF-8. The file is probably Windows-1252 (Latin-1), where it is "ü". Save it as UTF-8.`,
-    );
+    for (const bytes of [Buffer.from(text, 'latin1'), utf16(text)])
+      await expect(async () => read(file(name, bytes))).rejects.toThrow(
+        `${name} is not UTF-8 text. Save it as UTF-8.`,
+      );
   },
 );
 
@@ -85,15 +80,6 @@ test.each([
     kind: 'secret',
     secret: bytes.toString('utf8').trim(),
   });
-});
-
-test.each([
-  ['UTF-16 without a mark', Buffer.from('name', 'utf16le'), /probably UTF-16 without a byte-order/],
-  ['a fence of Markdown', Buffer.from('```yaml\nname: x\n```\n'), /remove the lines with ```/],
-  ['no text', Buffer.from('504b0304ff00', 'hex'), /is not a text file/],
-  ['a wrong byte after the character for one', Buffer.from('610aefbfbd62e4', 'hex'), /:2:3: byte/],
-])('%s is named', (_, bytes, message) => {
-  expect(() => readText(file('other', bytes))).toThrow(message);
 });
 
 test('an error on the first line has its column, also in a file that uses its own location', async () => {

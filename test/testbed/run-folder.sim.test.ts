@@ -93,7 +93,6 @@ test.each<[string, (text: string) => string | Buffer]>([
   ['ends of lines of Windows', (text) => text.replaceAll('\n', '\r\n')],
   ['no last end of line', (text) => text.trimEnd()],
   ['a byte-order mark', (text) => `\ufeff${text}`],
-  ['UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
 ])('texts that git or an editor saved again with %s are the same', (_, change) => {
   for (const file of readdirSync(copy)) {
     if (!file.endsWith('.bin')) writeFileSync(at(file), change(readFileSync(at(file), 'utf8')));

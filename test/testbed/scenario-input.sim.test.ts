@@ -92,12 +92,8 @@ describe('refused', () => {
     ],
     ['a tag', 'name: !thing x\n', /:1:7: Unresolved tag/],
     ['a key twice', 'name: x\nname: y\n', /:2:1: .*unique/],
-    [
-      'two documents',
-      'name: x\n---\nname: y\n',
-      /:2:1: a second YAML document begins here; remove it/,
-    ],
-    ['nested too deeply', '['.repeat(50_000), /:1:\d+: nested too deeply/],
+    ['two documents', 'name: x\n---\nname: y\n', /:2:1: .*multiple documents/],
+    ['nested too deeply', '['.repeat(50_000), /:1:\d+: .*call stack/],
   ])('%s', (name, text, problem) => {
     const at = file(`${name}.yaml`, text);
     const message = refusal(at);
@@ -110,7 +106,7 @@ describe('refused', () => {
     for (const [from, to] of ['ab', 'bc', 'cd', 'de', 'ef', 'fg']) {
       lines.push(`${to}: &${to} [${Array.from({ length: 9 }, () => `*${from}`).join(', ')}]`);
     }
-    expect(refusal(file('bomb.yaml', lines.join('\n')))).toContain('aliases');
+    expect(refusal(file('bomb.yaml', lines.join('\n')))).toContain('alias count');
   });
 
   test('all invalid files are reported at once, with at most ten problems each', () => {

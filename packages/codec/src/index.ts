@@ -23,6 +23,7 @@ export {
 } from './encode.ts';
 export { CodecError, type Refused } from './error.ts';
 export { type Digest, Hash64, hash64, hexOf } from './hash64.ts';
+export { cutText, isFields, isObject, messageOf } from './helpers.ts';
 export {
   isBytes,
   isDate,

@@ -1,5 +1,5 @@
 /** Validates inputs by any Standard Schema (standardschema.dev): zod, valibot, arktype. */
-import { isPromise } from '#codec';
+import { cutText, isPromise } from '#codec';
 import { Rejection } from './rejection.ts';
 
 interface Issue {
@@ -72,9 +72,7 @@ export function invalid(message: string, found: readonly Issue[] = []): Parsed {
 export const rejectInput = ({ message, issues }: Invalid): Rejection<'INVALID_INPUT', string> =>
   new Rejection('INVALID_INPUT', message, { issues });
 
-/** Truncates a text. Lone surrogates, from the cut or from quoted input, are replaced. */
-const shortened = (text: string): string =>
-  text.slice(0, MAX_MESSAGE_LENGTH).replace(/\p{Cs}/gu, '?');
+const shortened = (text: string): string => cutText(text, MAX_MESSAGE_LENGTH);
 
 function keysIn({ path = [] }: Issue): (string | number)[] {
   return Array.from(path, (step) => {

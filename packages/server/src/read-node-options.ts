@@ -4,7 +4,7 @@
  * earlier versions started with them. Those that prevent a start are refused (unusable-options.ts).
  */
 import { defaultConfig } from '#core';
-import { didYouMean } from '#support/nearest-names';
+import { didYouMean } from '#nearest';
 import type { CreateNodeOptions } from './create-node.ts';
 import { camelCase, OPTION_FOR } from './option-names.ts';
 import {

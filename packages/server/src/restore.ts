@@ -4,7 +4,9 @@
  * clusters can never connect. They must not, since the old cluster knows of writes that the backup
  * lacks.
  */
+
 import { createHash, randomBytes } from 'node:crypto';
+import { messageOf } from '#codec';
 import { firstConfiguration } from '#core';
 import { KvMachine } from '#kv';
 import { assertRestorable, writerOf } from '#machine';
@@ -116,7 +118,7 @@ export function assertOpens(backup: BackupFile, loaded: LoadedMachine | null): v
     temporary.open();
     restoreAtOnce(temporary.machine, machineChunksIn(partsOf(backup)));
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     throw new UsageError(`${loaded!.file} cannot open the backup: ${reason}.`);
   } finally {
     void temporary.close();

@@ -2,12 +2,12 @@
  * Finds options of `createNode` with which no member can work, before anything is written. Wrong
  * values with which a member does work only give warnings (read-node-options.ts).
  */
+import { isObject } from '#codec';
 import type { NodeOptions } from '#node';
 import type { CreateNodeOptions } from './create-node.ts';
 
 type Security = NonNullable<NodeOptions['security']>;
 
-const isObject = (value: unknown): boolean => typeof value === 'object' && value !== null;
 const isTextOrBytes = (value: unknown): boolean =>
   typeof value === 'string' || ArrayBuffer.isView(value) || value instanceof ArrayBuffer;
 const isIterable = (value: unknown): boolean => Symbol.iterator in Object(value);

@@ -3,7 +3,6 @@ import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
 import { UsageError } from './exit-codes.ts';
 import { fileProblem } from './read-input.ts';
-import { markedEncoding } from './read-text.ts';
 
 const MAX_LINE_MEBIBYTES = 32;
 
@@ -14,8 +13,9 @@ export interface Line {
 }
 
 /**
- * Yields the lines of a file, a pipe or standard input (`-`), which is UTF-8, or UTF-16 with a
- * byte-order mark. Throws UsageError, which begins with `name`.
+ * Yields the lines of a file, a pipe or standard input (`-`), which must be UTF-8. Throws
+ * UsageError, which begins with `name`. Node's readline would not do: it takes any bytes and lines
+ * of any length, and in some versions it ends a line at U+2028, which JSON allows in a string.
  */
 export async function* readLines(file: string, name: string): AsyncGenerator<Line, undefined> {
   let number = 0;
@@ -30,7 +30,7 @@ export async function* readLines(file: string, name: string): AsyncGenerator<Lin
 
   let rest = '';
   let endsInReturn = false;
-  for await (const bytes of utf8Of(file, name)) {
+  for await (const bytes of bytesOf(file, name)) {
     // In Latin-1 each byte is a character, so a part may end anywhere.
     const part: string = bytes.toString('latin1', endsInReturn && bytes[0] === 0x0a ? 1 : 0);
     endsInReturn = part.endsWith('\r');
@@ -48,18 +48,9 @@ export async function* readLines(file: string, name: string): AsyncGenerator<Lin
   if (rest !== '') yield lineOf(rest);
 }
 
-async function* utf8Of(file: string, name: string): AsyncGenerator<Buffer, undefined> {
-  let decoder: InstanceType<typeof TextDecoder> | undefined;
+async function* bytesOf(file: string, name: string): AsyncGenerator<Buffer, undefined> {
   try {
-    for await (const bytes of (file === '-'
-      ? process.stdin
-      : createReadStream(file)) as AsyncIterable<Buffer>) {
-      decoder ??= new TextDecoder(markedEncoding(bytes), { fatal: true });
-      yield decoder.encoding === 'utf-8'
-        ? bytes
-        : Buffer.from(decoder.decode(bytes, { stream: true }));
-    }
-    decoder?.decode();
+    yield* (file === '-' ? process.stdin : createReadStream(file)) as AsyncIterable<Buffer>;
   } catch (error) {
     throw new UsageError(`${name} ${fileProblem(error)}.`);
   }

@@ -4,6 +4,7 @@
  */
 
 import type { Document, LineCounter, Node, Pair } from 'yaml';
+import { messageOf } from '#codec';
 import {
   formatPath,
   kindNamed,
@@ -14,7 +15,6 @@ import {
   WHOLE_EXAMPLE,
 } from '#simulator';
 import { commandLine } from '#support/shell';
-import { yamlProblem } from '#support/yaml-problem';
 import { loadYaml } from '#yaml';
 import { readPlan } from './run-folder/plan-file.ts';
 
@@ -57,13 +57,13 @@ export function parseScenario(
       prettyErrors: false,
       logLevel: 'error',
     });
-    const problems = syntaxProblems(document, lines, text.split('\n'));
+    const problems = syntaxProblems(document, lines);
     if (problems.length > 0) return { ok: false, problems };
     // The number of aliases is limited, so that a small file cannot expand to a huge value.
     value = document.toJS({ maxAliasCount: 100 });
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
-    return { ok: false, problems: [atStart(yamlProblem(message))] };
+    const message = messageOf(error);
+    return { ok: false, problems: [atStart(message)] };
   }
 
   const result = readScenario(value, members, operations);
@@ -89,15 +89,10 @@ const byPosition = (left: FileProblem, right: FileProblem): number =>
  * Duplicate keys are errors in YAML, and unknown tags count as errors here, although YAML only
  * warns. One problem per position.
  */
-function syntaxProblems(
-  document: Document,
-  lines: LineCounter,
-  text: readonly string[],
-): FileProblem[] {
+function syntaxProblems(document: Document, lines: LineCounter): FileProblem[] {
   const problems: FileProblem[] = [];
-  for (const { pos, message: raw } of [...document.errors, ...document.warnings]) {
+  for (const { pos, message } of [...document.errors, ...document.warnings]) {
     const { line, col } = lines.linePos(pos[0]);
-    const message = yamlProblem(raw, text[line - 1]);
     const last = problems.at(-1);
     if (last?.line === line && (last.column === col || last.message === message)) continue;
     problems.push({ ...atStart(message), line: Math.max(1, line), column: Math.max(1, col) });

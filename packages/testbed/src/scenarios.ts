@@ -4,11 +4,11 @@
  */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
+import { nearest } from '#nearest';
 import type { OwnOperations } from '#simulator';
 import { isUsersSystem, type Scenario, type ScenarioInput } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { TOP } from '#support/installation';
-import { nearestNames } from '#support/nearest-names';
 import { fileProblem } from '#support/read-input';
 import { readText } from '#support/read-text';
 import { commandLine, shownPath, withSlashes } from '#support/shell';
@@ -72,12 +72,10 @@ function resolveName(name: string): string[] {
 
   if (existsSync(name)) throw new UsageError(`No scenario files (.yaml, .yml, .json) in ${name}.`);
   const all = filesBelow(shippedFolder()).map(nameOf);
-  const near = nearestNames(name.replace(FILE, ''), all);
+  const near = nearest(name.replace(FILE, ''), all);
   const groups = new Set(all.map((one) => one.replace(/\/.*/, '/')));
   const known =
-    near.length > 0
-      ? `Did you mean: ${near.join(', ')}`
-      : `Shipped scenarios: ${[...groups].join(', ')}`;
+    near !== null ? `Did you mean: ${near}` : `Shipped scenarios: ${[...groups].join(', ')}`;
   throw new UsageError(
     `There is no scenario ${name}: no file, folder or shipped scenario has this name. ${known}`,
   );

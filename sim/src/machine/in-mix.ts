@@ -1,6 +1,7 @@
 /** Makes a user's workload follow the weights that a scenario gives to its operations. */
+
+import { nearest } from '#nearest';
 import { UserMistake } from '../engine/stop-reason.ts';
-import { nearest } from '../values/nearest.ts';
 import type { UserClient, UserDraw } from './system.ts';
 
 const MAX_TRIES = 200;

@@ -2,8 +2,8 @@
  * Finds the options of a protocol that have no effect. Released protocols have some, so they run.
  */
 
+import { nearest } from '#nearest';
 import { classesOf, KNOB_CLASSES, NAMED_FAULTS } from '../faults/index.ts';
-import { nearest } from '../values/nearest.ts';
 import type { Protocol, ProtocolOperation } from './protocol.ts';
 
 /** The warning for each ignored option, by the option's name. */

@@ -1,5 +1,6 @@
 /** Checks the options of `defineProtocol`. */
 
+import { isFields } from '#codec';
 import { shown } from '../values/show.ts';
 import { CLIENT_TYPES } from './contract.ts';
 import type { Protocol } from './protocol.ts';
@@ -31,9 +32,6 @@ const isNames = (list: unknown): boolean =>
   Array.isArray(list) && list.every((one) => typeof one === 'string');
 const isCount = (count: unknown): count is number => Number.isInteger(count) && Number(count) >= 0;
 const isSize = (size: unknown): boolean => isCount(size) && size >= 1 && size <= MAX_MEMBERS;
-const isRecord = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 function mustBe(protocol: Protocol, key: keyof Protocol, what: string): string {
   return `${key} of ${protocol.name} must be ${what}, not ${shown(protocol[key], 100)}`;
 }
@@ -71,7 +69,7 @@ function checkFunctions(protocol: Protocol): string | null {
   for (const key of ['leads', 'recovering', 'history'] as const) {
     if (typeof (protocol[key] ?? member) !== 'function') return mustBe(protocol, key, 'a function');
   }
-  if (model === undefined || isRecord(model)) return null;
+  if (model === undefined || isFields(model)) return null;
   return `model of ${name} must be a model of seedraft/check, such as model: register()`;
 }
 
@@ -91,7 +89,7 @@ function checkSizes(protocol: Protocol): string | null {
 function checkRoles(protocol: Protocol): string | null {
   const { name, roles } = protocol;
   if (roles === undefined) return null;
-  const counts = isRecord(roles) ? Object.values(roles) : [];
+  const counts = isFields(roles) ? Object.values(roles) : [];
   const rests = counts.filter((count) => count === 'rest').length;
   if (counts.length === 0 || rests > 1 || counts.filter(isSize).length + rests < counts.length) {
     const example = "{ coordinator: 1, participant: 'rest' }";
@@ -115,7 +113,7 @@ function checkNumbers(protocol: Protocol): string | null {
     if (!((protocol[key] ?? 0) >= 0)) return mustBe(protocol, key, 'a number of milliseconds');
   }
   const { mayLose = 0, clockDriftBound: bound = 0 } = protocol;
-  if (!(isRecord(mayLose) ? Object.values(mayLose).every(isCount) : mayLose >= 0))
+  if (!(isFields(mayLose) ? Object.values(mayLose).every(isCount) : mayLose >= 0))
     return mustBe(protocol, 'mayLose', 'a number of disks, or one for each role');
   if (typeof bound === 'number' && bound >= 0 && bound <= 0.5) return null;
   return mustBe(protocol, 'clockDriftBound', 'a number from 0 to 0.5, such as 0.01 for 1 %');
@@ -127,7 +125,7 @@ function checkMayBeDown(protocol: Protocol): string | null {
     if (recovering === undefined) return null;
     return `recovering of ${name} has no effect without a limit; add mayBeDown: 'minority'`;
   }
-  const limits = isRecord(mayBeDown) ? Object.values(mayBeDown) : [mayBeDown];
+  const limits = isFields(mayBeDown) ? Object.values(mayBeDown) : [mayBeDown];
   if (!limits.every((limit) => limit === 'minority' || isCount(limit))) {
     return mustBe(protocol, 'mayBeDown', "a number, 'minority', or one of those for each role");
   }
@@ -136,7 +134,7 @@ function checkMayBeDown(protocol: Protocol): string | null {
 
 function checkNamedRoles(protocol: Protocol, key: 'mayBeDown' | 'mayLose'): string | null {
   const { name, roles = {}, [key]: limits } = protocol;
-  const named = isRecord(limits) ? Object.keys(limits) : [];
+  const named = isFields(limits) ? Object.keys(limits) : [];
   const unknown = named.find((role) => !Object.hasOwn(roles, role));
   if (unknown === undefined) return null;
   return `${key} of ${name} names the role ${unknown}, which roles does not list`;

@@ -5,6 +5,7 @@
  * concerns only that fault.
  */
 import { z } from 'zod';
+import { nearest } from '#nearest';
 import type { Fault } from '../engine/fault.ts';
 import { faultNamed, NAMED_FAULTS } from '../faults/index.ts';
 import { MEMBER_NAME, target } from '../faults/target.ts';
@@ -12,7 +13,6 @@ import type { Trigger } from '../plan/plan.ts';
 import { formatDuration } from '../time/format-duration.ts';
 import { durationOrRange, isRange, type Range, range } from '../time/range.ts';
 import { duration } from '../time/units.ts';
-import { nearest } from '../values/nearest.ts';
 import { fieldOf, keysOf, metaOf } from './schema-walk.ts';
 import { ISOLATE, partitionOf } from './short-forms.ts';
 

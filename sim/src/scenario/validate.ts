@@ -3,13 +3,13 @@
  * contradictory settings, new members out of order. Reports all problems, each with its path.
  */
 
+import { nearest } from '#nearest';
 import { BARE_FAULTS } from '../bare/nemesis.ts';
 import { PEER_TYPES } from '../engine/link.ts';
 import { faultNamed } from '../faults/index.ts';
 import { MEMBER_NAME, TRIGGER_WORDS } from '../faults/target.ts';
 import { EXPECTED_PROTOCOL_STEP, parseProtocolStep } from '../protocol/schedule/step.ts';
 import { EXPECTED_STEP, parseStep } from '../steps/parse.ts';
-import { nearest } from '../values/nearest.ts';
 import { DEFAULTS, endOfFaults } from './defaults.ts';
 import { takesDuration } from './expand-faults.ts';
 import type { FaultLine } from './fault-line.ts';

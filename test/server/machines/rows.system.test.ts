@@ -157,7 +157,7 @@ test('rows come back as they were imported, which only an admin may do', async (
   });
   expect(await node.queries.size()).toBe(0);
 
-  const fromWindows = Buffer.from(`\ufeff${all.replaceAll('\n', '\r\n')}`, 'utf16le');
+  const fromWindows = Buffer.from(`\ufeff${all.replaceAll('\n', '\r\n')}`);
   expect(await importing(fromWindows)).toMatchObject({
     code: 0,
     stdout: '703 rows of users are set\n',

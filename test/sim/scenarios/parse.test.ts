@@ -130,8 +130,8 @@ describe('an error is reported at its location', () => {
     [
       'a tab',
       'name: x\nworkload:\n\tfor: 1s\n  clients: 2',
-      '3:1 : indented with a tab',
-      'only spaces',
+      '3:1 : Tabs are not allowed',
+      'as indentation',
     ],
     [
       'an unknown fault',

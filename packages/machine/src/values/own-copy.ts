@@ -2,12 +2,10 @@
  * Copies what a schema has returned. That can include constants, such as the nested parts of a
  * default of zod, and a handler that changes one would change it for every later call.
  */
-import { isDate, isMap, isSet, prototypeOf } from '#codec';
+import { isDate, isMap, isObject, isSet, prototypeOf } from '#codec';
 
 /** A shallow copy of each object in a constant, from before a handler could change it. */
 const firstSeen = new WeakMap<object, object>();
-
-const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
 /**
  * Instances of classes stay shared, since they cannot be copied. So do lists and plain objects that

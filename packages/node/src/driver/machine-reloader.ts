@@ -3,6 +3,7 @@
  * correct code would then store wrong rows. This gives the machine freshly evaluated modules, or
  * else tells the operator that the member needs a restart.
  */
+import { messageOf } from '#codec';
 import type { Evaluation, StateMachine } from '#replica';
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
@@ -66,7 +67,7 @@ export class MachineReloader {
     } catch (thrown) {
       // The error may quote a secret, and problems are shown to anyone.
       const error = {
-        message: thrown instanceof Error ? thrown.message : String(thrown),
+        message: messageOf(thrown),
         frames: [],
       };
       log({ type: 'MachineFailed', sentence: describeError('The reload has failed', error) });

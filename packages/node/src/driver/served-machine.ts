@@ -4,7 +4,9 @@
  * cannot be stored. And a command can add any amount to its state, which the process's memory shows
  * sooner than the machine's own estimate.
  */
+
 import { getHeapStatistics } from 'node:v8';
+import { messageOf } from '#codec';
 import { MemberStopped, SnapshotRefused, type StateMachine } from '#replica';
 import type { EventLog } from '../runtime/events.ts';
 import type { Problems } from '../runtime/problems.ts';
@@ -79,9 +81,6 @@ export const UNSTORABLE =
 
 const operationName = (request: unknown): string =>
   Array.isArray(request) && typeof request[0] === 'string' ? request[0] : '';
-
-const messageOf = (thrown: unknown): string =>
-  thrown instanceof Error ? thrown.message : String(thrown);
 
 function blame(what: string, action: () => void): void {
   try {

@@ -2,8 +2,10 @@
  * Reports a member's fatal error with a code, a message, and a file that helps to find the cause.
  * Never touches the data.
  */
+
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { messageOf } from '#codec';
 import { InvariantError } from '#core';
 import { MachineError, MemberStopped } from '#replica';
 
@@ -14,7 +16,7 @@ export interface StopReason {
 
 /** Describes an error thrown by the replica or the store. */
 export function stopReasonOf(thrown: unknown): StopReason {
-  const message = thrown instanceof Error ? thrown.message : String(thrown);
+  const message = messageOf(thrown);
   if (thrown instanceof MemberStopped) return { code: thrown.code, sentence: message };
   if (thrown instanceof MachineError) {
     return {

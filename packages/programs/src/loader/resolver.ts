@@ -36,12 +36,8 @@ const RELATIVE = /^(\.\.?(\/|$)|\/)/;
 const PACKAGE_NAME = /^((?:@[^/]+\/)?[^/]+)(.*)$/;
 const UTF_8 = new TextDecoder();
 
-/** Decodes a text file, which some editors save with a byte order mark or as UTF-16. */
-export function textOf(bytes: Uint8Array): string {
-  const mark = ((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0);
-  const encoding = mark === 0xfffe ? 'utf-16le' : mark === 0xfeff ? 'utf-16be' : 'utf-8';
-  return (encoding === 'utf-8' ? UTF_8 : new TextDecoder(encoding)).decode(bytes);
-}
+/** Decodes a text file as Node does: as UTF-8, without a byte order mark. */
+export const textOf = (bytes: Uint8Array): string => UTF_8.decode(bytes);
 
 function cached<T>(cache: Map<string, T>, key: string, compute: () => T): T {
   const known = cache.get(key);

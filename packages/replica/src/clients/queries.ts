@@ -4,6 +4,7 @@
  * brought up to date (query-time.ts). A read is also deferred while its connection's send buffer is
  * full, or while the time slice for running reads is used up (deferred-reads.ts).
  */
+import { cutText } from '#codec';
 import type { Index, ProposalOutcome, ReadOutcome, RefusalCode } from '#core';
 import type { ReadMode } from '../contract/ports.ts';
 import type { ClientReply, ReplyRoom } from '../contract/request.ts';
@@ -347,9 +348,7 @@ export class Queries {
       const isFatal = thrown instanceof MachineError || thrown instanceof MemberStopped;
       if (isFatal && !(thrown instanceof SnapshotThrew)) throw thrown;
       this.#member.tracer?.onQueryError?.(thrown);
-      const cause = describe(thrown)
-        .slice(0, MAX_REASON_LENGTH)
-        .replace(/\p{Cs}/gu, '?');
+      const cause = cutText(describe(thrown), MAX_REASON_LENGTH);
       const reason = `The state machine failed on this query, and nothing was changed: ${cause}`;
       return { type: 'Refused', code: 'MACHINE_ERROR', leader: this.#member.raft.leader, reason };
     }

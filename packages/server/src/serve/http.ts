@@ -4,7 +4,9 @@
  * process, since opening a large directory or joining a cluster may take long, which must not look
  * like a failure. A separate thread listens (http-thread.ts), and this code answers for the member.
  */
+
 import { Worker } from 'node:worker_threads';
+import { messageOf } from '#codec';
 import { formatAddress, type NameRetry, type RunningNode, retryUnresolved } from '#node';
 import type { BackupMetrics } from '#replica';
 import { withLocalCommands } from '#support/shell';
@@ -90,7 +92,7 @@ async function answerOrFailure(path: string, member: MonitoredMember): Promise<A
   try {
     return await answer(path, member);
   } catch (error) {
-    return text(500, error instanceof Error ? error.message : String(error));
+    return text(500, messageOf(error));
   }
 }
 

@@ -3,22 +3,22 @@
  * not load the YAML parser.
  */
 import { type Document, isAlias, isMap, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
+import { didYouMean } from '#nearest';
 import { UsageError } from '#support/exit-codes';
-import { didYouMean } from '#support/nearest-names';
-import { yamlProblem } from '#support/yaml-problem';
 import { SETTINGS, type SettingsFile } from './settings.ts';
+
+const SYNTAX = `Write "name: value", and put a value such as '*' or '[::1]:7400' in quotes`;
 
 /** Values are taken as they are written. Throws UsageError with the position of the error. */
 export function readSettingsFile(name: string, written: string): SettingsFile {
   const lineCounter = new LineCounter();
   const document = parseDocument(written, { lineCounter, prettyErrors: false, logLevel: 'error' });
-  const errorAt = (offset: number, problem: (line: string) => string): UsageError => {
+  const errorAt = (offset: number, problem: string): UsageError => {
     const { line, col } = lineCounter.linePos(offset);
-    const text = written.split('\n')[line - 1] ?? '';
-    return new UsageError(`${name}:${line}:${col}: ${problem(text)}.`);
+    return new UsageError(`${name}:${line}:${col}: ${problem}.`);
   };
   const [error] = document.errors;
-  if (error !== undefined) throw errorAt(error.pos[0], (line) => yamlProblem(error.message, line));
+  if (error !== undefined) throw errorAt(error.pos[0], `${error.message}. ${SYNTAX}`);
 
   const keys = new Map<string, string>();
   const converted = new Map<string, string>();
@@ -32,7 +32,7 @@ export function readSettingsFile(name: string, written: string): SettingsFile {
     if (!isAlias(node)) return node;
     const target = node.resolve(document as Document);
     if (target !== undefined) return target;
-    throw errorAt(node.range![0], (line) => yamlProblem(`Unresolved alias ${node.source}`, line));
+    throw errorAt(node.range![0], `Unresolved alias ${node.source}. ${SYNTAX}`);
   };
   const known = SETTINGS.map((one) => one.name);
   for (const pair of contents.items) {

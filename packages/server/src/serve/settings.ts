@@ -4,9 +4,10 @@
  * An unknown name is an error with a suggestion, so that a misspelt setting never silently leaves
  * the default.
  */
+
+import { didYouMean } from '#nearest';
 import type { Address } from '#node';
 import { UsageError } from '#support/exit-codes';
-import { didYouMean } from '#support/nearest-names';
 import { ENCRYPTION_FORM } from '../s3/encryption.ts';
 import {
   address,

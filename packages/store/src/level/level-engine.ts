@@ -7,7 +7,9 @@
  * tail marker, whose bytes are in the kernel's cache when the call returns. It runs on the main
  * thread, which is ten times faster than the thread pool for two small writes; syncs never do.
  */
+
 import { closeSync, fdatasync, openSync } from 'node:fs';
+import { messageOf } from '#codec';
 import type { Batch, Engine } from '../format/engine.ts';
 import { SLOT_OFFSETS, type Slot, TAIL_MARKER_FILE } from '../format/tail-marker.ts';
 import type { MemberStore } from '../log/member-store.ts';
@@ -255,8 +257,4 @@ export class LevelEngine implements Engine {
     }
     if (!store.flush()) this.#flushSoon();
   }
-}
-
-function messageOf(thrown: unknown): string {
-  return thrown instanceof Error ? thrown.message : String(thrown);
 }

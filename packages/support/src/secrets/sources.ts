@@ -1,7 +1,6 @@
 /** Decides which files and which variables of the environment hold secrets. */
 import path from 'node:path';
 import { parseEnvFile } from '../env-file.ts';
-import { markedEncoding } from '../read-text.ts';
 import { passwordIn, type Secret } from './spellings.ts';
 
 const ENV_FILE = /^\.env([._-].*|rc)?$|\.env$/i;
@@ -21,7 +20,9 @@ export const isLoginFile = (file: string): boolean => LOGIN_FILE.test(path.basen
 
 /** Parsers disagree about a line that is no plain assignment, so all after its name counts. */
 export function variablesIn(file: string, bytes: Uint8Array): Secret[] {
-  const { entries, invalid } = parseEnvFile(new TextDecoder(markedEncoding(bytes)).decode(bytes));
+  // A program may read the file as UTF-16, which is ASCII once its mark and its zeros are gone.
+  const text = new TextDecoder().decode(bytes).replace(/^\uFFFD+|\0/g, '');
+  const { entries, invalid } = parseEnvFile(text);
   return [
     ...entries.map(([name, value]) => ({ name, value })),
     // For a shell and for Docker, a `#` within a word begins no comment.

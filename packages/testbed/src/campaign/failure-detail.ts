@@ -1,4 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
+import { messageOf } from '#codec';
 import { commandLine } from '#support/shell';
 import type { BundledConfig } from '../config/locate.ts';
 import type { Saved } from '../errands/failures.ts';
@@ -141,7 +142,7 @@ export class FailureSaver {
       return { ...plain, unit: checked, story, folder, replay, picture, diagnosis, test };
     } catch (error) {
       // An error here must not hide the failure.
-      return { ...plain, note: error instanceof Error ? error.message : String(error) };
+      return { ...plain, note: messageOf(error) };
     }
   }
 }

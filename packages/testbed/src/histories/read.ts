@@ -1,18 +1,17 @@
 /** Reads and parses a history file. */
+
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { type ParsedOperations, parseOperations } from '#check';
 import { UsageError } from '#support/exit-codes';
 import { readText } from '#support/read-text';
-import { foreignFormat } from './foreign-formats.ts';
 
 export type ReadHistory = ParsedOperations & { readonly ok: true };
 
 /** Reads a history. Throws UsageError if the file is not one, or has no operation to check. */
 export function readHistory(file: string): ReadHistory {
-  const text = readText(file);
+  const text = readText(file, { encodingOf: getBOMEncoding });
   const parsed = parseOperations(text);
   if (!parsed.ok) {
-    const foreign = foreignFormat(text);
-    if (foreign !== null) throw new UsageError(`${file}: ${foreign}`);
     const lines = parsed.errors.slice(0, 20).map(({ line, column, position, sentence }) => {
       const event = position === null ? '' : ` event ${position}:`;
       return `${file}:${line ?? 1}:${column ?? 1}:${event} ${sentence}`;

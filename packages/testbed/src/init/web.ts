@@ -1,6 +1,8 @@
 /** The template of a web application: the files of its example, and what `package.json` needs. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { isFields } from '#codec';
 import { UsageError } from '#support/exit-codes';
 import { TOP } from '#support/installation';
 import { readText } from '#support/read-text';
@@ -106,10 +108,9 @@ export function webManifest({ manager, installation }: Layout): {
 }
 
 function parseManifest(text: string): Manifest {
-  const isObject = (value: unknown): boolean => value === Object(value) && !Array.isArray(value);
   try {
     const manifest = JSON.parse(text) as Manifest;
-    if (isObject(manifest) && SECTIONS.every((name) => isObject(manifest[name] ?? {})))
+    if (isFields(manifest) && SECTIONS.every((name) => isFields(manifest[name] ?? {})))
       return manifest;
     throw new Error(`it and its ${SECTIONS.join(', ')} must be objects`);
   } catch (error) {

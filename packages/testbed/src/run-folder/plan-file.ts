@@ -3,7 +3,9 @@
  * it is printed as a scenario, parsed like any scenario file, and drawn again, which must give the
  * same plan. So no separate schema of plans is needed that could become outdated.
  */
+
 import { isDeepStrictEqual } from 'node:util';
+import { messageOf } from '#codec';
 import { formatPath, type Plan, planToScenario, readScenario, scenarioToPlan } from '#simulator';
 
 export type PlanFile =
@@ -31,7 +33,7 @@ export function readPlan(value: unknown): PlanFile {
     const problem = firstDifference({ ...plan, swarm: [] }, { ...again, swarm: [] }, []);
     return problem === null ? { ok: true, plan } : { ok: false, problem };
   } catch (error) {
-    return { ok: false, problem: error instanceof Error ? error.message : String(error) };
+    return { ok: false, problem: messageOf(error) };
   }
 }
 

@@ -5,12 +5,12 @@
 
 import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
+import { isFields } from '#codec';
 import { isUsersSystem, type Plan, type RunResult } from '#simulator';
 import { buildIdentity } from '#support/build-identity';
 import type { Bundle } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import { readInput } from '#support/read-input';
-import { markedEncoding } from '#support/read-text';
 import { commandLine, shellWord, shownPath, withSlashes } from '#support/shell';
 import { readPlan } from './plan-file.ts';
 import {
@@ -177,9 +177,9 @@ function verifiedPart(folder: string, file: string, record: RunRecord): Buffer {
   );
 }
 
-/** Undoes changes of encoding and line endings, which Git and editors may have made. */
+/** Undoes the byte-order mark and the line endings that Git and editors may have added. */
 function normalizeText(bytes: Buffer): string {
-  const text = new TextDecoder(markedEncoding(bytes)).decode(bytes);
+  const text = new TextDecoder().decode(bytes);
   return text.replaceAll(/\r\n?/g, '\n').replace(/\n*$/, '\n');
 }
 
@@ -193,9 +193,6 @@ function parseJson(folder: string, file: string, bytes: Buffer): unknown {
 }
 
 type Fields = Readonly<Record<string, unknown>>;
-
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const textOf = (value: unknown): string | null =>
   typeof value === 'string' && value !== '' ? value : null;

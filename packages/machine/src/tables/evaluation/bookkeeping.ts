@@ -1,4 +1,5 @@
 /** The transactions on the built-in tables. They run none of the user's code. */
+import { cutText } from '#codec';
 import { reject } from '../../rejection.ts';
 import type { Spec } from '../../spec.ts';
 import type { HandlerContext } from '../../types.ts';
@@ -103,9 +104,7 @@ function isFinal({ returned, failure }: Outcome, call: Call): boolean {
   return kind === 'error' && !NO_ROOM.includes(thrown);
 }
 
-/** Truncates a message. A split surrogate pair is replaced, since it cannot be encoded as UTF-8. */
-export const shortened = (message: string): string =>
-  message.slice(0, MAX_MESSAGE_LENGTH).replace(/\p{Cs}/gu, '?');
+export const shortened = (message: string): string => cutText(message, MAX_MESSAGE_LENGTH);
 
 export function endRun(
   transaction: Transaction,

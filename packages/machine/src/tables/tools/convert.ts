@@ -3,7 +3,7 @@
  * is acceptable because members have always held the old state in memory.
  */
 
-import { isMap, isSet, prototypeOf } from '#codec';
+import { isMap, isRecord, isSet } from '#codec';
 import { readWritten } from '../../replayed/snapshot.ts';
 import { SnapshotError, writerOf } from '../../snapshot.ts';
 import type { MigrationContext } from '../../types.ts';
@@ -61,9 +61,6 @@ export function convertToTables(
   const sharedObjects = assertStorable(state, 'state').shared.size;
   return { fields, sharedObjects, hasDates: converter.hasDates };
 }
-
-const isRecord = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && prototypeOf(value) === Object.prototype;
 
 function fieldsOf(state: unknown): ReadonlyMap<string, unknown> {
   if (isRecord(state)) return new Map(Object.entries(state));

@@ -13,11 +13,11 @@ import {
   toJson,
   UnstorableError,
 } from '#machine';
+import { didYouMean } from '#nearest';
 import type { MachineInfo, ReadMode } from '#replica';
 import { machineLabel } from '#server/exports/status';
 import { sanitize, sanitizeJson, sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
-import { didYouMean } from '#support/nearest-names';
 import { commandLine, shellWord } from '#support/shell';
 import type { CliCommand } from '../command.ts';
 import { remark } from '../output.ts';

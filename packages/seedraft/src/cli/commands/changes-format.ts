@@ -1,6 +1,8 @@
 /** The lines that `seedraft changes` prints. */
+
 import { isUtf8 } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
+import { isRecord } from '#codec';
 import { toJson } from '#machine';
 import type { Change } from '#server/exports/backups';
 import { sanitizeJson } from '#support/escape';
@@ -40,9 +42,6 @@ function difference(change: Change): string {
   if (!('after' in change)) return 'before' in change ? `was ${shown(before)}` : '';
   return 'before' in change ? `${shown(before)} -> ${shown(after)}` : shown(after);
 }
-
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
 
 function shown(value: unknown): string {
   // Clients of Redis store their texts as bytes.

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import path from 'node:path';
 import { isBuiltInName } from '#machine';
+import { didYouMean } from '#nearest';
 import { ArchiveError, MomentSearch, type Segment } from '#replica';
 import {
   type Change,
@@ -12,7 +13,6 @@ import {
 } from '#server/exports/backups';
 import { sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
-import { didYouMean } from '#support/nearest-names';
 import type { CliCommand } from '../command.ts';
 import { note, out, outputClosed } from '../output.ts';
 import { noteFlaws, withRemedy } from '../shared/archive-messages.ts';

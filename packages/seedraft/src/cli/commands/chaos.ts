@@ -20,12 +20,12 @@ import { type ChaosReport, chaosJson, chaosProgress, chaosText } from '#chaos/re
 import { type ChaosResult, runChaos } from '#chaos/run';
 import { chaosPlan, flagScenario, refusalsOf, whyNoPause } from '#chaos/scenario';
 import { SLOW_CLASS, SLOW_SUMMARY } from '#chaos/slow-callers';
+import { didYouMean } from '#nearest';
 import type { LoadedMachine } from '#server/load-machine';
 import type { NetworkKnobs, Plan, Scenario } from '#simulator';
 import { UserMistake } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
-import { didYouMean } from '#support/nearest-names';
 import { learnWhileLoading } from '#support/secrets/learn';
 import { shownPath } from '#support/shell';
 import { wholeNumber } from '#support/whole-number';

@@ -3,7 +3,7 @@
  * inputs and results of accepted operations. They come in rows, so that the fields of one input can
  * belong together, as the id and the owner of a lock do.
  */
-import { isMap, isSet } from '#codec';
+import { isMap, isObject, isSet } from '#codec';
 import { isRecord } from '#simulator';
 import type { Below } from './pattern.ts';
 
@@ -75,8 +75,6 @@ function enter(
   }
   return inner.length > 0 ? object[key] : undefined;
 }
-
-const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
 /** Half of the picks are among the last entries, which are the newest and most likely active. */
 function position(size: number, below: Below): number {
