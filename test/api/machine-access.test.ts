@@ -5,6 +5,7 @@
 import { defineMachine, table, testMachine } from 'seedraft';
 import { expect, test } from 'vitest';
 import { encodeRequest, encodeState } from '#machine';
+import { callerFor } from '../../packages/testbed/src/machine/callers.ts';
 import { Alone, anything, resultOf } from '../machine/tables/alone.ts';
 import { startMembers } from '../tools/members.ts';
 import { bearer, MachineServer } from './machine-server.ts';
@@ -120,6 +121,14 @@ test("a missing caller does not open the server's operations in a unit test", ()
   expect([app.as(undefined).commands['add-public'](), app.commands['add-server']()]).toEqual([
     1, 2,
   ]);
+});
+
+test('a simulated user becomes a visitor only for a public operation', () => {
+  const asVisitor = { integer: () => 1 };
+  const callers = KINDS.slice(0, 2).map((kind) =>
+    callerFor(define().spec, `add-${kind}`, 'ada', asVisitor),
+  );
+  expect(callers).toEqual([null, 'ada']);
 });
 
 test("a visitor's public live query outlasts a refused one in its stream", async () => {

@@ -137,7 +137,7 @@ function describeForeignOrigin(origin: string | undefined): string {
 }
 
 function howToAllow(origin: string): string {
-  return `start the member with --api-origin ${origin} (for seedraft compat: SEEDRAFT_API_ORIGIN=${origin}, for createNode: apiOrigins: ['${origin}'])`;
+  return `start the member with --api-origin ${origin} (for the command compat: SEEDRAFT_API_ORIGIN=${origin}, for createNode: apiOrigins: ['${origin}'])`;
 }
 
 /**

@@ -49,12 +49,13 @@ function withoutText(
   { code, details, culprit }: Rejection,
   hide: HideError,
 ): Rejection | null {
-  // A handler may use these codes too. Its rejection has a culprit only if ours has none.
-  const isFromHandler = (code === 'MACHINE_ERROR') === (culprit !== undefined);
-  if (isFromHandler) return null;
+  // A handler may pass these codes to `reject` too, and its details reach the user. A handler's
+  // MACHINE_ERROR has the mark of `markOwnError`. With the other two codes, ours have a culprit.
+  const isFromHandler = code === 'MACHINE_ERROR' ? culprit !== undefined : culprit === undefined;
+  if (isFromHandler || typeof details !== 'string') return null;
   if (code === 'INVALID_INPUT' && !isSchemaException(details)) return null;
 
-  const errorId = hide({ operation, code, text: String(details), key });
+  const errorId = hide({ operation, code, text: details, key });
   if (code === 'DUPLICATE_KEY') {
     const summary = `the unique index ${culprit!.table}.${culprit!.index} already has this key`;
     return new Rejection(code, hiddenErrorMessage(errorId, summary), { ...culprit, errorId });

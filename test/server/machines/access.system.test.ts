@@ -7,7 +7,7 @@ import { defineMachine, table, testMachine } from 'seedraft';
 import { connect } from 'seedraft/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { anything } from '../../machine/tables/alone.ts';
-import { importReleased, PREVIOUS, releasedBuild } from '../../released/build.ts';
+import { importReleased, releasedBuild } from '../../released/build.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { freeAddress, startMember } from '../../tools/members.ts';
 import { until } from '../../tools/until.ts';
@@ -205,10 +205,10 @@ test.each(Object.keys(DEFINITIONS).slice(0, 2))(
   },
 );
 
-test(`the rule holds on a follower of a leader of ${PREVIOUS}, and for a client of that leader`, async ({
+test('the rule holds on a follower of a leader of 0.9.0, and for a client of that leader', async ({
   skip,
 }) => {
-  const build = await releasedBuild(PREVIOUS);
+  const build = await releasedBuild('0.9.0');
   if (build === null) skip();
   const old = await importReleased(build, 'packages/seedraft/dist/index.js');
   const definition = DEFINITIONS['only a caller'];
@@ -226,7 +226,10 @@ test(`the rule holds on a follower of a leader of ${PREVIOUS}, and for a client 
     startMember({ ...own(0), machine: define(definition, old) }, old.createNode),
     startMember({ ...own(1), machine }),
   ]);
-  await leader.campaign();
+  await until('the old leader', async () => {
+    if (follower.isLeader) await follower.transferLeader(1).catch(() => {});
+    return leader.isLeader;
+  });
 
   const ways = {
     HTTP: { call: byHttp(follower), isHttp: true },
@@ -235,5 +238,5 @@ test(`the rule holds on a follower of a leader of ${PREVIOUS}, and for a client 
   };
   let runs = 0;
   for (const [label, way] of Object.entries(ways)) runs += await check(label, definition, way);
-  expect(await follower.queries.runs()).toBe(runs);
+  expect([await follower.queries.runs(), leader.isLeader]).toEqual([runs, true]);
 });

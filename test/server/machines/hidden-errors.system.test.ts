@@ -8,7 +8,7 @@ import { connect } from 'seedraft/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { eventWriter } from '../../../packages/server/src/serve/event-log.ts';
 import { allPublic, anything } from '../../machine/tables/alone.ts';
-import { importReleased, PREVIOUS, releasedBuild } from '../../released/build.ts';
+import { importReleased, releasedBuild } from '../../released/build.ts';
 import { freeAddress, startMember } from '../../tools/members.ts';
 import { until } from '../../tools/until.ts';
 
@@ -155,10 +155,8 @@ test('with tables, on each port', async () => {
   }
 });
 
-test(`a follower hides the errors of a leader of ${PREVIOUS}, also stored ones`, async ({
-  skip,
-}) => {
-  const build = await releasedBuild(PREVIOUS);
+test('a follower hides the errors of a leader of 0.9.0, also stored ones', async ({ skip }) => {
+  const build = await releasedBuild('0.9.0');
   if (build === null) skip();
   const old = await importReleased(build, 'packages/seedraft/dist/index.js');
   const [one, two] = [
@@ -170,9 +168,10 @@ test(`a follower hides the errors of a leader of ${PREVIOUS}, also stored ones`,
     startMember({ ...one, peers: [two], apis, machine: define(old) }, old.createNode),
     start({ ...two, peers: [one], machine: define(current) }),
   ]);
-  await until('a leader', () => leader.leaderId !== 0);
-  await follower.node.transferLeader(1).catch(() => {});
-  await until('the old leader', () => leader.isLeader);
+  await until('the old leader', async () => {
+    if (follower.node.isLeader) await follower.node.transferLeader(1).catch(() => {});
+    return leader.isLeader;
+  });
   await checkUsers(follower);
 
   const send = (node) => post(node, '/commands/throws', { 'idempotency-key': KEY });

@@ -84,9 +84,9 @@ export function machineService(machine: StateMachine, context: Context): HttpSer
       if (caller !== null && 'code' in caller) throw refused(caller.code, caller.reason);
       return await route(request, caller);
     } catch (thrown) {
-      const isServer = caller === null && request.token !== '';
+      const requester = identifyRequester(caller, request);
       const { status, body } = errorFor(
-        isServer,
+        requester,
         'the HTTP API',
         asRequestError(thrown),
         kind,
@@ -117,13 +117,13 @@ export function machineService(machine: StateMachine, context: Context): HttpSer
 
 /** Describes an error. Only the application's server and operators get the text of an exception. */
 function errorFor(
-  isServer: boolean,
+  requester: Requester,
   operation: string,
   thrown: unknown,
   { statuses }: HttpKind,
   { hideError }: Context,
 ): DescribedError {
-  if (isServer || hideError === undefined) return describeError(thrown, statuses);
+  if (requester === 'server' || hideError === undefined) return describeError(thrown, statuses);
   return describeErrorForUser(thrown, statuses, (failed) => hideError({ ...failed, operation }));
 }
 
@@ -172,7 +172,7 @@ function definitionRoutes(
           timeout: defaultGatewayLimits.within,
         }).then(
           (result) => ({ status: 200, body: resultBody(result) }),
-          (thrown: unknown) => errorFor(requester === 'server', name, thrown, kind, context),
+          (thrown: unknown) => errorFor(requester, name, thrown, kind, context),
         );
         const getsMark = index !== undefined && kind.streams.markAfter(index, request);
         const headers = {

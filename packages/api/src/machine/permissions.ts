@@ -8,6 +8,7 @@ import {
   refusalOfCall,
   type Spec,
 } from '#machine';
+import type { Refusal } from '#replica';
 import type { HttpRequest } from '../http.ts';
 import { Failure, refused } from './answers.ts';
 
@@ -15,7 +16,10 @@ import { Failure, refused } from './answers.ts';
  * Any web page can send a request without a token, so such a request is never trusted as the
  * application's server, even on a member that has no tokens.
  */
-export function identifyRequester(caller: Caller | null, { token }: HttpRequest): Requester {
+export function identifyRequester(
+  caller: Caller | Refusal | null,
+  { token }: HttpRequest,
+): Requester {
   if (token === '') return 'visitor';
   return caller === null ? 'server' : 'caller';
 }
