@@ -472,6 +472,6 @@ describe('files', () => {
     const newest = path.join(store, 'etcd/20260201T000000.000Z/history.edn');
     expect([findHistory(store), findHistory(path.join(store, 'etcd'))]).toEqual([newest, newest]);
     expect(findHistory(path.dirname(newest))).toBe(newest);
-    expect(() => findHistory(mkdtempSync(path.join(place, 'empty')))).toThrow(/:1:\d+: /);
+    expect(() => findHistory(mkdtempSync(path.join(place, 'empty')))).toThrow(/history\.edn/);
   });
 });
