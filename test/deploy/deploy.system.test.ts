@@ -216,8 +216,9 @@ test("the image of a user's machine is copied from a stage that has removed the 
     .replaceAll('\\\n', '')
     .split(/^FROM /m);
   expect(last.match(/^COPY \S+/gm)).toEqual(['COPY --from=project']);
-  const kept = ['machine.ts', 'node_modules/one/.env'];
-  const names = [...kept, '.env', 'api/.env.local', '.npmrc', '.seedraft/jwt-secret'];
+  const kept = ['machine.ts', 'node_modules/one/.env', 'tokens/colors.json', 'runs/list.ts'];
+  const secrets = ['.env', 'api/.env.local', '.npmrc', '.seedraft/jwt-secret', 'secret'];
+  const names = [...kept, ...secrets, 'runs/calm-seed-1/run.json'];
   const folder = writeProject(Object.fromEntries(names.map((name) => [name, ''])));
   execSync(/^RUN (.+)$/m.exec(first)![1].replace('/app/machine', '.'), { cwd: folder });
   expect(names.filter((name) => existsSync(path.join(folder, name)))).toEqual(kept);

@@ -188,6 +188,40 @@ test('every file with a secret is kept as a hash, however it reaches a program',
   );
 });
 
+test('a credential that a search takes as an input, or that the config imports, is in no file', async () => {
+  const key = `${MARKER}Key2`.repeat(8);
+  const folder = projectWith(
+    {
+      'seedraft.config.js': `import { defineConfig, defineMachine } from 'seedraft';
+        import { z } from 'zod';
+        import account from './account.json' with { type: 'json' };
+        const machine = defineMachine({
+          state: () => ({ code: process.env.SECRET_KEY_BASE ?? '', isOpen: false, signer: account.private_key.length }),
+          commands: { open: { input: z.string(), run: (state, code) => void (state.isOpen ||= code === state.code) } },
+          invariants: { closed: (state) => !state.isOpen },
+        });
+        export default defineConfig({ machine });`,
+      'account.json': JSON.stringify({
+        private_key: `-----BEGIN PRIVATE KEY-----\n${key}\n-----END PRIVATE KEY-----\n`,
+      }),
+    },
+    '',
+  );
+  const env = { SECRET_KEY_BASE: secret('as-an-input') };
+  const { text } = await seedraft(folder, 'fuzz --seeds 5', env);
+  const shrink = commandsIn(text).find((one) => one.startsWith('shrink'));
+  const shrunk = await seedraft(folder, `${shrink} --runs 5`, env);
+  expect(shrunk).toEqual(failing('<SECRET_KEY_BASE>'));
+  const kept = everythingIn(path.join(folder, 'runs'));
+  expect([kept.includes('<secret:SECRET_KEY_BASE>'), kept.includes(MARKER)]).toEqual([true, false]);
+
+  const [replay] = commandsIn(shrunk.text);
+  expect(await seedraft(folder, replay, env)).toEqual(failing(AGREES));
+  expect((await seedraft(folder, replay, {}, runSeedraft)).text).toContain(
+    'needs the secret SECRET_KEY_BASE',
+  );
+});
+
 test.skipIf(!hasServer('redis'))('a race keeps no secret that a database repeats', async () => {
   const folder = projectWith(
     {

@@ -7,6 +7,7 @@ import { isEnvFile } from '../../packages/support/src/secrets/sources.ts';
 
 const KEY = 'sk_live_4eC39HqLy/jWDar+jtT1zdp7dc';
 const PHRASE = 'the "operation" failed für\\now';
+const BUNDLE = createHash('shake256', { outputLength: 50_000 }).digest('hex');
 
 learnFile(
   '/nowhere/.env',
@@ -16,7 +17,12 @@ learnFile(
     DB=postgres://shop:p%40ssw0rd-of-shop@localhost:5432/shop
     CACHE=redis://default:tiny@cache:6379
     HOOK=https://hooks.example.com/services/T0123/B0456/abcDEF789
-    APP=my-little-shop`),
+    APP=my-little-shop
+    POSTGRES_DB=reservations
+    SMTP_PASS=qwertzuiopasdf
+    TEST_KEY=test-9f8e7d6c5b4a39281706
+    SQL=Server=db;Password=CorrectHorseBattery;Encrypt=true
+    BUNDLE=${BUNDLE}`),
 );
 
 test.for([
@@ -35,10 +41,16 @@ test.for([
   ['password p@ssw0rd-of-shop refused', 'password <DB> refused'],
   ['redis://default:tiny@other', 'redis:<CACHE>other'],
   ['POST /services/T0123/B0456/abcDEF789', 'POST <HOOK>'],
+  ['login qwertzuiopasdf', 'login <SMTP_PASS>'],
+  ['login CorrectHorseBattery', 'login <SQL>'],
+  [`(${BUNDLE.slice(70_001, 70_025)})`, '(<BUNDLE>)'],
+  ['seedraft check got test-9f8e7d6c5b4a39281706', 'seedraft check got <TEST_KEY>'],
 ])('%s is masked', ([text, shown]) => expect(masked(text)).toBe(shown));
 
 test.for([
   'NODE_ENV is production',
+  'the table reservations',
+  'running the test...',
   'connect ECONNREFUSED localhost:5432',
   'the "operation" succeeded',
   'npx seedraft replay runs/a-seed-1 \\\n  --config my-little-shop.ts',

@@ -7,12 +7,13 @@ import path from 'node:path';
 import { BroadcastChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { observeReads } from '../observe-reads.ts';
 import { setMasks } from './masked.ts';
-import { Masks, MIN_LENGTH, type Spelling } from './masks.ts';
+import { isToken, Masks, MIN_LENGTH, type Spelling } from './masks.ts';
 import {
   credentialsAmong,
   credentialsOfEnvironment,
   isEnvFile,
   isLoginFile,
+  isSetting,
   privateKeysIn,
   variablesIn,
 } from './sources.ts';
@@ -71,7 +72,8 @@ export function learnFile(file: string, bytes: Buffer, isEnv = isEnvFile(file)):
     const examples = EXAMPLES.flatMap((name) =>
       variablesIn(name, contentsOf(path.join(file, '..', name)) ?? Buffer.alloc(0)),
     );
-    const isSecret = ({ value }: Secret): boolean => !examples.some((one) => one.value === value);
+    const isSecret = (variable: Secret): boolean =>
+      !isSetting(variable) && !examples.some(({ value }) => value === variable.value);
     learn(variablesIn(file, bytes).filter(isSecret));
     return true;
   }
@@ -88,7 +90,19 @@ export function learnFile(file: string, bytes: Buffer, isEnv = isEnvFile(file)):
 export const isOfPackage = (file: string): boolean => file.split(path.sep).includes('node_modules');
 
 /** The keys, tokens and passwords among the secrets that this thread has learned. */
-export const learnedCredentials = (): Secret[] => credentialsAmong([...learned.values()]);
+export function learnedCredentials(): Secret[] {
+  const secrets = [...learned.values()];
+  // The last part of a webhook's URL is a token too.
+  const tokens = secrets.filter(({ value }) => isToken(value.replace(/^\w+:\/\/.*[/=]/, '')));
+  return [...credentialsAmong(secrets), ...tokens].filter(
+    ({ value }) => value.length >= MIN_LENGTH,
+  );
+}
+
+/** Whether code has a credential or a private key in it, as after a bundler has inlined one. */
+export const holdsCredential = (code: Buffer): boolean =>
+  privateKeysIn('', code).length > 0 ||
+  learnedCredentials().some(({ value }) => code.includes(value));
 
 /**
  * Learns the secrets that may reach the user's code unobserved, as through a shell or a test runner:

@@ -2,7 +2,7 @@
  * Masks the secrets that this process has learned (learn.ts). Text for people passes through here;
  * what is hashed or replayed never does. A process that tests nothing learns no secret.
  */
-import type { Masks } from './masks.ts';
+import { isToken, type Masks } from './masks.ts';
 
 /** A command must work as it is printed, even if a folder has the same name as a database. */
 const COMMAND =
@@ -17,7 +17,9 @@ export function setMasks(current: () => Masks | null): void {
 function maskedWith(masks: Masks, text: string): string {
   if (!text.includes('seedraft ')) return masks.apply(text);
   const parts = text.split(COMMAND);
-  return parts.map((part, at) => (at % 2 === 0 ? masks.apply(part) : part)).join('');
+  return parts
+    .map((part, at) => (at % 2 === 0 ? masks.apply(part) : masks.apply(part, isToken)))
+    .join('');
 }
 
 export function masked(text: string): string {

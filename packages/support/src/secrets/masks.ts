@@ -26,11 +26,22 @@ interface Found {
 const LONG_PART = 24;
 /** What a preview has left of a secret is masked from this length on. */
 const MIN_REMAINDER = 4;
+/** Of a longer spelling, only every twelfth position is indexed, which finds each long part. */
+const MAX_DENSE = 1024;
 /** Where a preview has left something out. */
 const CUT = /['"]? ?(?:…|\.\.\.) ?['"]?/g;
 
 const looksRandom = (part: string): boolean =>
   /\d/.test(part) && /[a-z]/i.test(part) && !/\s/.test(part);
+
+/** Whether a text has the form of a generated key. */
+export const isToken = (text: string): boolean =>
+  /^[\w+=-][\w+/=-]{19,}$/.test(text) && looksRandom(text);
+
+/** Many secrets begin with a word, such as `test` or `secret`, that messages use too. */
+const isShortWord = (part: string): boolean => /^[A-Z]?[a-z]{1,7}$/.test(part);
+
+const strideOf = (text: string): number => (text.length > MAX_DENSE ? MIN_LENGTH : 1);
 
 /** A cheap hash of the text from `at` on, which rules most positions out. */
 const slotAt = (text: string, at: number): number =>
@@ -55,10 +66,12 @@ export class Masks {
       if (text.length < MIN_LENGTH || this.#texts.has(text)) continue;
       this.#texts.add(text);
       for (let length = MIN_REMAINDER; length < LONG_PART && !isOnlyWhole; length += 1) {
-        this.#heads.set(text.slice(0, length), name);
-        this.#tails.set(text.slice(-length), name);
+        const [head, tail] = [text.slice(0, length), text.slice(-length)];
+        if (!isShortWord(head)) this.#heads.set(head, name);
+        if (!isShortWord(tail)) this.#tails.set(tail, name);
       }
-      for (let offset = 0; offset <= (isOnlyWhole ? 0 : text.length - MIN_LENGTH); offset += 1) {
+      const last = isOnlyWhole ? 0 : text.length - MIN_LENGTH;
+      for (let offset = 0; offset <= last; offset += strideOf(text)) {
         const key = text.slice(offset, offset + MIN_LENGTH);
         if (!this.#positions.has(key)) this.#positions.set(key, []);
         this.#positions.get(key)!.push({ spelling, offset });
@@ -71,11 +84,12 @@ export class Masks {
     return this.#occurrences(text).length > 0;
   }
 
-  apply(text: string): string {
+  /** Masks the secrets in `text`, or those of them that `isMasked` selects. */
+  apply(text: string, isMasked: (secret: string) => boolean = () => true): string {
     const found = [...this.#occurrences(text), ...this.#remainders(text)];
     let [result, done] = ['', 0];
     for (const { name, from, to } of found.sort((a, b) => a.from - b.from || b.to - a.to)) {
-      if (to <= done) continue;
+      if (to <= done || !isMasked(text.slice(from, to))) continue;
       result += `${text.slice(done, Math.max(done, from))}<${name}>`;
       done = to;
     }
@@ -85,19 +99,21 @@ export class Masks {
   /** Finds whole secrets, and parts that cannot be ordinary words. */
   #occurrences(text: string): Found[] {
     const found: Found[] = [];
-    for (let from = 0; from + MIN_LENGTH <= text.length; from += 1) {
-      if (this.#usedSlots[slotAt(text, from)] === 0) continue;
-      const positions = this.#positions.get(text.slice(from, from + MIN_LENGTH)) ?? [];
+    for (let at = 0; at + MIN_LENGTH <= text.length; at += 1) {
+      if (this.#usedSlots[slotAt(text, at)] === 0) continue;
+      const positions = this.#positions.get(text.slice(at, at + MIN_LENGTH)) ?? [];
       for (const { spelling, offset } of positions) {
         const { name, text: secret, isOnlyWhole } = spelling;
-        // The part began earlier, and has been judged there.
-        if (offset > 0 && text[from - 1] === secret[offset - 1]) continue;
-        let length = MIN_LENGTH;
-        while (offset + length < secret.length && text[from + length] === secret[offset + length])
-          length += 1;
-        const isTelling = length >= LONG_PART || looksRandom(text.slice(from, from + length));
-        if (length === secret.length || (isTelling && !isOnlyWhole))
-          found.push({ name, from, to: from + length });
+        const agrees = (index: number): boolean =>
+          text[index] !== undefined && text[index] === secret[index - at + offset];
+        let [from, to] = [at, at + MIN_LENGTH];
+        while (at - from < strideOf(secret) && agrees(from - 1)) from -= 1;
+        // The part includes the previous position of the index, and has been judged there.
+        if (at - from === strideOf(secret)) continue;
+        while (agrees(to)) to += 1;
+        const isTelling = to - from >= LONG_PART || looksRandom(text.slice(from, to));
+        if (to - from === secret.length || (isTelling && !isOnlyWhole))
+          found.push({ name, from, to });
       }
     }
     return found;

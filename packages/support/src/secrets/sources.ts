@@ -1,7 +1,8 @@
 /** Decides which files and which variables of the environment hold secrets. */
 import path from 'node:path';
 import { parseEnvFile } from '../env-file.ts';
-import { passwordIn, type Secret } from './spellings.ts';
+import { isToken } from './masks.ts';
+import { passwordsIn, type Secret } from './spellings.ts';
 
 const ENV_FILE = /^\.env([._-].*|rc)?$|\.env$/i;
 /** Such a file is committed, and shows which variables to set. */
@@ -9,7 +10,10 @@ const EXAMPLE = /(^|[._-])(example|sample|template|dist)([._-]|$)/i;
 const LOGIN_FILE = /^\.(npmrc|netrc|pgpass)$|\.(p12|pfx)$/i;
 /** In JSON, as in the key of a service account, the line breaks are escaped. */
 const PRIVATE_KEY = /PRIVATE KEY-----((?:[\w\s+/=:,\\]|-(?!-)){60,})-----END /g;
-const CREDENTIAL_NAME = /(SECRET|TOKEN|PASS(WORD|WD|PHRASE)?|(^|_|API)KEY|CREDENTIALS|_DSN)$/i;
+const CREDENTIAL_WORD = '(SECRET|TOKEN|PASS(WORD|WD|PHRASE)?|(^|_|API)KEY|CREDENTIALS|_DSN|_PWD)';
+const CREDENTIAL_NAME = new RegExp(`${CREDENTIAL_WORD}$`, 'i');
+/** Fits `SECRET_KEY_BASE`, and `TOKEN_URL` too, so the value decides. */
+const MAYBE_CREDENTIAL_NAME = new RegExp(`${CREDENTIAL_WORD}_`, 'i');
 
 export function isEnvFile(file: string): boolean {
   const name = path.basename(file);
@@ -51,10 +55,14 @@ export function credentialsAmong(variables: readonly Secret[]): Secret[] {
   return variables.flatMap(({ name, value }) => {
     // Some of these variables name the file that has the secret.
     if (CREDENTIAL_NAME.test(name) && !/^[./].*\.\w{2,4}$/.test(value)) return { name, value };
-    const password = passwordIn(value);
-    return password ? { name, value: password } : [];
+    if (MAYBE_CREDENTIAL_NAME.test(name) && isToken(value)) return { name, value };
+    return passwordsIn(value).map((password) => ({ name, value: password }));
   });
 }
+
+/** Whether a variable holds one plain word, as `POSTGRES_DB=reservations` does. */
+export const isSetting = ({ name, value }: Secret): boolean =>
+  /^[A-Z]?[a-z]{1,19}$/.test(value) && !CREDENTIAL_NAME.test(name);
 
 export const credentialsOfEnvironment = (): Secret[] =>
   credentialsAmong(Object.entries(process.env).map(([name, value = '']) => ({ name, value })));

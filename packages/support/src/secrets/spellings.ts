@@ -11,8 +11,14 @@ export interface Secret {
 /** `URL` refuses the several hosts of a database's URL, and changes how a password is written. */
 const URL_PARTS = /^[a-z][a-z\d+.:-]*:\/\/(?:([^:/@]*)(?::(.*))?@)?[^/?#]*(.*)$/is;
 
-/** The password of a URL as it is written there, or undefined. */
-export const passwordIn = (value: string): string | undefined => URL_PARTS.exec(value)?.[2];
+/** A field of a connection string or of JSON. */
+const SECRET_FIELD = /(?:password|pwd|secret|key|token)"? ?[=:] ?"?([^;,&"]+)/gi;
+
+/** The password of a URL as it is written there, and the secret fields of a structured value. */
+export function passwordsIn(value: string): string[] {
+  const password = URL_PARTS.exec(value)?.[2];
+  return password ? [password] : [...value.matchAll(SECRET_FIELD)].map(([, field]) => field!);
+}
 
 export function spellingsOf({ name, value }: Secret): Spelling[] {
   const spell = (text: string, isOnlyWhole: boolean): Spelling[] =>
@@ -20,7 +26,7 @@ export function spellingsOf({ name, value }: Secret): Spelling[] {
       ? []
       : encodingsOf(text).map((one) => ({ name, text: one, isOnlyWhole }));
   const [url, user = '', password, rest = ''] = URL_PARTS.exec(value) ?? [];
-  if (url === undefined) return spell(value, false);
+  if (url === undefined) return [value, ...passwordsIn(value)].flatMap((one) => spell(one, false));
 
   // A client sends the parts of a URL separately. The path of a webhook is its secret.
   const parts = [password ?? user, rest, ...rest.split(/[?&][^=&]*=/)];
@@ -32,7 +38,7 @@ export function spellingsOf({ name, value }: Secret): Spelling[] {
   ];
 }
 
-const jsonEscaped = (text: string): string => JSON.stringify(text).slice(1, -1);
+export const jsonEscaped = (text: string): string => JSON.stringify(text).slice(1, -1);
 
 function encodingsOf(text: string): string[] {
   const bytes = Buffer.from(text);

@@ -1,12 +1,6 @@
 /** A project that notices which of the files that programs read hold secrets, and saves none. */
 import { Project, type SavedProject } from '#programs/config';
-import {
-  isOfPackage,
-  learnedCredentials,
-  learnFile,
-  type SecretFiles,
-} from '#support/secrets/learn';
-import { MIN_LENGTH } from '#support/secrets/masks';
+import { holdsCredential, isOfPackage, learnFile, type SecretFiles } from '#support/secrets/learn';
 import { isEnvFile } from '#support/secrets/sources';
 
 export class GuardedProject extends Project {
@@ -37,13 +31,10 @@ export class GuardedProject extends Project {
   /** Divides what was read into the part that a run folder may keep, and the files with secrets. */
   divide(): { readonly saved: SavedProject; readonly secretFiles: SecretFiles } {
     const { entries, folders, files } = this.save();
-    const credentials = learnedCredentials().filter(({ value }) => value.length >= MIN_LENGTH);
     const holdsSecret = (path: string): boolean => {
       const bytes = this.read(path);
       if (this.#isSecret.get(path)) return true;
-      // A bundler may have written a variable's value into the code.
-      const isOwn = !isOfPackage(this.realPath(path)!);
-      return isOwn && credentials.some(({ value }) => bytes.includes(value));
+      return !isOfPackage(this.realPath(path)!) && holdsCredential(bytes);
     };
     const secret = new Set(Object.keys(files).filter(holdsSecret));
     const others = <T>(all: Readonly<Record<string, T>>): Record<string, T> =>

@@ -11,6 +11,7 @@ import { buildIdentity } from '#support/build-identity';
 import type { Bundle } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import { readInput } from '#support/read-input';
+import { withCredentials } from '#support/secrets/placeholders';
 import { commandLine, shellWord, shownPath, withSlashes } from '#support/shell';
 import { readPlan } from './plan-file.ts';
 import {
@@ -143,7 +144,14 @@ function readParts(folder: string, record: RunRecord): Pick<RunFolder, 'plan' | 
     throw refusal(folder, 'choices.bin', `holds ${events} events, but ${record.events} were run`);
   }
 
-  const value = parseJson(folder, 'plan.json', parts['plan.json']);
+  const planText = withCredentials(String(parts['plan.json']), (name) =>
+    refusal(
+      folder,
+      'plan.json',
+      `needs the secret ${name}. Set that variable to its value in the recorded run`,
+    ),
+  );
+  const value = parseJson(folder, 'plan.json', Buffer.from(planText));
   const read = readPlan(value);
   if (!read.ok) throw refusal(folder, 'plan.json', `is not a plan: ${read.problem}`);
   return { plan: read.plan, choices };
@@ -318,7 +326,9 @@ function assertSameConfig(
   const kept = withSlashes(path.join(folder, CONFIG_FILE));
   throw new UsageError(
     `${folder} was recorded with another ${other}. ` +
-      `${command === 'replay' ? 'Replay it with' : 'Use'} the recorded one: ${commandLine(command, folder, '--config', kept)}\n` +
+      (existsSync(kept)
+        ? `${command === 'replay' ? 'Replay it with' : 'Use'} the recorded one: ${commandLine(command, folder, '--config', kept)}\n`
+        : 'The folder has no copy of the recorded one, which held a secret.\n') +
       `To test the current code, ${freshRunAdvice(record, here)}`,
   );
 }

@@ -7,7 +7,9 @@ import { isUsersSystem, type Plan, type RunResult, withFound } from '#simulator'
 import { buildIdentity } from '#support/build-identity';
 import type { Bundle } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
+import { holdsCredential } from '#support/secrets/learn';
 import { masked } from '#support/secrets/masked';
+import { withPlaceholders } from '#support/secrets/placeholders';
 import { safeName } from '#support/shell';
 import { writeProblem } from '#support/write-problem';
 import { secretFilesReadBy } from '../config/secret-reads.ts';
@@ -134,7 +136,10 @@ function ownParts(bundle: SavedBundle, plan: Plan, { hash }: RunResult): OwnPart
   ]);
   const prints = secretFiles.size === 0 ? null : fingerprintsOf(secretFiles, hash, bundle.file);
   const { [REPLIES_FILE]: replies, ...others } = attached?.files ?? {};
-  const parts: Record<string, string | Uint8Array> = { [CONFIG_FILE]: bundle.text, ...others };
+  const parts: Record<string, string | Uint8Array> = {
+    ...(!holdsCredential(Buffer.from(bundle.text)) && { [CONFIG_FILE]: bundle.text }),
+    ...others,
+  };
   // Without the replies, a replay starts the real servers.
   if (replies !== undefined && !repeatsEnvironment(replies, secretFiles))
     parts[REPLIES_FILE] = prints === null ? replies : encrypt(replies, prints.key);
@@ -143,7 +148,7 @@ function ownParts(bundle: SavedBundle, plan: Plan, { hash }: RunResult): OwnPart
 
 function writeParts(folder: string, { source, plan, result, bundle }: KeptRun): void {
   const contents: Record<RunFile, string | Uint8Array> = {
-    'plan.json': `${JSON.stringify(withFound(plan, result), null, 1)}\n`,
+    'plan.json': withPlaceholders(`${JSON.stringify(withFound(plan, result), null, 1)}\n`),
     'choices.bin': choiceBytes(result.choices),
     'history.ndjson': printHistory(historyEvents(result.history ?? []), 'ndjson'),
   };

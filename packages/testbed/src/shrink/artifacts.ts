@@ -13,6 +13,7 @@ import {
   scenarioToPlan,
 } from '#simulator';
 import { masked } from '#support/secrets/masked';
+import { withPlaceholders } from '#support/secrets/placeholders';
 import { safeName } from '#support/shell';
 import { loadYaml } from '#yaml';
 import { recordFailure } from '../report/record-run.ts';
@@ -69,7 +70,18 @@ export function artifactsOf(
     ? unitTestFile(unitTest, config, 'vitest', ['assertFixed']) + searchTest(result)
     : regressionTest({ plan, result, scenario: kept, sample, config });
   const isRecorded = config.endsWith(`/${CONFIG_FILE}`);
-  return { scenario, testFile, test: isRecorded ? RECORDED_CONFIG + test : test };
+  return {
+    scenario: withoutCredentials(scenario, '#'),
+    testFile,
+    test: withoutCredentials(isRecorded ? RECORDED_CONFIG + test : test, '//'),
+  };
+}
+
+/** Both files are meant to be committed. */
+function withoutCredentials(text: string, comment: string): string {
+  const safe = withPlaceholders(text);
+  if (safe === text) return text;
+  return `${comment} The failure needs the value of the variable NAME in place of each <secret:NAME>.\n${safe}`;
 }
 
 function verify(scenario: Scenario, shrunk: Plan, result: RunResult, own: RunOptions['own']): void {

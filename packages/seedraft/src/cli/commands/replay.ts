@@ -100,7 +100,7 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
     out(runText(shown, isVerbose));
     if (!agrees) out(wrap(pc.red(`NOT the recorded run: ${message}`)));
     else if (isVerbose || result.verdict !== 'pass') out(wrap(pc.green(`replayed: ${message}`)));
-    if (!agrees && isChanged)
+    if (!agrees && isChanged && CONFIG_FILE in kept.record.files)
       out(
         `The code has changed. To replay the recorded one: ${commandLine('replay', folder, '--config', `${folder}/${CONFIG_FILE}`)}`,
       );
