@@ -5,7 +5,7 @@
 FROM seedraft:0.9.0 AS project
 COPY --chown=node:node . /app/machine
 RUN cd /app/machine && find . -name node_modules -prune -o \
-  \( -name .env -o -name '.env.*' -o -name '*.env' -o -name .envrc -o -name .npmrc -o -name .git -o -name .seedraft \
+  \( -name '.env*' -o -name '*.env' -o -name '.dev.vars*' -o -name .npmrc -o -name .git -o -name .seedraft \
   -o -path './runs/*-seed-*' -o -type f \( -path ./secret -o -path ./tokens \) \) \
   -prune -exec rm -rf {} +
 

@@ -91,9 +91,8 @@ test.each(['null', 'file://', '*', 'https://a.example --insecure'])(
 test("no form of a missing token opens the server's operations, in a client or a member", async () => {
   const { client, nodes } = await startMembers(define(), 1);
   const missing = [
-    [{ token: undefined }, 'UNKNOWN_OPERATION'],
-    [Object.create({ token: undefined }), 'UNKNOWN_OPERATION'],
-    ...[null, '', false].map((token) => [{ token }, 'UNAUTHORIZED']),
+    Object.create({ token: undefined }),
+    ...[undefined, null, '', false].map((token) => ({ token })),
   ];
   for (const { commands, queries, live } of [client, nodes[0]]) {
     const calls = [
@@ -104,13 +103,14 @@ test("no form of a missing token opens the server's operations, in a client or a
       },
     ];
     for (const call of calls) {
-      for (const [options, code] of missing)
-        await expect(call('server', options)).rejects.toMatchObject({ code });
+      for (const options of missing) {
+        await expect(call('server', options)).rejects.toMatchObject({ code: 'UNKNOWN_OPERATION' });
+        await call('public', options);
+      }
       await call('server', {});
-      await call('public', { token: undefined });
     }
   }
-  expect(await client.queries['count-server']()).toBe(4);
+  expect(await client.queries['count-server']()).toBe(12);
 });
 
 test("a missing caller does not open the server's operations in a unit test", () => {

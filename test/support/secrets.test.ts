@@ -1,7 +1,7 @@
 /** Proves: a secret is masked however it is written, and ordinary text stays as it is. */
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { learnFile } from '../../packages/support/src/secrets/learn.ts';
+import { holdsCredential, learnFile } from '../../packages/support/src/secrets/learn.ts';
 import { masked, maskedValue } from '../../packages/support/src/secrets/masked.ts';
 import { isEnvFile } from '../../packages/support/src/secrets/sources.ts';
 
@@ -16,8 +16,13 @@ learnFile(
     SHORT=production
     DB=postgres://shop:p%40ssw0rd-of-shop@localhost:5432/shop
     CACHE=redis://default:tiny@cache:6379
-    HOOK=https://hooks.example.com/services/T0123/B0456/abcDEF789
-    APP=my-little-shop
+    HOOK=https://hooks.example.com/services/T0123/B0456/abcDEF789abcDEF789abc
+    APP=my-shop-4f9a2c
+    SERVICE_NAME=order-service
+    DB_PASSWORD=Zq7pw9Xk
+    EXPANDED=postgres://app:\${DB_PASSWORD}@db/shop
+    ESCAPED=dollar123\\$abcdefgh99
+    JWT_SECRET=change-me-in-production
     POSTGRES_DB=reservations
     SMTP_PASS=qwertzuiopasdf
     TEST_KEY=test-9f8e7d6c5b4a39281706
@@ -40,7 +45,9 @@ test.for([
   ['postgres://shop:p%40ssw0rd-of-shop@localhost:5432/shop', '<DB>'],
   ['password p@ssw0rd-of-shop refused', 'password <DB> refused'],
   ['redis://default:tiny@other', 'redis:<CACHE>other'],
-  ['POST /services/T0123/B0456/abcDEF789', 'POST <HOOK>'],
+  ['POST /services/T0123/B0456/abcDEF789abcDEF789abc', 'POST <HOOK>'],
+  ['postgres://app:Zq7pw9Xk@db/shop', '<EXPANDED>'],
+  ['dollar123$abcdefgh99', '<ESCAPED>'],
   ['login qwertzuiopasdf', 'login <SMTP_PASS>'],
   ['login CorrectHorseBattery', 'login <SQL>'],
   [`(${BUNDLE.slice(70_001, 70_025)})`, '(<BUNDLE>)'],
@@ -50,11 +57,12 @@ test.for([
 test.for([
   'NODE_ENV is production',
   'the table reservations',
+  'See it: runs/order-service-crash-seed-1/report.html',
   'running the test...',
   'connect ECONNREFUSED localhost:5432',
   'the "operation" succeeded',
-  'npx seedraft replay runs/a-seed-1 \\\n  --config my-little-shop.ts',
-  'Replay it: npx seedraft replay runs/a-seed-1 --config apps/my-little-shop/seedraft.config.ts',
+  'npx seedraft replay runs/a-seed-1 \\\n  --config my-shop-4f9a2c.ts',
+  'Replay it: npx seedraft replay runs/a-seed-1 --config apps/my-shop-4f9a2c/seedraft.config.ts',
 ])('%s stays', (text) => expect(masked(text)).toBe(text));
 
 test('keys, items and bytes of a value are masked in a copy', () => {
@@ -81,6 +89,16 @@ test.for([
   learnFile('/nowhere/.env', Buffer.from(text.replace('VALUE', value), encoding));
   expect(masked(value)).toMatch(/^<(A|\.env:1)>$/);
 });
+
+test.for([
+  [`const key = '${KEY}';`, true],
+  ["fetch('https://hooks.example.com/services/T0123/B0456/abcDEF789abcDEF789abc')", true],
+  ["const secret = 'change-me-in-production';", true],
+  ["const secret = process.env.JWT_SECRET ?? 'change-me-in-production';", false],
+  ["const app = 'my-shop-4f9a2c';", false],
+])('whether %s holds a credential is %s', ([code, holds]) =>
+  expect(holdsCredential(Buffer.from(code))).toBe(holds),
+);
 
 test('an example is no file with secrets', () => {
   const secret = ['.env', 'api/.env.production.local', 'prod.env', '.envrc'];

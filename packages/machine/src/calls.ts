@@ -80,7 +80,8 @@ export function callsOf(spec: Spec, transport: Transport): UntypedCalls {
   function userOf({ group, name }: Operation, options: LiveOptions = {}): User | undefined {
     if (!('token' in Object(options))) return undefined;
     const { token } = options;
-    if (token === undefined) {
+    // A missing header gives null, and a cleared cookie gives ''.
+    if (!token) {
       assertMayCall(spec, group, name, 'visitor');
       return spec.restrictsVisitors || isKnownToHaveTables() ? VISITOR : undefined;
     }

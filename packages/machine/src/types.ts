@@ -192,10 +192,10 @@ export interface CallOptions {
   readonly timeout?: number;
   readonly signal?: AbortSignal;
   /**
-   * The token of the caller on whose behalf this is called. If the key is there and undefined, the
+   * The token of the caller on whose behalf this is called. If the key is there without a token, the
    * call is a visitor's, which reaches only public operations once the definition has a `caller`.
    */
-  readonly token?: string | undefined;
+  readonly token?: string | null | undefined;
 }
 
 export type LiveOptions = Omit<CallOptions, 'timeout'>;

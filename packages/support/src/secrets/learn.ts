@@ -24,6 +24,9 @@ export type SecretFiles = ReadonlyMap<string, Uint8Array>;
 
 const EXAMPLES = ['.env.example', '.env.sample', '.env.template'];
 
+/** A public default in plain words, as in `process.env.JWT_SECRET ?? 'change-me'`. */
+const FALLBACK = /(\?\?|\|\||default\w*[(:])\s*(['"`])[a-z _-]+\2/gi;
+
 const learned = new Map<string, Secret>();
 let masks: Masks | null = null;
 let channel: BroadcastChannel | null = null;
@@ -100,9 +103,12 @@ export function learnedCredentials(): Secret[] {
 }
 
 /** Whether code has a credential or a private key in it, as after a bundler has inlined one. */
-export const holdsCredential = (code: Buffer): boolean =>
-  privateKeysIn('', code).length > 0 ||
-  learnedCredentials().some(({ value }) => code.includes(value));
+export function holdsCredential(code: Buffer): boolean {
+  if (privateKeysIn('', code).length > 0) return true;
+  return learnedCredentials().some(
+    ({ value }) => code.includes(value) && String(code).replace(FALLBACK, '').includes(value),
+  );
+}
 
 /**
  * Learns the secrets that may reach the user's code unobserved, as through a shell or a test runner:

@@ -4,7 +4,7 @@ import { parseEnvFile } from '../env-file.ts';
 import { isToken } from './masks.ts';
 import { passwordsIn, type Secret } from './spellings.ts';
 
-const ENV_FILE = /^\.env([._-].*|rc)?$|\.env$/i;
+const ENV_FILE = /^\.env([._-].*|rc)?$|\.env$|^\.dev\.vars(\..*)?$/i;
 /** Such a file is committed, and shows which variables to set. */
 const EXAMPLE = /(^|[._-])(example|sample|template|dist)([._-]|$)/i;
 const LOGIN_FILE = /^\.(npmrc|netrc|pgpass)$|\.(p12|pfx)$/i;
@@ -22,13 +22,21 @@ export function isEnvFile(file: string): boolean {
 
 export const isLoginFile = (file: string): boolean => LOGIN_FILE.test(path.basename(file));
 
+/** The value that a shell or dotenv-expand makes of `$NAME`, `${NAME}` and `\$`. */
+const expanded = (value: string, values: ReadonlyMap<string, string>): string =>
+  value.replace(/\\\$|\$\{(\w+)[^}]*\}|\$(\w+)/g, (_, inBraces?: string, name = inBraces) =>
+    name === undefined ? '$' : (values.get(name) ?? process.env[name] ?? ''),
+  );
+
 /** Parsers disagree about a line that is no plain assignment, so all after its name counts. */
 export function variablesIn(file: string, bytes: Uint8Array): Secret[] {
   // A program may read the file as UTF-16, which is ASCII once its mark and its zeros are gone.
   const text = new TextDecoder().decode(bytes).replace(/^\uFFFD+|\0/g, '');
   const { entries, invalid } = parseEnvFile(text);
+  const values = new Map(entries.map(([name, value]) => [name, value]));
   return [
     ...entries.map(([name, value]) => ({ name, value })),
+    ...entries.map(([name, value]) => ({ name, value: expanded(value, values) })),
     // For a shell and for Docker, a `#` within a word begins no comment.
     ...entries.flatMap(([name, , written]) => {
       const [value] = /^[^\s'"`#]+#\S+/.exec(written) ?? [];
@@ -60,9 +68,10 @@ export function credentialsAmong(variables: readonly Secret[]): Secret[] {
   });
 }
 
-/** Whether a variable holds one plain word, as `POSTGRES_DB=reservations` does. */
+/** Whether a variable holds plain words, as `SERVICE_NAME=order-service` does. */
 export const isSetting = ({ name, value }: Secret): boolean =>
-  /^[A-Z]?[a-z]{1,19}$/.test(value) && !CREDENTIAL_NAME.test(name);
+  value.split(/[-_. ]/).every((word) => /^([A-Z]?[a-z]{1,19}|v?\d{1,4})$/.test(word)) &&
+  !CREDENTIAL_NAME.test(name);
 
 export const credentialsOfEnvironment = (): Secret[] =>
   credentialsAmong(Object.entries(process.env).map(([name, value = '']) => ({ name, value })));
