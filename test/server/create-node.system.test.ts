@@ -1,10 +1,13 @@
-/** `createNode` takes the values that `serve` takes, warns of others, and names a bundle. */
+/** `createNode` takes the values that `serve` takes, refuses others, and names a bundle. */
+
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { build } from 'esbuild';
 import { createNode } from 'seedraft';
-import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { readNodeOptions } from '../../packages/server/src/read-node-options.ts';
 import { nodeOptions } from '../../packages/server/src/serve/node-options.ts';
 import { mergeSettings } from '../../packages/server/src/serve/settings.ts';
@@ -21,10 +24,8 @@ const member = async (name) => ({
   data: path.join(folder, name),
 });
 
-function read(options) {
-  const warnings = [];
-  return { options: readNodeOptions(options, (one) => warnings.push(one)), warnings };
-}
+const REQUIRED = { address: 'a:1', data: 'data' };
+const read = (options) => readNodeOptions({ ...REQUIRED, ...options });
 
 test('string options have the same meaning as for serve', () => {
   expect(
@@ -39,68 +40,74 @@ test('string options have the same meaning as for serve', () => {
       insecure: 'false',
     }),
   ).toEqual({
-    warnings: [],
-    options: {
-      id: 2,
-      maxStateBytes: 64 << 20,
-      stateCacheBytes: 4096,
-      raiseLevelAfter: 600_000,
-      snapshot: { everyEntries: 500, everyBytes: 1024, keep: 0 },
-      config: { electionTimeoutMin: 2000, leaseReads: false, clockDriftBound: 0.01 },
-      join: ['a:1', 'b:2'],
-      insecure: false,
-    },
+    ...REQUIRED,
+    id: 2,
+    maxStateBytes: 64 << 20,
+    stateCacheBytes: 4096,
+    raiseLevelAfter: 600_000,
+    snapshot: { everyEntries: 500, everyBytes: 1024, keep: 0 },
+    config: { electionTimeoutMin: 2000, leaseReads: false, clockDriftBound: 0.01 },
+    join: ['a:1', 'b:2'],
+    insecure: false,
   });
 });
 
 test.each([
-  [{ state: 'Disk' }, /^state: "Disk" .* memory is used\. Did you mean disk\?$/],
-  [{ stat: 'disk' }, /^stat is not an option.* Did you mean state\?$/],
+  [{ state: 'Disk' }, /^state: "Disk" is not one of memory, disk\. Did you mean disk\?$/],
+  [{ stat: 'disk' }, /^stat is not an option\. Did you mean state\?$/],
   [{ durability: 'Paranoid' }, /Did you mean paranoid\?$/],
-  [{ token: 'hidden' }, /^token is not an option, and is ignored\. Did you mean tokens\?$/],
+  [{ token: 'hidden' }, /^token is not an option\. Did you mean tokens\?$/],
   [{ 'max-state': '1GiB' }, /Did you mean maxStateBytes\?$/],
-  [{ maxStateBytes: '64MB' }, /^maxStateBytes: "64MB" is ignored\. .* such as 64MiB/],
-  [{ raiseLevelAfter: Number.NaN }, /^raiseLevelAfter: NaN is ignored/],
+  [{ maxStateBytes: '64MB' }, /^maxStateBytes: "64MB" is not .* such as 64MiB/],
+  [{ raiseLevelAfter: Number.NaN }, /^raiseLevelAfter: NaN is not/],
   [{ config: { leaseRead: true } }, /^config\.leaseRead .* Did you mean leaseReads\?$/],
   [{ snapshot: { entries: 5 } }, /Did you mean everyEntries\?$/],
   [{ peers: [{ id: 2, address: 'a:1', clientAdress: 'a:2' }] }, /^peers\[0\].* clientAddress\?$/],
   [{ tokens: [{ token: 'hidden', role: 'Admin' }] }, /^tokens\[0\]\.role.* admin\?$/],
   [{ security: { client: {} } }, /Did you mean clients\?$/],
+  [{ security: { peers: { kind: 'TLS' } } }, /^security\.peers\.kind: .* Did you mean tls\?$/],
   [{ maxStateBytes: 0 }, /^maxStateBytes: 0 is not a whole number above 0/],
   [{ stateCacheBytes: '0' }, /^stateCacheBytes: "0" is not a whole/],
   [{ raiseLevelAfter: 0.5 }, /^raiseLevelAfter: 0.5 is not a whole/],
   [{ snapshot: { everyEntries: 0, keep: 0 } }, /^snapshot\.everyEntries: 0 is not a whole/],
   [{ peers: [{ id: 2, address: 'b' }] }, /^peers\[0\]\.address: "b" is not host:port/],
   [{ join: 'a:1, http://b' }, /^join\[1\]: .* is not host:port/],
-  [{ apiOrigins: ['*', 'https://a.example/'] }, /^apiOrigins\[1\]: .* is not an origin/],
-  [{ cluster: ' ' }, /^cluster: " " is not a name/],
-  [{ cluster: 'blue', join: ['a:1'] }, /^cluster is ignored/],
-  [{ secret: 'hidden', security: { peers: { kind: 'open' } } }, /^secret is ignored/],
-  [{ tokens: [] }, /^tokens is empty/],
-  [{ tokens: [{ token: 'hidden\n', role: 'admin' }] }, /^tokens\[0\]\.token is empty or has white/],
+  [{ apiOrigins: ['*', 'https://a.example/'] }, /^apiOrigins\[1\]: .* origins of web pages/],
+  [{ cluster: ' ' }, /^cluster: " " is not some text/],
+  [{ secret: 'hidden', security: { peers: { kind: 'open' } } }, /^secret and security\.peers/],
+  [{ tokens: [] }, /^tokens: give at least one/],
+  [{ tokens: [{ token: 'hidden\n', role: 'admin' }] }, /^tokens\[0\]\.token: give one word/],
   [{ insecure: 'yes' }, /^insecure: "yes" is not true or false/],
-])('%j gives one warning', (options, warning) => {
-  expect(read(options).warnings).toEqual([expect.stringMatching(warning)]);
+  [{ peers: [{ id: 1, address: 'a:1' }] }, /^id and peers: two members have the same id/],
+  [{ advertise: { client: 'a:1' } }, /^advertise\.client needs clientAddress/],
+])('%j is refused by name', async (wrong, message) => {
+  const error = await createNode({ ...(await member('a')), ...wrong }).catch((one) => one);
+  expect(error).toMatchObject({ code: 'INVALID_OPTIONS', message: expect.stringMatching(message) });
+  expect(error.message).not.toContain('hidden');
 });
 
-test('a member with an invalid option starts with a warning, and honours a limit given as a string', async () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  const node = await createNode({ ...(await member('a')), stat: 'disk', maxStateBytes: '1KiB' });
+test('a member honours a limit given as a string, and takes null for the default', async () => {
+  const node = await createNode({ ...(await member('a')), tokens: null, maxStateBytes: '1KiB' });
   onTestFinished(() => node.stop());
-  expect(warn.mock.calls).toEqual([
-    [expect.stringMatching(/^createNode: stat /), { code: 'SEEDRAFT_INVALID_OPTION' }],
-  ]);
   await node.propose(['put', 'default', 'a', 'x'.repeat(2000)]).catch(() => {});
   const more = node.propose(['put', 'default', 'b', 'x']);
   await expect(more).rejects.toMatchObject({ code: 'STATE_LIMIT' });
 });
 
-function muteWarnings() {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  return warn;
-}
+test('tokens hold beside security.clients', async () => {
+  const node = await createNode({
+    ...(await member('t')),
+    clientAddress: '127.0.0.1:0',
+    apis: { redis: '127.0.0.1:0' },
+    tokens: [{ token: 'a'.repeat(20), role: 'admin' }],
+    security: { clients: {} },
+  });
+  onTestFinished(() => node.stop());
+  const socket = connect(Number(node.apis.redis.split(':')[1]), '127.0.0.1');
+  onTestFinished(() => void socket.destroy());
+  socket.write('SET a b\r\n');
+  expect(String(await once(socket, 'data'))).toMatch(/^-NOAUTH/);
+});
 
 test.each([
   { data: undefined },
@@ -111,9 +118,7 @@ test.each([
   { address: '127.example.test:7400' },
   { clientAddress: ['127.0.0.1:0'] },
   { cluster: 5 },
-  { cluster: null },
   { log: { info() {} } },
-  { apis: null },
   { peers: {} },
   { peers: [null] },
   { peers: [{ id: 2 }] },
@@ -124,30 +129,20 @@ test.each([
   { tokens: ['a'.repeat(20)] },
   { tokens: 'a'.repeat(20) },
   { security: { peers: { kind: 'tls' } } },
-  { security: { clients: null } },
 ])('%o is INVALID_OPTIONS, and nothing is written', async (wrong) => {
-  muteWarnings();
   const options = await member('b');
   const starting = createNode({ ...options, ...wrong });
   await expect(starting).rejects.toMatchObject({ code: 'INVALID_OPTIONS' });
   expect(existsSync(options.data)).toBe(false);
 });
 
-test('wrong types with which a member works still start it', async () => {
-  muteWarnings();
-  const wrong = { log: false, tokens: null, secret: Buffer.alloc(16), peers: new Set(), config: 5 };
-  await (await createNode({ ...(await member('c')), ...wrong })).stop();
-});
-
 // The directory is opened before any port, so these get past the check, and yet never listen.
 test.each([
   [{ address: '0.0.0.0:1', insecure: true }],
   [{ address: '0.0.0.0:1', secret: 'sixteen characters' }],
-  [{ address: '0.0.0.0:1', security: { peers: { kind: 'other' } } }],
-  [{ clientAddress: '0.0.0.0:1', tokens: [], insecure: true }],
+  [{ clientAddress: '0.0.0.0:1', insecure: true }],
   [{ apis: { redis: '0.0.0.0:1' }, tokens: [{ token: 'a', role: 'read' }] }],
 ])('%j is not refused as an open port', async (more) => {
-  muteWarnings();
   const data = path.join(folder, 'a file');
   writeFileSync(data, '');
   const starting = createNode({ id: 1, address: '127.0.0.1:1', data, log() {}, ...more });
@@ -184,17 +179,16 @@ test('serve names a taken port by its flag, and exits with 64', async () => {
   }
 });
 
-test('a CA that holds no certificate is a warning for createNode, and an error for serve', async () => {
+test('a CA that holds no certificate is refused by serve and by createNode', async () => {
   const at = (name) => path.join(import.meta.dirname, '../node/certificates', name);
   const [cert, key] = [at('member.pem'), at('member.key')];
   const flags = { 'client-cert': cert, 'client-key': key, 'client-ca': key };
   const { settings, given } = mergeSettings({ flags, environment: {}, file: null });
   expect(() => nodeOptions(settings, given)).toThrow('(--client-ca)');
 
-  const warn = muteWarnings();
   const tls = { cert: readFileSync(cert), key: readFileSync(key), ca: readFileSync(key) };
-  await (await createNode({ ...(await member('ca')), security: { clients: { tls } } })).stop();
-  expect(warn.mock.calls[0][0]).toContain('security.clients.tls.ca ');
+  const starting = createNode({ ...(await member('ca')), security: { clients: { tls } } });
+  await expect(starting).rejects.toThrow('security.clients.tls.ca ');
 });
 
 test('a follower forwards commands, unless its config says otherwise', async () => {

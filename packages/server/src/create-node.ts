@@ -6,17 +6,16 @@ import type { Calls, MachineDefinition, MachineOf } from '#machine';
 import type { Address, ClientRole, NodeEvent, NodeOptions, Start, StartCode } from '#node';
 import type { StateMachine } from '#replica';
 import { isBundled, KEEP_OUTSIDE_BUNDLE } from '#support/bundled';
+import { UsageError } from '#support/exit-codes';
 import { withLocalCommands } from '#support/shell';
 import type { MemberOptions } from './member-options.ts';
 import type { NodeHandle } from './node-handle.ts';
 import { withOptionNames } from './option-names.ts';
 import type { ReadOptions } from './read-node-options.ts';
-import { API_NAMES, type ApiName, isApiName } from './serve/api-names.ts';
+import type { ApiName } from './serve/api-names.ts';
 import { warningWriter } from './serve/event-log.ts';
-import type { ApiSetting } from './serve/setting-kinds.ts';
 import type { Member, Refusal } from './start-member.ts';
 import type { TypedNodeHandle } from './typed-node.ts';
-import { unusableOption } from './unusable-options.ts';
 
 /** Another first member of a new cluster. */
 export interface PeerAddress {
@@ -140,7 +139,7 @@ export interface CreateNodeOptions {
   readonly secret?: string;
   /** Tokens of clients with their roles. Default: every client has full access. */
   readonly tokens?: readonly { readonly token: string; readonly role: ClientRole }[];
-  /** TLS and roles of clients without a token, instead of `secret` and `tokens`. */
+  /** TLS, and the role of clients without a token. `security.peers` replaces `secret`. */
   readonly security?: NodeOptions['security'];
   /** Allows addresses beyond loopback without `secret`, `tokens` or TLS. Default false. */
   readonly insecure?: boolean;
@@ -199,16 +198,16 @@ export function createNode(options: CreateNodeOptions): Promise<NodeHandle>;
 export async function createNode(options: CreateNodeOptions): Promise<NodeHandle> {
   if (typeof options !== 'object' || options === null) throw invalid('give address and data.');
   const { readNodeOptions } = await import('./read-node-options.ts');
-  return start(readNodeOptions(options, warn));
+  let read: ReadOptions;
+  try {
+    read = readNodeOptions(options);
+  } catch (error) {
+    throw error instanceof UsageError ? invalid(error.message) : error;
+  }
+  return start(read);
 }
 
-const warn = (message: string): void =>
-  process.emitWarning(`createNode: ${message}`, { code: 'SEEDRAFT_INVALID_OPTION' });
-
 async function start(options: ReadOptions): Promise<NodeHandle> {
-  const unusable = unusableOption(options, securityOf(options));
-  if (unusable !== null) throw invalid(unusable);
-
   // Imported late, so that programs which only simulate load neither sockets nor LevelDB.
   const translated = await memberOptionsOf(options);
   const { startMember } = await import('./start-member.ts');
@@ -224,51 +223,29 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
 }
 
 async function memberOptionsOf(options: ReadOptions): Promise<MemberOptions> {
-  const { Credentials, parseAddress, validateTls } = await import('#node');
-  const listen = (name: 'address' | 'clientAddress' | 'httpAddress'): Address | null => {
-    const text = options[name];
-    const address = text === undefined ? null : parseAddress(text);
-    if (address === null && (name === 'address' || text !== undefined)) {
-      throw invalid(`${name}: write host:port, not ${String(text)}.`);
-    }
-    return address;
-  };
-
-  const { peer, client } = options.advertise ?? {};
-  for (const [name, text] of Object.entries({ peer, client })) {
-    const address = typeof text === 'string' ? parseAddress(text) : null;
-    if (text != null && (address === null || address.port === 0))
-      throw invalid(`advertise.${name}: write host:port, not ${String(text)}.`);
-  }
-  if (client != null && options.clientAddress === undefined)
-    throw invalid('advertise.client needs clientAddress, on which this member listens.');
-
-  const credentials = new Credentials(securityOf(options));
-  // The node itself refuses an invalid certificate or key.
-  for (const [name, tls] of Object.entries({
-    peers: credentials.peerTls,
-    'clients.tls': credentials.clientTls,
-  })) {
-    const error = tls && validateTls(tls);
-    if (error?.part === 'ca') warn(`security.${name}.ca ${error.sentence}.`);
-  }
+  const { Credentials, parseAddress } = await import('#node');
+  const listen = (text?: string): Address | null =>
+    text === undefined ? null : parseAddress(text);
 
   const { config, snapshot, durability, maxStateBytes, raiseLevelAfter } = options;
   const { state, stateCacheBytes, skipEntries } = options;
   return {
     directory: options.data,
     machine: options.machine,
-    peerListen: listen('address'),
-    clientListen: listen('clientAddress'),
-    httpListen: listen('httpAddress'),
-    advertise: { ...(peer && { peer }), ...(client && { client }) },
-    apis: apiSettingsOf(options, parseAddress),
-    origins: [options.apiOrigins].flat().filter((origin) => typeof origin === 'string'),
+    peerListen: listen(options.address),
+    clientListen: listen(options.clientAddress),
+    httpListen: listen(options.httpAddress),
+    advertise: options.advertise ?? {},
+    apis: Object.entries(options.apis ?? {}).map(([protocol, text]) => ({
+      protocol: protocol as ApiName,
+      listen: listen(text)!,
+    })),
+    origins: options.apiOrigins ?? [],
     isTlsOnly: options.apiTlsOnly,
     start: startOf(options),
-    credentials,
+    credentials: new Credentials(securityOf(options)),
     insecure: options.insecure === true,
-    log: options.log || warningWriter(options.address),
+    log: options.log ?? warningWriter(options.address),
     ...(config && { raft: config }),
     ...(snapshot && { snapshot }),
     ...(durability && { durability }),
@@ -301,20 +278,6 @@ function errorOf({ step, code, sentence, cause }: Refusal): NodeStartError {
   // LevelDB is loaded when the directory is opened.
   if (code === 'INTERNAL_ERROR' && isBundled) return invalid(KEEP_OUTSIDE_BUNDLE);
   return new NodeStartError(code, withOptionNames(sentence), cause ? { cause } : undefined);
-}
-
-function apiSettingsOf(
-  { apis = {} }: CreateNodeOptions,
-  parse: (text: string) => Address | null,
-): ApiSetting[] {
-  return Object.entries(apis).map(([protocol, text]) => {
-    const listen = parse(String(text));
-    if (!isApiName(protocol)) {
-      throw invalid(`apis: ${protocol} is not supported. Use one of ${API_NAMES.join(', ')}.`);
-    }
-    if (listen === null) throw invalid(`apis.${protocol}: write host:port, not ${String(text)}.`);
-    return { protocol, listen };
-  });
 }
 
 /**
@@ -354,11 +317,6 @@ function startOf(options: CreateNodeOptions): Start {
       peerAddress: member.address,
       clientAddress: member.clientAddress ?? '',
     }));
-  if (new Set(members.map((member) => member.id)).size < members.length) {
-    throw invalid(
-      `peers: two members have the same id (this member has id ${id}). Give each its own.`,
-    );
-  }
   return { how: 'bootstrap', clusterId: cluster, id, members };
 }
 
@@ -383,9 +341,13 @@ function securityOf({
   secret,
   tokens,
 }: CreateNodeOptions): NonNullable<NodeOptions['security']> {
+  if (secret !== undefined && security?.peers !== undefined)
+    throw invalid('secret and security.peers are two ways to authenticate members: give one.');
+  if (tokens !== undefined && security?.clients?.tokens !== undefined)
+    throw invalid('tokens and security.clients.tokens are the same option: give one.');
   return {
     ...(secret !== undefined && { peers: { kind: 'secret', secret } as const }),
-    ...(tokens && { clients: { tokens } }),
     ...security,
+    ...(tokens && { clients: { ...security?.clients, tokens } }),
   };
 }

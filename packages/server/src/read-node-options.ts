@@ -1,241 +1,239 @@
 /**
  * Reads the options of `createNode`, which often come from untyped JavaScript or the environment.
- * Strings are parsed as `seedraft serve` parses them. Invalid values cause only warnings, because
- * earlier versions started with them. Those that prevent a start are refused (unusable-options.ts).
+ * Each value is checked by the kind of the same setting of `serve`. Combinations of values are
+ * checked in member-options.ts.
  */
+import { isObject } from '#codec';
 import { defaultConfig } from '#core';
 import { didYouMean } from '#nearest';
+import { UsageError } from '#support/exit-codes';
 import type { CreateNodeOptions } from './create-node.ts';
 import { camelCase, OPTION_FOR } from './option-names.ts';
-import {
-  address,
-  duration,
-  type Kind,
-  origins,
-  type SettingValue,
-  size,
-  text,
-  toggle,
-  whole,
-} from './serve/setting-kinds.ts';
+import { API_NAMES } from './serve/api-names.ts';
+import * as kinds from './serve/setting-kinds.ts';
 
-type Warn = (message: string) => void;
-/** Returns the value to use, or undefined for the default. `value` is never null or undefined. */
-type Reader = (value: unknown, name: string, warn: Warn) => unknown;
+/** Returns the value to use, or throws UsageError. */
+type Reader = (value: unknown, name: string) => unknown;
+type Readers = Readonly<Record<string, Reader>>;
 
 /** The options, with sizes and times as numbers. */
 export type ReadOptions = Omit<CreateNodeOptions, Amount> & { readonly [Name in Amount]?: number };
 type Amount = 'stateCacheBytes' | 'maxStateBytes' | 'raiseLevelAfter';
 
-export function readNodeOptions(options: CreateNodeOptions, warn: Warn): ReadOptions {
-  const read = OPTIONS(options, '', warn) as ReadOptions;
-  if (read.cluster !== undefined && (read.join ?? read.ticket) !== undefined)
-    warn('cluster is ignored, since a member that joins learns the name. Leave it out.');
-  if (read.secret !== undefined && read.security?.peers !== undefined)
-    warn('secret is ignored, since security.peers is given. Give only one of them.');
-  return read;
+/** Throws UsageError for an unknown option or an invalid value. Null stands for the default. */
+export const readNodeOptions = (options: CreateNodeOptions): ReadOptions =>
+  OPTIONS(options, '') as ReadOptions;
+
+const isScalar = (value: unknown): boolean =>
+  ['string', 'number', 'bigint', 'boolean'].includes(typeof value);
+
+function refuse(name: string, value: unknown, expected: string, hint = ''): never {
+  const shown = typeof value === 'string' ? JSON.stringify(value) : `${value}`;
+  const given = isScalar(value) ? shown : `this ${typeof value}`;
+  throw new UsageError(`${name}: ${given} is not ${expected}.${hint}`);
 }
 
-const unchanged: Reader = (value) => value;
-
-const shown = (value: unknown): string =>
-  typeof value === 'string'
-    ? JSON.stringify(value)
-    : typeof value === 'number'
-      ? `${value}`
-      : `a ${typeof value}`;
-
-function amount(kind: typeof size, unit: string): Reader {
-  return (value, name, warn) => {
-    if (typeof value === 'number' && value >= 0) return value;
-    const text = typeof value === 'string' || typeof value === 'bigint' ? `${value}` : '';
-    const read = kind.read(text) ?? (text.trim() === '' ? Number.NaN : Number(text));
-    if (read >= 0) return read;
-    warn(`${name}: ${shown(value)} is ignored. Give ${unit}${kind.expected}.`);
-    return undefined;
-  };
-}
-const bytes = amount(size, 'a number of bytes, or ');
-const milliseconds = amount(duration, 'a number of ms, or ');
-const count = amount(whole, '');
-
-/** Infinity stands for no limit. Other numbers that `serve` refuses are used, with a warning. */
-const positive =
-  (reader: Reader): Reader =>
-  (value, name, warn) => {
-    const read = reader(value, name, warn) as number | undefined;
-    if (read === 0 || (Number.isFinite(read) && !Number.isInteger(read)))
-      warn(`${name}: ${shown(value)} is not ${whole.expected}.`);
-    return read;
+/** The message never shows the value, which may be a secret. */
+const checked =
+  (isValid: (value: unknown) => boolean, expected: string): Reader =>
+  (value, name) => {
+    if (isValid(value)) return value;
+    throw new UsageError(`${name}: give ${expected}.`);
   };
 
-/** Parses a string if possible. The node itself refuses invalid values of these options. */
-const orText =
-  (kind: typeof size): Reader =>
-  (value) =>
-    typeof value === 'string' ? (kind.read(value) ?? whole.read(value) ?? value) : value;
+/** A value that `serve` would read as `kind`, as the result of that parser. */
+const parsed =
+  (kind: kinds.Kind<kinds.SettingValue>): Reader =>
+  (value, name) =>
+    (isScalar(value) ? kind.read(`${value}`) : undefined) ?? refuse(name, value, kind.expected);
 
-const flag: Reader = (value, name, warn) => {
-  const read = typeof value === 'boolean' ? value : toggle.read(`${value}`);
-  if (read === undefined) warn(`${name}: ${shown(value)} is not true or false.`);
-  return read ?? value;
-};
+/** A string that `serve` would read as `kind`, as it is written. */
+const written =
+  (kind: kinds.Kind<kinds.SettingValue>): Reader =>
+  (value, name) =>
+    typeof value === 'string' && kind.read(value) !== undefined
+      ? value
+      : refuse(name, value, kind.expected);
 
-/** An invalid value is passed on with a warning, in which `effect` says what it then does. */
-function oneOf(choices: readonly string[], effect: string): Reader {
-  return (value, name, warn) => {
-    if (!choices.includes(value as string)) {
-      const hint = didYouMean(`${value}`, choices);
-      warn(`${name}: ${shown(value)} is not one of ${choices.join(', ')}; ${effect}.${hint}`);
-    }
-    return value;
+/** A number, or a string of `kind`. Infinity stands for no limit. */
+const amount =
+  (kind: kinds.Kind<number>, number = kinds.whole): Reader =>
+  (value, name) => {
+    if (value === Number.POSITIVE_INFINITY) return value;
+    const read = isScalar(value) ? (kind.read(`${value}`) ?? number.read(`${value}`)) : undefined;
+    const expected = kind === number ? kind.expected : `${number.expected}, or ${kind.expected}`;
+    return read ?? refuse(name, value, expected);
   };
-}
 
-/** Checks the type. The warning never shows the value, which may be a secret. */
-function typed(type: 'string' | 'function'): Reader {
-  return (value, name, warn) => {
-    if (typeof value !== type) warn(`${name} must be a ${type}, not a ${typeof value}.`);
-    return value;
-  };
-}
+const oneOf =
+  (...choices: readonly string[]): Reader =>
+  (value, name) =>
+    choices.includes(value as string)
+      ? value
+      : refuse(name, value, kinds.oneOf(...choices).expected, didYouMean(`${value}`, choices));
 
-/** A string that `serve` would parse as `kind`. It is passed on in any case. */
-function written(kind: Kind<SettingValue>, expected: string): Reader {
-  return (value, name, warn) => {
-    if (typeof value === 'string' && value !== '' && kind.read(value) === undefined)
-      warn(`${name}: ${shown(value)} is not ${expected}.`);
-    return typed('string')(value, name, warn);
-  };
-}
-const hostAndPort = written(address, 'host:port, such as 10.0.0.2:7400');
-
-function listOf(item: Reader): Reader {
-  return (value, name, warn) => {
-    if (Array.isArray(value))
-      return value.map((one, at) => one && item(one, `${name}[${at}]`, warn));
-    warn(`${name} must be an array.`);
-    return value;
-  };
-}
+const listOf =
+  (item: Reader): Reader =>
+  (value, name) =>
+    (checked(Array.isArray, 'an array')(value, name) as unknown[]).map((one, at) =>
+      item(one, `${name}[${at}]`),
+    );
 
 /** An array of strings, or one string with commas. */
 const texts =
-  (item: Reader): Reader =>
-  (value, name, warn) =>
-    listOf(item)(
+  (kind: kinds.Kind<kinds.SettingValue>): Reader =>
+  (value, name) =>
+    listOf(written(kind))(
       typeof value === 'string' ? value.split(',').map((one) => one.trim()) : value,
       name,
-      warn,
     );
 
-/**
- * Reads an object. `others` maps names known from `serve` or the client to the option to suggest.
- */
+/** Reads an object. `others` maps names known from `serve` or the client to the option to suggest. */
 function fields(
-  readers: Readonly<Record<string, Reader>>,
+  required: Readers,
+  optional: Readers = {},
   others: Readonly<Record<string, string>> = {},
 ): Reader {
-  return (value, name, warn) => {
-    if (typeof value !== 'object' || Array.isArray(value)) {
-      warn(`${name} must be an object.`);
-      return value;
-    }
-
-    const given = value as Record<string, unknown>;
+  const readers = { ...required, ...optional };
+  return (value, name) => {
+    const names = Object.keys(readers);
+    const isFields = (one: unknown): boolean => isObject(one) && !Array.isArray(one);
+    const given = checked(isFields, `an object with ${names.join(', ')}`)(value, name) as Readers;
     const prefix = name === '' ? '' : `${name}.`;
-    for (const key of Object.keys(given)) {
-      if (Object.hasOwn(readers, key) || given[key] === undefined) continue;
-      const usual = camelCase(key);
+
+    const unknown = Object.keys(given).find((key) => !names.includes(key) && given[key] != null);
+    if (unknown !== undefined) {
+      const usual = camelCase(unknown);
       const hint = Object.hasOwn(others, usual)
         ? ` Did you mean ${others[usual]}?`
-        : didYouMean(usual, Object.keys(readers));
-      warn(`${prefix}${key} is not an option, and is ignored.${hint}`);
+        : didYouMean(usual, names) || ` Use one of ${names.join(', ')}, or leave it out.`;
+      throw new UsageError(`${prefix}${unknown} is not an option.${hint}`);
     }
+    const missing = Object.keys(required).find((key) => given[key] == null);
+    if (missing !== undefined) throw new UsageError(`${prefix}${missing} is missing.`);
 
-    const read: Record<string, unknown> = {};
-    for (const [key, reader] of Object.entries(readers)) {
-      const one = given[key] == null ? given[key] : reader(given[key], prefix + key, warn);
-      if (one !== undefined) read[key] = one;
-    }
-    return read;
+    return Object.fromEntries(
+      names
+        .filter((key) => given[key] != null)
+        .map((key) => [key, readers[key]!(given[key], prefix + key)]),
+    );
   };
 }
 
+const flag = parsed(kinds.toggle);
+const hostAndPort = written(kinds.address);
+const id = parsed(kinds.whole);
+const bytes = amount(kinds.size);
+const bytesOrZero = amount(kinds.size, kinds.wholeOrZero);
+
+/** The core checks the ranges of its numbers. */
 function raftSetting(name: string, fallback: unknown): Reader {
   if (typeof fallback === 'boolean') return flag;
-  return orText(name.endsWith('Bytes') ? size : /Timeout|Interval/.test(name) ? duration : whole);
+  const isTime = /Timeout|Interval/.test(name);
+  const fromText = amount(
+    name.endsWith('Bytes') ? kinds.size : isTime ? kinds.duration : kinds.whole,
+  );
+  return (value, path) => (typeof value === 'number' ? value : fromText(value, path));
 }
 
-const ROLES = ['read', 'write', 'admin'];
-const token: Reader = (value, name, warn) => {
-  if (typeof value === 'string' && !/^\S+$/.test(value))
-    warn(`${name} is empty or has white space. Give one word.`);
-  return typed('string')(value, name, warn);
+const isTextOrBytes = (value: unknown): boolean =>
+  typeof value === 'string' || value instanceof Uint8Array;
+const secret = checked(isTextOrBytes, 'a string of at least 16 characters');
+const pem = checked(isTextOrBytes, 'the contents of a PEM file');
+const TLS = { cert: pem, key: pem, ca: pem };
+
+const token = checked(
+  (value) => typeof value === 'string' && /^\S+$/.test(value),
+  'one word, without white space',
+);
+const tokens: Reader = (value, name) => {
+  const isList = (one: unknown): boolean => Array.isArray(one) && one.length > 0;
+  checked(isList, "at least one, as in [{ token: 'TOKEN', role: 'admin' }], or none")(value, name);
+  return listOf(fields({ token, role: oneOf(...kinds.ROLES) }))(value, name);
 };
-const tokenList = listOf(fields({ token, role: oneOf(ROLES, 'the token allows nothing') }));
-const tokens: Reader = (value, name, warn) => {
-  if (Array.isArray(value) && value.length === 0)
-    warn(`${name} is empty. Add a token, or leave it out.`);
-  return tokenList(value, name, warn);
+
+const peerKind = oneOf('open', 'secret', 'tls');
+const PEER_SECURITY: Readers = {
+  open: fields({ kind: peerKind }),
+  secret: fields({ kind: peerKind, secret }, { secondSecret: secret }),
+  tls: fields({ kind: peerKind, ...TLS }),
 };
-const TLS = { cert: unchanged, key: unchanged, ca: unchanged };
+const peerSecurity: Reader = (value, name) =>
+  PEER_SECURITY[peerKind(Object(value).kind, `${name}.kind`) as string]!(value, name);
+
+const REQUIRED = {
+  address: hostAndPort,
+  data: checked((value) => typeof value === 'string' && /^[^\0]+$/.test(value), 'a directory'),
+};
 
 const OPTIONS = fields(
+  REQUIRED,
   {
-    id: orText(whole),
-    address: unchanged,
-    clientAddress: unchanged,
+    id,
+    clientAddress: hostAndPort,
     advertise: fields(
-      { peer: unchanged, client: unchanged },
+      {},
+      { peer: hostAndPort, client: hostAndPort },
       { address: 'peer', clientAddress: 'client' },
     ),
-    httpAddress: unchanged,
-    data: unchanged,
-    machine: unchanged,
-    apis: unchanged,
-    apiOrigins: texts(written(origins, 'an origin, such as https://example.org, without a path')),
+    httpAddress: hostAndPort,
+    machine: checked(
+      (value) => typeof value === 'function' && !/^class[\s{]/.test(`${value}`),
+      'a function that creates the state machine: () => new Machine()',
+    ),
+    apis: fields({}, Object.fromEntries(API_NAMES.map((name) => [name, hostAndPort]))),
+    apiOrigins: texts(kinds.origins),
     apiTlsOnly: flag,
-    peers: listOf(fields({ id: orText(whole), address: hostAndPort, clientAddress: hostAndPort })),
-    join: texts(hostAndPort),
-    ticket: unchanged,
-    cluster: written(text, 'a name'),
+    peers: listOf(
+      fields(
+        { id, address: hostAndPort },
+        // A member without a port for clients has this address in `members`.
+        { clientAddress: (value, name) => (value === '' ? value : hostAndPort(value, name)) },
+      ),
+    ),
+    join: texts(kinds.address),
+    ticket: checked(
+      (value) => Array.isArray(Object(value).peers) && Object(value).peers.every(isObject),
+      'the object that requestId returned',
+    ),
+    cluster: written(kinds.text),
     config: fields(
+      {},
       Object.fromEntries(
         Object.entries(defaultConfig).map(([name, one]) => [name, raftSetting(name, one)]),
       ),
     ),
-    snapshot: fields({
-      everyEntries: positive(count),
-      everyBytes: positive(bytes),
-      mostBytes: positive(bytes),
-      keep: count,
-      keepBytes: bytes,
-      storedBytes: bytes,
-    }),
-    durability: oneOf(['default', 'paranoid'], 'default is used'),
-    state: oneOf(['memory', 'disk'], 'memory is used'),
-    skipEntries: listOf(typed('string')),
-    stateCacheBytes: positive(bytes),
-    maxStateBytes: positive(bytes),
-    raiseLevelAfter: positive(milliseconds),
-    secret: typed('string'),
+    snapshot: fields(
+      {},
+      {
+        everyEntries: amount(kinds.whole),
+        everyBytes: bytes,
+        mostBytes: bytes,
+        keep: amount(kinds.wholeOrZero, kinds.wholeOrZero),
+        keepBytes: bytesOrZero,
+        storedBytes: bytesOrZero,
+      },
+    ),
+    durability: oneOf('default', 'paranoid'),
+    state: oneOf('memory', 'disk'),
+    skipEntries: texts(kinds.entries),
+    stateCacheBytes: bytes,
+    maxStateBytes: bytes,
+    raiseLevelAfter: amount(kinds.duration),
+    secret,
     tokens,
-    security: fields({
-      peers: fields({
-        kind: oneOf(['open', 'secret', 'tls'], 'members are not authenticated'),
-        secret: typed('string'),
-        secondSecret: typed('string'),
-        ...TLS,
-      }),
-      clients: fields({
-        anonymous: oneOf([...ROLES, 'none'], 'such clients may do nothing'),
-        tokens,
-        tls: unchanged,
-      }),
-    }),
+    security: fields(
+      {},
+      {
+        peers: peerSecurity,
+        clients: fields({}, { anonymous: oneOf(...kinds.ROLES, 'none'), tokens, tls: fields(TLS) }),
+      },
+    ),
     insecure: flag,
-    log: typed('function'),
-  } satisfies Record<keyof CreateNodeOptions, Reader>,
+    log: checked(
+      (value) => typeof value === 'function',
+      'a function, such as (event) => console.log(event)',
+    ),
+  } satisfies Record<Exclude<keyof CreateNodeOptions, keyof typeof REQUIRED>, Reader>,
   OPTION_FOR,
 );

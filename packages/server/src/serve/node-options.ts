@@ -19,7 +19,7 @@ import { UsageError } from '#support/exit-codes';
 import { readInput } from '#support/read-input';
 import { readText } from '#support/read-text';
 import type { MemberOptions, SettingNames } from '../member-options.ts';
-import { parseApi, parseFirstMember, parsePeer } from './setting-kinds.ts';
+import { parseApi, parseFirstMember, parsePeer, ROLES } from './setting-kinds.ts';
 import type { ServeSettings, SettingName } from './settings.ts';
 
 type Given = ReadonlySet<SettingName>;
@@ -34,6 +34,11 @@ const FLAG_NAMES: SettingNames = {
   tlsOnly: '--api-tls-only',
   certificate: '--client-cert, --client-key and --client-ca',
   insecure: 'give --insecure',
+  members: '--members',
+  peerAdvertise: '--peer-advertise',
+  clientAdvertise: '--client-advertise',
+  peerCa: '--peer-ca',
+  clientCa: '--client-ca',
 };
 
 /** Turns settings into a member's options. Conflicts and unreadable files throw UsageError. */
@@ -120,9 +125,6 @@ function bootstrap(settings: ServeSettings): Start {
   const listed = settings.members.map((one) => parseFirstMember(one)!);
   const members = listed.length > 0 ? listed : [onlyMember(settings)];
   const ids = members.map(({ id }) => id);
-  if (new Set(ids).size < ids.length)
-    throw new UsageError('--members: two members have the same id. Give each its own.');
-
   const id = settings.id === 0 && members.length === 1 ? ids[0]! : settings.id;
   const request = joinRequest(settings);
   if (!ids.includes(id)) {
@@ -228,7 +230,6 @@ function readSecret(flag: string, file: string): string {
 }
 
 const MAX_SECRET_MEBIBYTES = 1;
-const ROLES: readonly ClientRole[] = ['read', 'write', 'admin'];
 
 function clientSecurity(settings: ServeSettings): ClientSecurity {
   const names = ['client-cert', 'client-key', 'client-ca'] as const;

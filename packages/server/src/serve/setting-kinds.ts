@@ -150,6 +150,9 @@ export const size: Kind<number> = {
   show: (value) => inLargestUnit(value, SIZES),
 };
 
+/** The roles that a client's token can have. */
+export const ROLES = ['read', 'write', 'admin'] as const;
+
 export function oneOf<T extends string>(...choices: readonly T[]): Kind<T> {
   return {
     operand: `<${choices.join('|')}>`,
