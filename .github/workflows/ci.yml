@@ -15,7 +15,7 @@ jobs:
       options: --privileged --shm-size=4g --init
     steps:
       - uses: actions/checkout@v6
-        # Tests of upgrades build the released versions from the history.
+        # Tests of upgrades build the previous release from the history.
         with: { fetch-depth: 0 }
       - uses: mamba-org/setup-micromamba@v2
         with: { init-shell: none }

@@ -24,7 +24,7 @@ const PAUSE = 1000;
 
 export async function benchPages(rounds: number, say: (line: string) => void): Promise<object> {
   const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-bench-'));
-  const builds = { '0.5.0': folderOf('0.5.0'), [PREVIOUS]: folderOf(PREVIOUS), 'this build': ROOT };
+  const builds = { [PREVIOUS]: folderOf(PREVIOUS), 'this build': ROOT };
   const started: BankMember[] = [];
   try {
     const contestants: Record<string, () => Promise<number>> = {};
@@ -40,7 +40,7 @@ export async function benchPages(rounds: number, say: (line: string) => void): P
     const medians = await interleaveAsync(rounds, contestants);
     say(`\npages: the median command of ${CLIENTS} browser clients with three live queries each`);
     for (const [name, time] of Object.entries(medians))
-      say(`  ${name}: ${time.toFixed(2)} ms (${(time / medians['0.5.0']!).toFixed(2)}x)`);
+      say(`  ${name}: ${time.toFixed(2)} ms (${(time / medians[PREVIOUS]!).toFixed(2)}x)`);
     return medians;
   } finally {
     await Promise.all(started.map((member) => member.process.end('SIGKILL')));

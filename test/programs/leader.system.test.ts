@@ -59,12 +59,9 @@ test('a crash strikes the leader, a follower or all followers, and no other prog
   expect(crash('followers').crashed).toEqual(['follower', 'follower']);
 });
 
-test.for(['0.2.0', '0.3.0', PREVIOUS])(
-  'a crash strikes the leader of %s',
-  async (version, { skip }) => {
-    const released = await releasedBuild(version);
-    if (released === null) skip();
-    const crash = await rolesAround(KINDS.cluster.db.replace('{', `{ before: '${released}',`));
-    expect(crash('leader')).toMatchObject({ crashed: ['leader'], version });
-  },
-);
+test('a crash strikes the leader of the previous release', async ({ skip }) => {
+  const released = await releasedBuild();
+  if (released === null) skip();
+  const crash = await rolesAround(KINDS.cluster.db.replace('{', `{ before: '${released}',`));
+  expect(crash('leader')).toMatchObject({ crashed: ['leader'], version: PREVIOUS });
+});

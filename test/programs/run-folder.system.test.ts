@@ -6,7 +6,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { loadConfig } from 'seedraft';
 import { expect, test } from 'vitest';
-import { PREVIOUS, releasedBuild } from '../released/build.ts';
+import { releasedBuild } from '../released/build.ts';
 import { serviceFiles } from '../soak/platforms/service-files.ts';
 import { runSeedraft } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';
@@ -107,25 +107,22 @@ test('a run folder replays in a checkout with CRLF, other permissions and furthe
   expect(await replay('short-seed-1')).toContain('which had the file page.txt');
 });
 
-test.for(['0.2.0', PREVIOUS])(
-  'the programs of a run folder of %s still run',
-  async (version, { skip }) => {
-    const released = await releasedBuild(version);
-    if (released === null) skip();
-    const folder = projectWith({
-      'src/app.js': `import { connect } from 'seedraft/client';
+test('the programs of a run folder of the previous release still run', async ({ skip }) => {
+  const released = await releasedBuild();
+  if (released === null) skip();
+  const folder = projectWith({
+    'src/app.js': `import { connect } from 'seedraft/client';
       connect({ endpoints: ['app:1'], timeout: 100 }).then((client) => client.get('key')).catch(() => {});
       setTimeout(() => console.log('it ran'), 300);`,
-    });
-    const old = path.join(released!, 'packages/seedraft/bin/seedraft.js');
-    const { status } = spawnSync(process.execPath, [old, 'run', 'calm', '--seed', '1'], {
-      cwd: folder,
-    });
-    expect(status).toBe(10);
-    const again = await seedraft(folder, 'run calm --seed 1 --config runs/calm-seed-1/config.mjs');
-    expect(again).toMatchObject({ code: 10, text: expect.stringContaining('it ran') });
-  },
-);
+  });
+  const old = path.join(released!, 'packages/seedraft/bin/seedraft.js');
+  const { status } = spawnSync(process.execPath, [old, 'run', 'calm', '--seed', '1'], {
+    cwd: folder,
+  });
+  expect(status).toBe(10);
+  const again = await seedraft(folder, 'run calm --seed 1 --config runs/calm-seed-1/config.mjs');
+  expect(again).toMatchObject({ code: 10, text: expect.stringContaining('it ran') });
+});
 
 test('a change to a built-in object that cannot be undone does not reach the next run', async () => {
   const folder = projectWith(

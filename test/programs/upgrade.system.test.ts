@@ -6,40 +6,25 @@ import { symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { loadConfig } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
-import { PREVIOUS, releasedBuild } from '../released/build.ts';
+import { releasedBuild } from '../released/build.ts';
 import { simulate } from '../tools/struck.ts';
 import { TempProject } from '../tools/temp-project.ts';
 
 const folder = new TempProject('test/programs/upgrade');
 afterAll(() => folder.remove());
 
-test.for(['0.1.0', PREVIOUS])(
-  'a cluster of %s loses nothing while it is upgraded, and then raises its level',
-  async (version, { skip }) => {
-    const released = await releasedBuild(version);
-    if (released === null) skip();
-    // Some package managers install a package as a symbolic link.
-    process.env.BEFORE = path.join(folder.path, version);
-    symlinkSync(
-      version === '0.1.0' ? path.join(released, 'packages/seedraft') : released,
-      process.env.BEFORE,
-    );
-    const config = await loadConfig(path.join(folder.path, 'seedraft.config.ts'));
-    const [upgrade] = config.scenarios!;
-    const { verdict, sentence, reason, operations } = simulate(config, upgrade, 1);
-    expect(verdict, sentence ?? reason ?? '').toBe('pass');
-    expect(operations.acknowledged).toBeGreaterThan(100);
-    // The feature level is the format version that a cluster may write. The rest of this test needs
-    // an old release that lacks the newest level. While a member runs such a release, the cluster
-    // cannot move to that level.
-    if (version === PREVIOUS) return;
-    const faults = upgrade.faults.slice(0, -1);
-    expect(simulate(config, { ...upgrade, faults }, 1)).toMatchObject({
-      verdict: 'liveness',
-      sentence: expect.stringMatching(/^levels ,?1?/),
-    });
-  },
-);
+test('a cluster of the previous release loses nothing while it is upgraded', async ({ skip }) => {
+  const released = await releasedBuild();
+  if (released === null) skip();
+  // Some package managers install a package as a symbolic link.
+  process.env.BEFORE = path.join(folder.path, 'previous');
+  symlinkSync(released, process.env.BEFORE);
+  const config = await loadConfig(path.join(folder.path, 'seedraft.config.ts'));
+  const [upgrade] = config.scenarios!;
+  const { verdict, sentence, reason, operations } = simulate(config, upgrade, 1);
+  expect(verdict, sentence ?? reason ?? '').toBe('pass');
+  expect(operations.acknowledged).toBeGreaterThan(100);
+});
 
 test('a service keeps its version when it crashes, and gets the new one when an operator restarts it', async () => {
   const write = (name: string, text: string) => writeFileSync(path.join(folder.path, name), text);

@@ -1,6 +1,6 @@
 /**
- * Proves that members of a release and of this version continue one archive, through an upgrade and
- * a rollback, and that each version restores what the other has written.
+ * Proves that members of the previous release and of this version continue one archive, through an
+ * upgrade and a rollback, and that each version restores what the other has written.
  */
 import { symlinkSync } from 'node:fs';
 import path from 'node:path';
@@ -13,9 +13,8 @@ import { BIN, runProgram } from '../tools/command.ts';
 import { MemberProcess } from '../tools/members/process.ts';
 import { freeAddress, isReady, startMember } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
-import { PREVIOUS, releasedBuild } from './build.ts';
+import { releasedBuild } from './build.ts';
 
-const VERSIONS = ['0.6.0', PREVIOUS];
 /**
  * The old release has no AWS SDK. Run through a symlink, it finds the one in the working folder.
  */
@@ -27,8 +26,8 @@ const OLD = [
 const NEW = [BIN];
 const KEYS = [...'abcdefg'];
 
-test.for(VERSIONS)('an archive of %s outlasts upgrade and rollback', async (version, { skip }) => {
-  const build = await releasedBuild(version);
+test('an archive outlasts an upgrade and a rollback', async ({ skip }) => {
+  const build = await releasedBuild();
   if (build === null) skip();
   const cluster = await deployment(3);
   const { store, members, list, leader, archived, backupsOf, seedraft, json, file } = cluster;

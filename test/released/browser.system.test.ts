@@ -1,19 +1,15 @@
 /** Proves that pages and members need not be upgraded together. */
 import * as current from 'seedraft';
 import * as browser from 'seedraft/browser';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
-import { buildsWithPrevious, importReleased } from './build.ts';
+import { importReleased, releasedBuild } from './build.ts';
 
-const builds = await buildsWithPrevious('0.5.0', '0.6.0');
-const cases = Object.keys(builds).flatMap((version) =>
-  ['page', 'member'].map((old) => [old, version]),
-);
+const build = await releasedBuild();
 
-test.skipIf(Object.values(builds).includes(null)).each(cases)(
-  'the browser client and a member work together if the %s has version %s',
-  async (old, version) => {
-    const build = builds[version];
+test.skipIf(build === null).each(['page', 'member'])(
+  'the browser client and a member work together if the %s has the previous release',
+  async (old) => {
     const { connect } =
       old === 'page'
         ? await importReleased(build, 'packages/machine/dist/browser/index.js')
@@ -34,11 +30,7 @@ test.skipIf(Object.values(builds).includes(null)).each(cases)(
       createNode,
     );
     const client = connect({ urls: [`http://${node.apis.http}`], timeout: 120_000 });
-    const fetched = vi.spyOn(globalThis, 'fetch');
-    onTestFinished(() => {
-      client.close();
-      fetched.mockRestore();
-    });
+    onTestFinished(() => client.close());
 
     const count = client.live.count();
     for (let size = 0; size < 3; size = await client.commands.add())
@@ -46,8 +38,6 @@ test.skipIf(Object.values(builds).includes(null)).each(cases)(
     expect((await client.live.list().next()).value).toEqual([0, 1, 2]);
     expect((await count.next()).value).toBe(3);
     await expect(client.live.missing().next()).rejects.toMatchObject({ code: 'UNKNOWN_OPERATION' });
-    const changes = fetched.mock.calls.filter(([, { body }]) => body.includes('"stream"'));
-    if (version === '0.5.0') expect(changes).toEqual([]);
     if (old === 'page') return;
 
     const calls = [client.commands.refused().catch(({ code }) => code), client.commands.add()];

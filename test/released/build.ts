@@ -10,14 +10,11 @@ import { ROOT } from '../mutants/root.ts';
 
 const TOOL = path.join(ROOT, 'test/tools/released.mjs');
 
-/**
- * The latest release. A test that mixes versions includes it, unless the test is about a bug or a
- * missing feature of one older release.
- */
+/** The latest release, and the only one that tests build. Older ones have fixtures instead. */
 export const PREVIOUS = '0.9.0';
 
 /** Returns the folder of the build, or null if this machine cannot make it. */
-export async function releasedBuild(version = '0.1.0'): Promise<string | null> {
+export async function releasedBuild(version = PREVIOUS): Promise<string | null> {
   try {
     const { stdout } = await promisify(execFile)(process.execPath, [TOOL, version]);
     return stdout.trim();
@@ -28,15 +25,6 @@ export async function releasedBuild(version = '0.1.0'): Promise<string | null> {
     console.warn(`skipped: ${message}`);
     return null;
   }
-}
-
-/** Maps each of these versions, and `PREVIOUS`, to the result of `releasedBuild`. */
-export async function buildsWithPrevious(
-  ...versions: readonly string[]
-): Promise<Record<string, string | null>> {
-  const builds: Record<string, string | null> = {};
-  for (const version of [...versions, PREVIOUS]) builds[version] = await releasedBuild(version);
-  return builds;
 }
 
 /** Imports a module of a released build, such as `packages/kv/dist/index.js`. */

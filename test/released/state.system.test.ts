@@ -1,24 +1,23 @@
 /**
- * Proves: below the feature level that separates them, members of the released version and of this
- * one hold the same state after the same log, bit for bit. Every entry has the same bytes, outcome
- * and digest, and each version reads the other's snapshots.
+ * Proves: at every feature level, members of the previous release and of this version hold the same
+ * state after the same log, bit for bit. Every entry has the same bytes, outcome and digest, and
+ * each version reads the other's snapshots.
  */
 
-import path from 'node:path';
 import fc from 'fast-check';
 import { crc32c } from 'seedraft/codec';
+import { KvMachine } from 'seedraft/kv';
 import { expect, test } from 'vitest';
-import { KvMachine } from '#kv';
-import { encodeRequest } from '../../packages/replica/src/contract/envelope.ts';
+import { encodeRaise, encodeRequest } from '../../packages/replica/src/contract/envelope.ts';
+import { HISTORY_LEVEL, LEVELS } from '../../packages/replica/src/contract/levels.ts';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
 import { command, MALFORMED } from '../kv/commands.ts';
-import { importReleased, PREVIOUS, releasedBuild } from './build.ts';
+import { importReleased, releasedBuild } from './build.ts';
 
-/** 0.1.0 has the replica's modules in one folder. */
-async function modulesOf(version: string, folder: string) {
+async function modulesOf(folder: string) {
   const files = ['state/state', 'contract/envelope', 'sessions/cluster-time'].map(
-    (name) => `packages/replica/dist/${version === '0.1.0' ? path.basename(name) : name}.js`,
+    (name) => `packages/replica/dist/${name}.js`,
   );
   const modules = [...files, 'packages/kv/dist/index.js'].map((file) =>
     importReleased(folder, file),
@@ -53,7 +52,7 @@ const commands = fc.oneof(
 );
 
 const inSession = fc.record({
-  sessionId: fc.integer({ min: 0, max: 3 }),
+  sessionId: fc.constantFrom(0, 2, 3, 4),
   sequence: fc.integer({ min: 1, max: 9 }),
   firstIncomplete: fc.integer({ min: 1, max: 3 }),
 });
@@ -69,7 +68,7 @@ const request = fc.oneof(
     weight: 1,
     arbitrary: fc.record({
       type: fc.constant('CloseSession'),
-      sessionId: fc.integer({ min: 1, max: 3 }),
+      sessionId: fc.integer({ min: 2, max: 4 }),
     }),
   },
   {
@@ -105,14 +104,27 @@ function bytesOf(state: ReplicatedState): Uint8Array {
   return Uint8Array.from(Buffer.concat(pieces));
 }
 
-test.for(['0.1.0', PREVIOUS])('the same log gives the state of %s', async (version, { skip }) => {
-  const released = await releasedBuild(version);
+function entryOf(index: number, data: Uint8Array) {
+  const checksum = crc32c(data);
+  return { index, term: 1, kind: 'command', configuration: null, data, checksum } as const;
+}
+
+const levels = LEVELS.map(({ level }) => level);
+
+test.for(levels)('the same log gives the same state at level %i', async (level, { skip }) => {
+  const released = await releasedBuild();
   if (released === null) skip();
-  const old = await modulesOf(version, released);
+  const old = await modulesOf(released);
   const seen = new Set<string>();
   fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 60, size: 'max' }), (steps) => {
       let [one, other] = [ours(), theirs(old)];
+      const fork = level >= HISTORY_LEVEL ? (['history', '', 0, 1] as const) : undefined;
+      const raise = encodeRaise(level, 0, fork);
+      expect(old.encodeRaise(level, 0, fork)).toEqual(raise);
+      for (const state of [one, other]) state.apply(entryOf(1, raise), 0, false);
+      expect([one.level, other.level]).toEqual([level, level]);
+
       let now = 0;
       steps.forEach(({ request: asked, elapsed, exchanges }, at) => {
         now += elapsed;
@@ -120,8 +132,7 @@ test.for(['0.1.0', PREVIOUS])('the same log gives the state of %s', async (versi
         expect(old.encodeRequest(asked, now)).toEqual(data);
         if (data === null) return;
 
-        const place = { index: at + 1, term: 1, kind: 'command', configuration: null } as const;
-        const entry = { ...place, data, checksum: crc32c(data) };
+        const entry = entryOf(at + 2, data);
         const outcome = one.apply(entry, 0, false);
         expect(other.apply(entry, 0, false)).toEqual(outcome);
         expect(other.digest()).toEqual(one.digest());

@@ -1,20 +1,20 @@
 /**
- * Proves that members of a release and of this version serve one definition with tables together,
- * and that each version opens the rows, indexes, log, waiting effects and idempotency keys that the
- * other wrote.
+ * Proves that members of the previous release and of this version serve one definition with tables
+ * together, and that each version opens the rows, indexes, log, waiting effects and idempotency keys
+ * that the other wrote.
  */
 import path from 'node:path';
 import * as current from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { Alone, Disk, handlers } from '../machine/tables/alone.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
-import { buildsWithPrevious, importReleased } from './build.ts';
+import { importReleased, releasedBuild } from './build.ts';
 
-const builds = await buildsWithPrevious('0.4.0', '0.5.0', '0.6.0');
-const withReleases = test.skipIf(Object.values(builds).includes(null));
+const build = await releasedBuild();
+const old = build && (await importReleased(build, 'packages/seedraft/dist/index.js'));
+const withRelease = test.skipIf(build === null);
 
 const rowOf = (n) => ({ rank: -n, share: n + 0.5, at: new Date(n), tags: new Set([`tag ${n}`]) });
 
@@ -37,53 +37,49 @@ const definition = ({ defineMachine, table }) =>
     queries: { ranked: ({ rows }) => [...rows.by.rank] },
   });
 
-withReleases.each(Object.keys(builds))(
-  'a cluster of %s is upgraded and rolled back, one member at a time',
-  async (release) => {
-    const old = await importReleased(builds[release], 'packages/seedraft/dist/index.js');
-    expect(old.createNode).not.toBe(current.createNode);
-    const places = [];
-    for (const id of [1, 2, 3])
-      places.push({ id, address: await freeAddress(), clientAddress: await freeAddress() });
-    const folders = places.map(() => temporaryFolder());
-    const start = (version, at) => {
-      const own = { ...places[at], peers: places.toSpliced(at, 1), data: folders[at] };
-      return startMember({ ...own, machine: definition(version) }, version.createNode);
-    };
-    const nodes = await Promise.all(places.map((_, at) => start(old, at)));
+withRelease('a cluster is upgraded and rolled back, one member at a time', async () => {
+  expect(old.createNode).not.toBe(current.createNode);
+  const places = [];
+  for (const id of [1, 2, 3])
+    places.push({ id, address: await freeAddress(), clientAddress: await freeAddress() });
+  const folders = places.map(() => temporaryFolder());
+  const start = (version, at) => {
+    const own = { ...places[at], peers: places.toSpliced(at, 1), data: folders[at] };
+    return startMember({ ...own, machine: definition(version) }, version.createNode);
+  };
+  const nodes = await Promise.all(places.map((_, at) => start(old, at)));
 
-    const expected = [];
-    const write = async (node) => {
-      await node.commands.add(undefined, { timeout: 60_000 });
-      expected.unshift([expected.length + 1, rowOf(expected.length + 1)]);
-      await until('the effect', () => node.status().rows.effects.waiting === 0);
-      await until(
-        'one digest',
-        () => new Set(nodes.map((one) => one.status().stateDigest)).size === 1,
+  const expected = [];
+  const write = async (node) => {
+    await node.commands.add(undefined, { timeout: 60_000 });
+    expected.unshift([expected.length + 1, rowOf(expected.length + 1)]);
+    await until('the effect', () => node.status().rows.effects.waiting === 0);
+    await until(
+      'one digest',
+      () => new Set(nodes.map((one) => one.status().stateDigest)).size === 1,
+    );
+    for (const one of nodes) expect(await one.queries.ranked()).toEqual(expected);
+  };
+
+  await write(nodes[0]);
+  for (const version of [current, old]) {
+    for (const at of places.keys()) {
+      await nodes[at].snapshot();
+      await write(nodes[at]);
+      await nodes[at].stop();
+      nodes[at] = await start(version, at);
+      // Only the leader runs handlers, so each version must lead the other.
+      await until('the new member to lead', () =>
+        nodes[at].campaign().then(
+          () => true,
+          () => false,
+        ),
       );
-      for (const one of nodes) expect(await one.queries.ranked()).toEqual(expected);
-    };
-
-    await write(nodes[0]);
-    for (const version of [current, old]) {
-      for (const at of places.keys()) {
-        await nodes[at].snapshot();
-        await write(nodes[at]);
-        await nodes[at].stop();
-        nodes[at] = await start(version, at);
-        // Only the leader runs handlers, so each version must lead the other.
-        await until('the new member to lead', () =>
-          nodes[at].campaign().then(
-            () => true,
-            () => false,
-          ),
-        );
-        await write(nodes[at]);
-      }
+      await write(nodes[at]);
     }
-    expect(nodes.map((node) => node.status().damaged)).toEqual([null, null, null]);
-  },
-);
+  }
+  expect(nodes.map((node) => node.status().damaged)).toEqual([null, null, null]);
+});
 
 /** A run ends only if `provider.answers` its price. Otherwise its effect goes on waiting. */
 const shop = ({ defineMachine, table }, provider) =>
@@ -112,10 +108,9 @@ const shop = ({ defineMachine, table }, provider) =>
     },
   });
 
-withReleases.each(Object.keys(builds))(
-  'effects and keys outlive an upgrade, a rollback, and the restore of a backup of %s',
-  async (release) => {
-    const old = await importReleased(builds[release], 'packages/seedraft/dist/index.js');
+withRelease(
+  'effects and keys outlive an upgrade, a rollback, and the restore of an old backup',
+  async () => {
     const [address, clientAddress, http] = [
       await freeAddress(),
       await freeAddress(),
@@ -168,51 +163,3 @@ withReleases.each(Object.keys(builds))(
     expect(restored.status().rows.builtIn).toMatchObject({ keys: 4, backlogs: [{ waiting: 1 }] });
   },
 );
-
-withReleases('0.4.0 misreads neither a multi-index nor the data of a rejection', async () => {
-  const old = await importReleased(builds['0.4.0'], 'packages/seedraft/dist/index.js');
-  const define = ({ defineMachine, table }, method, keyOf) =>
-    defineMachine({
-      state: () => ({
-        rows: table()
-          .unique('all', (tags) => tags)
-          [method]('tag', keyOf),
-      }),
-      commands: handlers({ add: ({ rows }, tags) => void rows.set(rows.size, tags) }),
-      queries: { keys: ({ rows }) => [...rows.by.tag.keys()] },
-    });
-  const before = define(old, 'index', (tags) => tags[0]);
-  const alone = new Alone(
-    define(current, 'multiIndex', (tags) => tags),
-    new Disk(),
-  );
-  alone.command('add', ['a', 'b']);
-  expect(alone.query('keys')).toEqual([0, 0]);
-  alone.evaluate([['add', ['a', 'b']]]);
-  const [answer] = alone.pending[0].results;
-  expect(answer).toHaveLength(3);
-  await expect(before.calls({ command: async () => answer }).commands.add([])).rejects.toThrow(
-    'add was rejected: DUPLICATE_KEY: the unique index',
-  );
-
-  alone.restart(before);
-  alone.settle();
-  expect(alone.query('keys')).toEqual([0]);
-});
-
-withReleases('0.5.0 finds renamed and removed fields after a rollback', async () => {
-  const old = await importReleased(builds['0.5.0'], 'packages/seedraft/dist/index.js');
-  const define = ({ defineMachine, table }, fields, more) =>
-    defineMachine({
-      state: () => ({ rows: table(), ...fields }),
-      commands: { next: (state) => Object.keys(fields).map((name) => ++state[name]) },
-      ...more,
-    });
-  const before = define(old, { last: 0, fee: 10 });
-  const alone = new Alone(before, new Disk());
-  expect(alone.command('next')).toEqual([1, 11]);
-  alone.restart(define(current, { count: 0 }, { renamed: { last: 'count' } }));
-  expect(alone.command('next')).toEqual([2]);
-  alone.restart(before);
-  expect(alone.command('next')).toEqual([3, 12]);
-});

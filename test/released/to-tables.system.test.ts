@@ -3,20 +3,18 @@
  * tables, with a command that converts it; the result restores; and nothing is dropped without a
  * word.
  */
-import { existsSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import * as current from 'seedraft';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { convertToTables } from '#machine';
 import { timeLimit } from '../../packages/support/src/time-limit.ts';
 import { documented } from '../server/machines/documented.ts';
-import { runProgram } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
-import { buildsWithPrevious, importReleased } from './build.ts';
+import { unpack } from './fixtures.mjs';
 
 const { defineMachine, table } = current;
-const builds = await buildsWithPrevious('0.3.0');
 const HOUR = 3_600_000;
 
 const withTables = ({ defineMachine, table }) =>
@@ -29,80 +27,46 @@ const withTables = ({ defineMachine, table }) =>
     queries: { holds: ({ holds }) => [...holds.by.end] },
   });
 
-test.for(Object.entries(builds))(
-  'the printed command converts a backup of %s, which then restores',
-  async ([, released], { skip }) => {
-    if (released === null) return skip('the released version is not here');
-    const old = await importReleased(released, 'packages/seedraft/dist/index.js');
-    const machine = old.defineMachine({
-      name: 'holds',
-      state: () => ({ holds: new Map(), count: 0 }),
-      commands: {
-        hold: (state, _, { time }) =>
-          void state.holds.set(-++state.count, { end: time + state.count * HOUR }),
-      },
-    });
-    const [address, clientAddress, cwd] = [
-      await freeAddress(),
-      await freeAddress(),
-      temporaryFolder(),
-    ];
-    const before = await old.createNode({
-      address,
-      clientAddress,
-      data: temporaryFolder(),
-      machine,
-      log: () => {},
-    });
-    onTestFinished(() => before.stop());
-    const began = Date.now();
-    await before.commands.hold();
-    await before.commands.hold();
-    const program = path.join(released, 'packages/seedraft/bin/seedraft.js');
-    await runProgram(
-      process.execPath,
-      [program, 'backup', 'BACKUP', '--endpoints', clientAddress],
-      { cwd },
+test('the printed command converts a backup of 0.3.0, which then restores', async () => {
+  const { began, ended, file } = unpack('0.3.0', 'before-tables', temporaryFolder());
+  const [address, clientAddress] = [await freeAddress(), await freeAddress()];
+  const cwd = temporaryFolder();
+  cpSync(file('backup'), path.join(cwd, 'BACKUP'));
+  writeFileSync(
+    path.join(cwd, 'app.ts'),
+    `import * as seedraft from 'seedraft';\nexport default (${withTables})(seedraft);`,
+  );
+  const seedraft = (line) => runInProcess({ cwd }, ...line.split(' '));
+  const restore = (file) =>
+    seedraft(
+      `restore ${file} --machine app.ts --data new --cluster new --members 1=${address}/${clientAddress}`,
     );
-    const ended = Date.now();
-    await before.stop();
+  const refused = await restore('BACKUP');
+  expect([refused.code, existsSync(path.join(cwd, 'new'))]).toEqual([64, false]);
+  const [, remedy] = /(migrate BACKUP [^`]*)`/.exec(refused.stderr.replace(/\s+/g, ' '));
+  expect(
+    await runInProcess({ cwd }, ...documented(remedy.replace('FILE', 'app.ts'))),
+  ).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining(
+      'holds: a table of 2 rows, from a Map, through migrate.holds\ncount: kept\n',
+    ),
+  });
+  expect((await restore('CONVERTED')).code).toBe(0);
 
-    writeFileSync(
-      path.join(cwd, 'app.ts'),
-      `import * as seedraft from 'seedraft';\nexport default (${withTables})(seedraft);`,
-    );
-    const seedraft = (line) => runInProcess({ cwd }, ...line.split(' '));
-    const restore = (file) =>
-      seedraft(
-        `restore ${file} --machine app.ts --data new --cluster new --members 1=${address}/${clientAddress}`,
-      );
-    const refused = await restore('BACKUP');
-    expect([refused.code, existsSync(path.join(cwd, 'new'))]).toEqual([64, false]);
-    const [, remedy] = /(migrate BACKUP [^`]*)`/.exec(refused.stderr.replace(/\s+/g, ' '));
-    expect(
-      await runInProcess({ cwd }, ...documented(remedy.replace('FILE', 'app.ts'))),
-    ).toMatchObject({
-      code: 0,
-      stdout: expect.stringContaining(
-        'holds: a table of 2 rows, from a Map, through migrate.holds\ncount: kept\n',
-      ),
-    });
-    expect((await restore('CONVERTED')).code).toBe(0);
-
-    const after = await startMember({
-      address,
-      clientAddress,
-      cluster: 'new',
-      data: path.join(cwd, 'new'),
-      machine: withTables(current),
-    });
-    expect(await after.commands.count()).toBe(3);
-    const holds = await after.queries.holds();
-    expect(holds.map(([key]) => key)).toEqual([-1, -2]);
-    // The clocks of the cluster and of the test round differently.
-    expect(holds[0][1].end - HOUR).toSatisfy((date) => date > began - 1000 && date <= ended);
-  },
-);
+  const after = await startMember({
+    address,
+    clientAddress,
+    cluster: 'new',
+    data: path.join(cwd, 'new'),
+    machine: withTables(current),
+  });
+  expect(await after.commands.count()).toBe(3);
+  const holds = await after.queries.holds();
+  expect(holds.map(([key]) => key)).toEqual([-1, -2]);
+  // The clocks of the cluster and of the test round differently.
+  expect(holds[0][1].end - HOUR).toSatisfy((date) => date > began - 1000 && date <= ended);
+});
 
 function converted(earlier, state, migrate = {}) {
   const commands = { nothing() {} };

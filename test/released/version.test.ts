@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { VERSION } from '#node';
 import { LEVELS } from '../../packages/replica/src/contract/levels.ts';
 import { PREVIOUS } from './build.ts';
+import { RECORDED_RELEASES } from './fixtures.mjs';
 
 const top = new URL('../../', import.meta.url);
 const read = (file: string) => readFileSync(new URL(file, top), 'utf8');
@@ -19,6 +20,11 @@ test('the tests that mix versions run the release before this one, which CI buil
   // So the second section is the previous release.
   expect(read('CHANGELOG.md').match(/(?<=^## )\S+/gm)[1]).toBe(PREVIOUS);
   expect(read('.ci/setup')).toContain(PREVIOUS);
+});
+
+test('every earlier release has fixtures', () => {
+  const [, ...earlier] = read('CHANGELOG.md').match(/(?<=^## )\S+/gm);
+  expect(RECORDED_RELEASES).toEqual(earlier.toReversed());
 });
 
 test('images have the current version', () => {

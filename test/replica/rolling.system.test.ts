@@ -5,15 +5,14 @@
  * members are present and support it; and an old member stops instead of applying an entry that it
  * cannot read.
  */
-
+import { HIGHEST_LEVEL, type Replica } from 'seedraft/replica';
 import { expect, test } from 'vitest';
-import { HIGHEST_LEVEL, type Replica } from '#replica';
-import { importReleased, PREVIOUS, releasedBuild } from '../released/build.ts';
+import { PREVIOUS, releasedBuild } from '../released/build.ts';
 import { releasedReplica } from '../released/replica.ts';
 import { CONFIG, TestCluster } from './cluster.ts';
 
 const released = await releasedBuild();
-const previous = await releasedBuild(PREVIOUS);
+const previous = released && (await releasedReplica(released));
 
 const ADD = { add: 1, to: 'total' };
 
@@ -174,7 +173,7 @@ class Rolling {
     const { cluster } = this;
     if (!this.#hasQuorum) return;
     const leader = cluster.leader();
-    // Clients see by its status that it knows no levels, and do not ask.
+    // A leader that lacks the highest level cannot raise the cluster to it.
     if (cluster.member(leader).build < HIGHEST_LEVEL) return;
     const before = cluster.replica(leader).level;
     const canAll = cluster.members.every(
@@ -206,11 +205,7 @@ class Rolling {
 
 test.for([
   ['this code at a lower level', undefined],
-  ['0.1.0', released === null ? null : await releasedReplica(released)],
-  [
-    `${PREVIOUS} at a lower level`,
-    previous && (await importReleased(previous, 'packages/replica/dist/index.js')).Replica,
-  ],
+  [`${PREVIOUS} at a lower level`, previous],
 ] as const)(
   'if the older members run %s, no member diverges and no level is lost',
   ([, earlier], { skip }) => {
@@ -230,8 +225,8 @@ test.for([
 test('a member of the released version that is far behind takes several chunks of a snapshot at once', async ({
   skip,
 }) => {
-  if (released === null) return skip('the released version is not here');
-  const cluster = new TestCluster({ earlier: await releasedReplica(released) });
+  if (previous === null) return skip('the released version is not here');
+  const cluster = new TestCluster({ earlier: previous });
   const behind = cluster.follower();
   cluster.crash(behind);
   for (let i = 0; i < 20; i += 1) cluster.add(cluster.leader(), `key number ${i}`, i);

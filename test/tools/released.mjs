@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `node released.mjs [VERSION|COMMIT]` builds a release (default 0.1.0) and prints its folder.
+// `node released.mjs [VERSION|COMMIT]` builds a release (default: the latest) and prints its folder.
 // The source comes from the repository's history, and the build is kept in the user's cache folder.
 // Exits with 3 if there is no history or no registry.
 import { execFileSync } from 'node:child_process';
@@ -30,7 +30,7 @@ const RELEASES = {
   '0.8.0': 'b69cd51360bcaae477f06a34d2a73e456ebded82',
   '0.9.0': '02d1d32a2aa1de76cf959e2a738b7b4e866b9209',
 };
-const asked = process.argv[2] ?? '0.1.0';
+const asked = process.argv[2] ?? Object.keys(RELEASES).at(-1);
 const COMMIT = /^[0-9a-f]{7,40}$/.test(asked) ? asked : RELEASES[asked];
 if (COMMIT === undefined) {
   console.error(`${asked} is not a commit's hash, nor one of ${Object.keys(RELEASES).join(', ')}`);

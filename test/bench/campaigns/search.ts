@@ -2,10 +2,10 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { ROOT } from '../../mutants/root.ts';
+import { PREVIOUS } from '../../released/build.ts';
 import { type Fuzzed, fuzz, inTemporaryFolder } from './command.ts';
 import { type CampaignFlags, folderOf } from './report.ts';
 
-const BASELINE = '0.4.0';
 const REPORTS = path.join(ROOT, 'test/testbed/search/reports');
 const LARGE_REPORTS = path.join(ROOT, 'test/testbed/search/large-reports');
 const SECONDS = 30;
@@ -40,14 +40,14 @@ export async function benchSearch(
       const config = `import { create } from './application.ts';\nexport default create(${hasBug});\n`;
       writeFileSync(path.join(project, 'seedraft.config.ts'), config);
       const results: Fuzzed[] = [];
-      for (const one of [build ?? ROOT, BASELINE])
+      for (const one of [build ?? ROOT, PREVIOUS])
         results.push(await fuzz({ build: folderOf(one), args, project }));
       report[hasBug ? name : `${name}, corrected`] = results;
       return results;
     });
   }
 
-  say(`\nCPU seconds of a campaign that finds the bug, in this build and in ${BASELINE}`);
+  say(`\nCPU seconds of a campaign that finds the bug, in this build and in ${PREVIOUS}`);
   for (const name of all.filter(isWanted)) {
     const cells = (await inBoth(name, true)).map(cellOf);
     say(`  ${name}: ${cells.join(', ')}`);

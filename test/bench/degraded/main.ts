@@ -9,6 +9,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { ROOT } from '../../mutants/root.ts';
+import { PREVIOUS } from '../../released/build.ts';
 import { freePorts } from '../../node/free-ports.ts';
 import { MemberProcess } from '../../tools/members/process.ts';
 import { folderOf } from '../campaigns/report.ts';
@@ -21,7 +22,7 @@ import type { Result, Share } from './run.ts';
 const { values } = parseArgs({
   options: {
     only: { type: 'string', default: Object.keys(CASES).join(',') },
-    systems: { type: 'string', default: 'this,0.7.0,etcd' },
+    systems: { type: 'string', default: `this,${PREVIOUS},etcd` },
     scale: { type: 'string', default: '1' },
     json: { type: 'boolean', default: false },
     keep: { type: 'boolean', default: false },
@@ -38,7 +39,7 @@ function refuse(message: string): never {
 function buildOf(system: string): Order['build'] {
   if (system !== 'etcd') return system === 'this' ? ROOT : folderOf(system);
   if (etcdVersion() !== null) return null;
-  refuse('etcd is missing. Run apt-get install -y etcd-server, or give --systems this,0.7.0');
+  refuse(`etcd is missing. Run apt-get install -y etcd-server, or give --systems this,${PREVIOUS}`);
 }
 
 const [names, scale] = [values.only.split(','), Number(values.scale)];

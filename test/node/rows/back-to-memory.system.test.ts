@@ -1,17 +1,17 @@
 /**
  * Proves that a member can move its state from disk back to memory. After one start with the state
- * in memory, released versions can open the directory and find all keys. The member logs when the
- * move is done. A state that does not fit in memory is refused with a remedy that works, and the
+ * in memory, the previous release can open the directory and find all keys. The member logs when
+ * the move is done. A state that does not fit in memory is refused with a remedy that works, and the
  * CLI commands print that remedy.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { count, KvMachine, put } from 'seedraft/kv';
+import { startNode } from 'seedraft/node';
+import { encodeBackup, writeBackup } from 'seedraft/store/level';
 import { afterAll, expect, test } from 'vitest';
-import { count, KvMachine, put } from '#kv';
-import { startNode } from '#node';
-import { encodeBackup, writeBackup } from '#store/level';
-import { importReleased, PREVIOUS, releasedBuild } from '../../released/build.ts';
+import { importReleased, releasedBuild } from '../../released/build.ts';
 import { runSeedraft } from '../../tools/command.ts';
 import { command, serve } from '../../tools/members.ts';
 
@@ -19,8 +19,8 @@ const root = mkdtempSync(path.join(tmpdir(), 'seedraft-back-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 const TODAY = { startNode, KvMachine };
 
-async function versionOf(name: string) {
-  const folder = await releasedBuild(name);
+async function previousRelease() {
+  const folder = await releasedBuild();
   if (folder === null) return null;
   const node = await importReleased(folder, 'packages/node/dist/index.js');
   const kv = await importReleased(folder, 'packages/kv/dist/index.js');
@@ -59,8 +59,9 @@ async function fillOnDisk(version, name: string): Promise<void> {
   await node.stop();
 }
 
-test.for(['0.1.0', '0.2.0', PREVIOUS])('back to %s, and to disk again', async (name, context) => {
-  const earlier = await versionOf(name);
+test('back to the previous release, and to disk again', async (context) => {
+  const name = 'back';
+  const earlier = await previousRelease();
   if (earlier === null) context.skip('the released version is not here');
   await fillOnDisk(TODAY, name);
   const moving = await start(TODAY, name);
@@ -81,23 +82,6 @@ test.for(['0.1.0', '0.2.0', PREVIOUS])('back to %s, and to disk again', async (n
     await again.node.stop();
     expect(again.moves).toEqual(moves);
   }
-});
-
-test('a move that 0.2.0 has left unfinished is completed', async (context) => {
-  const [first, second] = [await versionOf('0.1.0'), await versionOf('0.2.0')];
-  if (first === null || second === null) context.skip('the released versions are not here');
-  await fillOnDisk(second, 'left');
-  const halfway = await start(second, 'left');
-  await halfway.node.request({ type: 'Snapshot' });
-  await halfway.node.stop();
-  await expect(start(first, 'left')).rejects.toThrow(/format 3/);
-
-  const moving = await start(TODAY, 'left');
-  await expect.poll(() => moving.moves).toContain('inMemory');
-  await moving.node.stop();
-  const old = await start(first, 'left');
-  expect(await old.keys()).toBe(30);
-  await old.node.stop();
 });
 
 test('a state larger than the heap is refused at the start, and commands print the flag', async () => {

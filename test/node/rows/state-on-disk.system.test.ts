@@ -1,8 +1,8 @@
 /**
  * A custom state machine with its state on disk. Proves: kill -9 loses nothing acknowledged,
  * whatever the member was doing and whichever way its state moves at the next start; members of
- * both kinds agree; one that is far behind gets a snapshot; the released version refuses the
- * directory; a damaged row is detected and fetched from the others.
+ * both kinds agree; one that is far behind gets a snapshot; a damaged row is detected and
+ * fetched from the others.
  */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,11 +10,16 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import type { NodeOptions, RunningNode } from 'seedraft/node';
+import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
+import {
+  type Batch,
+  MemberRows,
+  type RowEngine,
+  recoverRows,
+  type StoreEvents,
+} from 'seedraft/store';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { NodeOptions, RunningNode } from '#node';
-import { defineScenario, run, scenarioToPlan } from '#simulator';
-import { type Batch, MemberRows, type RowEngine, recoverRows, type StoreEvents } from '#store';
-import { importReleased, releasedBuild } from '../../released/build.ts';
 import { startAgain } from '../../tools/members.ts';
 import { freePort } from '../free-ports.ts';
 import { Counters } from './counters.mjs';
@@ -215,29 +220,5 @@ describe('three members, two of them with their state on disk', () => {
     expect(warnings.at(-1)).toMatch(/the state on disk, .*, is missing or damaged/);
     await agree();
     expect(await sum(nodes[2])).toBe(await sum(nodes[0]));
-  });
-
-  it('the released version refuses the directory without damaging it', async (context) => {
-    const released = await releasedBuild();
-    if (released === null) return context.skip('the released version is not here');
-    // A snapshot that was written for a follower could still be in force, and the released version
-    // could start from it.
-    await compacted();
-    await nodes[1]!.stop();
-    nodes[1] = null;
-    const { openDirectory } = await importReleased(released, 'packages/store/dist/level/index.js');
-    const opening = await openDirectory({
-      directory: directories[1],
-      durability: 'default',
-      events: {},
-      onFailure: () => {},
-    });
-    expect(opening).toMatchObject({
-      outcome: 'refused',
-      code: 'FORMAT_NEWER',
-      sentence: expect.stringMatching(/written in format 3/),
-    });
-    await boot(2);
-    await agree();
   });
 });

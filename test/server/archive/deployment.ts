@@ -71,9 +71,7 @@ export async function deployment(size, flags = '') {
         const { archive, history, appliedIndex, lastIndex, backupSchedule } = status;
         const isComplete =
           archive?.mayWrite && archive.pendingEntries === 0 && appliedIndex === lastIndex;
-        // Members older than 0.7.0 do not report whether the store's contents can be restored.
-        const isRestorable =
-          backupSchedule === undefined || backupSchedule.restorable?.obstacle === null;
+        const isRestorable = backupSchedule?.restorable?.obstacle === null;
         return isComplete && isRestorable && history && backupsOf(history.id).length > 0 && status;
       },
       logs,

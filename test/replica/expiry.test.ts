@@ -1,16 +1,11 @@
 /**
  * Proves both bounds of expiry in true time, on replicas with the built-in store: a key stays for
- * its ttl and goes soon after, whichever member takes it and however members restart. Also beside
- * the real members of 0.2.0.
+ * its ttl and goes soon after, whichever member takes it and however members restart.
  */
-
-import { describe, expect, test } from 'vitest';
-import { KvMachine } from '#kv';
-import { HIGHEST_LEVEL } from '#replica';
-import { importReleased, releasedBuild } from '../released/build.ts';
+import { KvMachine } from 'seedraft/kv';
+import { expect, test } from 'vitest';
 import { CONFIG, TestCluster } from './cluster.ts';
 
-const released = await releasedBuild('0.2.0');
 const TTL = 10_000;
 
 function start(options = {}) {
@@ -145,38 +140,4 @@ test('a cluster in which nothing can expire writes nothing', () => {
   const { lastIndex } = cluster.replica(leader).raft.log;
   cluster.run(5000);
   expect(cluster.replica(leader).raft.log.lastIndex).toBe(lastIndex);
-});
-
-describe.skipIf(released === null)('a cluster with members of 0.2.0', () => {
-  async function mixed(isOld) {
-    const { Replica } = await importReleased(released, 'packages/replica/dist/index.js');
-    const facts = { process: '', version: '0.2.0', name: '', peerAddress: '', clientAddress: '' };
-    class earlier extends Replica {
-      constructor(options) {
-        super({ ...options, facts: () => facts });
-      }
-    }
-    const cluster = start({ earlier });
-    const leader = cluster.leader();
-    for (const member of cluster.members)
-      member.build = isOld(member.id === leader) ? 1 : HIGHEST_LEVEL;
-    for (const { id } of cluster.members) restart(cluster, id);
-    cluster.call(cluster.leader(), { type: 'TransferLeadership', target: leader });
-    cluster.settle();
-    expect(cluster.leader()).toBe(leader);
-    return cluster;
-  }
-
-  test('a new leader stamps what an old follower forwards', async () => {
-    expect(lifeAfterRestart(await mixed((leads) => !leads))).toBeGreaterThanOrEqual(TTL);
-  });
-
-  test('a new follower learns the time of an old leader before it forwards', async () => {
-    // The time that the follower learns is as old as one commit.
-    expect(lifeAfterRestart(await mixed((leads) => leads))).toBeGreaterThanOrEqual(TTL - 30);
-  });
-
-  test('old members alone expire the key at once', async () => {
-    expect(lifeAfterRestart(await mixed(() => true))).toBeLessThan(TTL / 2);
-  });
 });

@@ -1,18 +1,13 @@
-/** Proves that a refused change of members, and its override, work between this version and 0.8.0. */
-import * as current from 'seedraft';
+/** Proves that every caller reads why a change of members is refused, and can force it. */
+import { connect } from 'seedraft/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { runInProcess } from '../tools/in-process.ts';
 import { planMembers } from '../tools/members/cluster.ts';
 import { startMember, untilBound } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
-import { importReleased, releasedBuild } from './build.ts';
-
-const build = await releasedBuild('0.8.0');
-const old = build && (await importReleased(build, 'packages/seedraft/dist/index.js'));
-const withRelease = test.skipIf(build === null);
 
 /** Three members, of which one has stopped. The timeouts are long, so that the leader stays. */
-async function startDegraded({ createNode }) {
+async function startDegraded() {
   const all = (await planMembers(3)).map(({ id, peerAddress, clientAddress }) => ({
     id,
     address: peerAddress,
@@ -20,9 +15,7 @@ async function startDegraded({ createNode }) {
   }));
   const config = { electionTimeoutMin: 3000, electionTimeoutMax: 6000 };
   const nodes = await Promise.all(
-    all.map((self, at) =>
-      startMember({ ...self, peers: all.toSpliced(at, 1), config }, createNode),
-    ),
+    all.map((self, at) => startMember({ ...self, peers: all.toSpliced(at, 1), config })),
   );
   await until('a leader', () => nodes.some((node) => node.isLeader));
   const leader = nodes.find((node) => node.isLeader);
@@ -37,11 +30,10 @@ async function startDegraded({ createNode }) {
 const untilRemoved = (leader, { id }) =>
   until('the change', () => leader.status().configuration.members.every((one) => one.id !== id));
 
-withRelease('every caller reads the refusal, and its remedy makes the change', async () => {
-  const { leader, dead, healthy, run } = await startDegraded(current);
+test('every caller reads the refusal, and its remedy makes the change', async () => {
+  const { leader, dead, healthy, run } = await startDegraded();
   const cause = `member ${dead.id} (n${dead.id}) is silent`;
   const refusal = { code: 'LAGGING', message: expect.stringContaining(cause) };
-  const { connect } = await importReleased(build, 'packages/client/dist/index.js');
   const client = await connect({
     endpoints: [leader.clientAddress],
     timeouts: { connect: 60_000 },
@@ -60,10 +52,4 @@ withRelease('every caller reads the refusal, and its remedy makes the change', a
   await untilRemoved(leader, healthy);
   await leader.stop();
   expect((await forced).stderr).not.toContain(cause);
-});
-
-withRelease('a leader of 0.8.0 takes a forced change', async () => {
-  const { leader, dead, run } = await startDegraded(old);
-  expect(await run('member', 'remove', `${dead.id}`, '--force')).toMatchObject({ code: 0 });
-  await untilRemoved(leader, dead);
 });
