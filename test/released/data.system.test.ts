@@ -6,8 +6,10 @@ import { fileURLToPath } from 'node:url';
 import * as seedraft from 'seedraft';
 import { connect } from 'seedraft/client';
 import { describe, expect, test } from 'vitest';
+import { MACHINE, readPieces } from '../../packages/replica/src/contract/snapshot-stream.ts';
 import { Replica } from '../../packages/replica/src/replica.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
+import { readBackup } from '../../packages/store/src/level/backup-file.ts';
 import { spyOn } from '../seedraft/cli/commands/terminal.ts';
 import { runProgram } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';
@@ -75,6 +77,13 @@ async function restore(backup) {
   return place;
 }
 
+/** The first chunk of the machine's snapshot in a backup. */
+function firstChunkOf(backup) {
+  for (const { kind, value } of readPieces(readBackup(backup).readChunk(0)))
+    if (kind === MACHINE) return value;
+  throw new Error(`${backup} has no state`);
+}
+
 /**
  * Collects the level and the digest after each entry. A status would come too late, since the
  * digest includes the cluster's time, which a new leader advances.
@@ -105,6 +114,7 @@ function watchCheckOfRows() {
   return () => hasEnded;
 }
 
+/** Compares the answers, writes, and restarts. Returns the restarted member. */
 async function expectWhole(fixture, place, whileUnchanged = async (_node) => {}) {
   const { write, read, options: optionsOf } = MACHINES[fixture.machine];
   const { round, paused } = fixture;
@@ -126,7 +136,7 @@ async function expectWhole(fixture, place, whileUnchanged = async (_node) => {})
   const again = await start(optionsAgain);
   expect(await answersOf(again, round + 2, optionsAgain)).toEqual(written);
   expect(again.status().damaged).toBeNull();
-  await again.stop();
+  return again;
 }
 
 describe.each([...RECORDED_RELEASES, ...OLD_LAYOUTS])('%s', (writer) => {
@@ -137,17 +147,20 @@ describe.each([...RECORDED_RELEASES, ...OLD_LAYOUTS])('%s', (writer) => {
     const { file, level, stateDigest, paused } = fixture;
     const digests = watchDigests();
     const hasCheckedRows = watchCheckOfRows();
-    await expectWhole(fixture, { ...(await freePlace()), data: file('data') }, async (node) => {
+    const hasRows = /^(keys-on-disk|tables|multi-index)/.test(name);
+    const place = { ...(await freePlace()), data: file('data') };
+    const restarted = await expectWhole(fixture, place, async (node) => {
       expect(digests).toContainEqual({ level, stateDigest });
       expect(node.status().paused).toEqual(paused);
-      if (!/^(keys-on-disk|tables|multi-index)/.test(name)) return;
-      await until('the check of the rows', hasCheckedRows);
+      if (hasRows) await until('the check of the rows', hasCheckedRows);
       expect(node.status().problems.map(({ code }) => code)).not.toContain('STATE_CORRUPT');
-      // The check of a backup computes the digest anew, from every row.
-      await command('backup', file('new'), '--at', node.clientAddress, '--timeout', '120s');
-      const checked = JSON.parse(await command('backup', '--check', file('new'), '--json'));
-      expect(checked).toMatchObject({ whole: true, isDigestVerified: true });
     });
+    if (!hasRows) return;
+
+    // Each write has changed the digest by the hash in an old row. This check computes it anew.
+    await command('backup', file('new'), '--at', restarted.clientAddress, '--timeout', '120s');
+    const checked = JSON.parse(await command('backup', '--check', file('new'), '--json'));
+    expect(checked).toMatchObject({ whole: true, isDigestVerified: true });
   });
 
   test.each(names)('the backup of %s', async (name) => {
@@ -173,6 +186,17 @@ describe.each([...RECORDED_RELEASES, ...OLD_LAYOUTS])('%s', (writer) => {
       await node.query(['count', 'a']);
       await until('the jump of the index', () => node.status().appliedIndex > 1_000_000);
     });
+  });
+
+  const withMultiIndex = names.filter((name) => name.startsWith('multi-index'));
+  test.each(withMultiIndex)('the stored index of %s is used, and not built anew', async (name) => {
+    const { file, machine } = fixtureOf(writer, name);
+    const { options, read } = MACHINES[machine];
+    const node = await startMember({ ...options(seedraft), data: file('data') });
+    await read(node);
+    await command('backup', file('new'), '--at', node.clientAddress, '--timeout', '120s');
+    // The header of a snapshot names the entry that last changed a row, and sums the rows' hashes.
+    expect(firstChunkOf(file('new'))).toEqual(firstChunkOf(file('backup')));
   });
 
   const withEffects = names.filter((name) => name.startsWith('tables'));

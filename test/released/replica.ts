@@ -19,7 +19,11 @@ export async function releasedReplica(folder: string): Promise<typeof Replica> {
     receive(at: number, incarnation: string, message: MemberMessage): void {
       // A test's member has no process, without which an About cannot be decoded.
       const isAbout = message.type === 'About';
-      super.receive(at, incarnation, isAbout ? message : read(wire.decodePeer(encodePeer(message))));
+      super.receive(
+        at,
+        incarnation,
+        isAbout ? message : read(wire.decodePeer(encodePeer(message))),
+      );
     }
   } as unknown as typeof Replica;
 }

@@ -1,5 +1,5 @@
 /** Records the archive of a log, the records of a user's protocol, and those of `encodeWrites`. */
-import { symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { ROOT } from '../../dist/mutants/root.js';
 import { S3Server } from '../../dist/server/s3-server.js';
@@ -10,8 +10,11 @@ import { ADDRESSES, BIN, MEMBERS, withClient, withFolder } from './members.mjs';
 
 const HTTP_ADDRESS = '127.0.0.1:9402';
 
-/** Records the objects of a store, and the keys at three moments after the store's first backup. */
-export const recordArchive = (release) =>
+/**
+ * Records the objects of a store, the directory of the member that wrote them, and the keys at three
+ * moments after the first backup.
+ */
+export const recordArchive = (release, file) =>
   withFolder(async (cwd) => {
     const store = new S3Server('bucket');
     await store.start();
@@ -48,6 +51,8 @@ export const recordArchive = (release) =>
         // Otherwise the next write could have the same date as this moment.
         await until('a later date', () => Date.now() > moments.at(-1).time.getTime() + 1000);
       }
+      await member.end('SIGKILL');
+      cpSync(path.join(cwd, 'n1'), file('data'), { recursive: true });
       const objects = [...store.objects].map(([key, { bytes, metadata, modified }]) => [
         key,
         { bytes: bytes.toString('base64'), metadata, modified },
@@ -72,7 +77,12 @@ export async function recordProtocol({ seedraft }, file) {
     return output;
   }
 
-  const writes = [{ b: 1, é: { list: [1.5, null] } }, { a: Uint8Array.of(0, 255) }, { b: 'again', gone: 1 }, { gone: null }];
+  const writes = [
+    { b: 1, é: { list: [1.5, null] } },
+    { a: Uint8Array.of(0, 255) },
+    { b: 'again', gone: 1 },
+    { gone: null },
+  ];
   await serveAndCall(true, ...writes.map((input) => ({ f: 'write', input })));
   return { records: toJson(await serveAndCall(false, { f: 'records at the start' })) };
 }
