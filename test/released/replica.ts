@@ -2,8 +2,8 @@
  * A member of the previous release for replica tests. It runs its own code, and each message is
  * encoded by the version that sends it and decoded by the other.
  */
-import type { MemberMessage, Replica } from 'seedraft/replica';
-import { decodePeer, encodePeer, type PeerDecoded } from 'seedraft/wire';
+import type { MemberMessage, Replica } from '#replica';
+import { decodePeer, encodePeer, type PeerDecoded } from '#wire';
 import { importReleased } from './build.ts';
 
 export async function releasedReplica(folder: string): Promise<typeof Replica> {

@@ -6,8 +6,8 @@
 
 import fc from 'fast-check';
 import { crc32c } from 'seedraft/codec';
-import { KvMachine } from 'seedraft/kv';
 import { expect, test } from 'vitest';
+import { KvMachine } from '#kv';
 import { encodeRaise, encodeRequest } from '../../packages/replica/src/contract/envelope.ts';
 import { HISTORY_LEVEL, LEVELS } from '../../packages/replica/src/contract/levels.ts';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';

@@ -2,8 +2,9 @@
  * Proves both bounds of expiry in true time, on replicas with the built-in store: a key stays for
  * its ttl and goes soon after, whichever member takes it and however members restart.
  */
-import { KvMachine } from 'seedraft/kv';
+
 import { expect, test } from 'vitest';
+import { KvMachine } from '#kv';
 import { CONFIG, TestCluster } from './cluster.ts';
 
 const TTL = 10_000;

@@ -5,8 +5,9 @@
  * members are present and support it; and an old member stops instead of applying an entry that it
  * cannot read.
  */
-import { HIGHEST_LEVEL, type Replica } from 'seedraft/replica';
+
 import { expect, test } from 'vitest';
+import { HIGHEST_LEVEL, type Replica } from '#replica';
 import { PREVIOUS, releasedBuild } from '../released/build.ts';
 import { releasedReplica } from '../released/replica.ts';
 import { CONFIG, TestCluster } from './cluster.ts';

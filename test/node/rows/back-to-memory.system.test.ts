@@ -7,10 +7,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { count, KvMachine, put } from 'seedraft/kv';
-import { startNode } from 'seedraft/node';
-import { encodeBackup, writeBackup } from 'seedraft/store/level';
 import { afterAll, expect, test } from 'vitest';
+import { count, KvMachine, put } from '#kv';
+import { startNode } from '#node';
+import { encodeBackup, writeBackup } from '#store/level';
 import { importReleased, releasedBuild } from '../../released/build.ts';
 import { runSeedraft } from '../../tools/command.ts';
 import { command, serve } from '../../tools/members.ts';

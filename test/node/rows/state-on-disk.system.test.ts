@@ -10,16 +10,10 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import type { NodeOptions, RunningNode } from 'seedraft/node';
-import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
-import {
-  type Batch,
-  MemberRows,
-  type RowEngine,
-  recoverRows,
-  type StoreEvents,
-} from 'seedraft/store';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { NodeOptions, RunningNode } from '#node';
+import { defineScenario, run, scenarioToPlan } from '#simulator';
+import { type Batch, MemberRows, type RowEngine, recoverRows, type StoreEvents } from '#store';
 import { startAgain } from '../../tools/members.ts';
 import { freePort } from '../free-ports.ts';
 import { Counters } from './counters.mjs';
