@@ -2,7 +2,7 @@
 import ts from 'typescript';
 
 const CODE = /\b[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\b|\b[A-Z]{4,}\b/g;
-const ALERT = /^Seedraft(?!Error$)[A-Z]\w+$/;
+const ALERT = /^Seedraft(?!Error)[A-Z]\w+$/;
 /** Functions that test for an error code or clear it, and so do not raise it. */
 const READERS = /^(includes|has|get|startsWith|endsWith|indexOf|clear|delete|is[A-Z]\w*)$/;
 /** The names of test helpers that assert their arguments. */

@@ -60,7 +60,7 @@ test("each name of a package's private entry has a user", () => {
         read(source).matchAll(/^export (?:type )?{([^}]*)}/gm),
         ([, l]) => l,
       );
-      const names = lists.join().match(/\w+(?=\s*(,|$))/g);
+      const names = lists.join().match(/\w+(?=\s*(,|$))/g) ?? [];
       return names.filter((name) => !words.has(name)).map((name) => `${source} ${name}`);
     },
   );

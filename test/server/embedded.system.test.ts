@@ -80,8 +80,6 @@ test.each([
   [{ machine: () => null }, /must return the state machine/],
   [{ ticket: { reservedId: 2, leaderAddr: '', peers: [] } }, /the option clientAddress/],
 ])('%j is refused with its remedy', async (options, message) => {
-  vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => vi.restoreAllMocks());
   const start = createNode({ address: await freeAddress(), data: temporaryFolder(), ...options });
   await expect(start).rejects.toThrow(message);
 });

@@ -3,6 +3,10 @@ import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { holdsCredential, learnFile } from '../../packages/support/src/secrets/learn.ts';
 import { masked, maskedValue } from '../../packages/support/src/secrets/masked.ts';
+import {
+  withCredentials,
+  withPlaceholders,
+} from '../../packages/support/src/secrets/placeholders.ts';
 import { isEnvFile } from '../../packages/support/src/secrets/sources.ts';
 
 const KEY = 'sk_live_4eC39HqLy/jWDar+jtT1zdp7dc';
@@ -26,7 +30,10 @@ learnFile(
     POSTGRES_DB=reservations
     SMTP_PASS=qwertzuiopasdf
     TEST_KEY=test-9f8e7d6c5b4a39281706
-    SQL=Server=db;Password=CorrectHorseBattery;Encrypt=true
+    SQL=Server=db;Password=CorrectHorseBattery;AccountKey=AnotherSecretValue
+    MNEMONIC=abandon ability able
+    SECRET_KEY_BASE=correct-horse-staple
+    MODEL=model-3-5-large-20241022
     BUNDLE=${BUNDLE}`),
 );
 
@@ -48,6 +55,8 @@ test.for([
   ['POST /services/T0123/B0456/abcDEF789abcDEF789abc', 'POST <HOOK>'],
   ['postgres://app:Zq7pw9Xk@db/shop', '<EXPANDED>'],
   ['dollar123$abcdefgh99', '<ESCAPED>'],
+  ['abandon ability able', '<MNEMONIC>'],
+  ['correct-horse-staple', '<SECRET_KEY_BASE>'],
   ['login qwertzuiopasdf', 'login <SMTP_PASS>'],
   ['login CorrectHorseBattery', 'login <SQL>'],
   [`(${BUNDLE.slice(70_001, 70_025)})`, '(<BUNDLE>)'],
@@ -95,10 +104,18 @@ test.for([
   ["fetch('https://hooks.example.com/services/T0123/B0456/abcDEF789abcDEF789abc')", true],
   ["const secret = 'change-me-in-production';", true],
   ["const secret = process.env.JWT_SECRET ?? 'change-me-in-production';", false],
+  ["connect('postgres://app:Zq7pw9Xk@db/shop')", true],
+  ["const model = 'model-3-5-large-20241022';", false],
   ["const app = 'my-shop-4f9a2c';", false],
 ])('whether %s holds a credential is %s', ([code, holds]) =>
   expect(holdsCredential(Buffer.from(code))).toBe(holds),
 );
+
+test('each credential of a variable comes back from its own placeholder', () => {
+  const json = JSON.stringify(['CorrectHorseBattery', 'AnotherSecretValue']);
+  expect(withPlaceholders(json)).toBe('["<secret:SQL>","<secret:SQL#2>"]');
+  expect(withCredentials(withPlaceholders(json), Error)).toBe(json);
+});
 
 test('an example is no file with secrets', () => {
   const secret = ['.env', 'api/.env.production.local', 'prod.env', '.envrc'];

@@ -13,7 +13,9 @@ export function nearest(written: string, known: readonly string[]): string | nul
   let best: string | null = null;
   let least = Math.max(1, Math.floor(word.length / 3)) + 1;
   for (const name of known) {
-    const edits = distance(word, name.toLowerCase());
+    // People leave out the folder of a scenario.
+    const forms = [name, name.replace(/.*\//, '')];
+    const edits = Math.min(...forms.map((form) => distance(word, form.toLowerCase())));
     if (edits < least) [best, least] = [name, edits];
   }
   if (best !== null || word.length < MIN_PART_LENGTH) return best;

@@ -306,6 +306,8 @@ function startOf(options: CreateNodeOptions): Start {
       throw invalid(
         'join enters an existing cluster, and peers creates one: give only one of them.',
       );
+    if (options.cluster !== undefined)
+      throw invalid('cluster: a member that joins learns the name. Leave the option out.');
     return joining;
   }
 

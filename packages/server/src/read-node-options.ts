@@ -3,7 +3,7 @@
  * Each value is checked by the kind of the same setting of `serve`. Combinations of values are
  * checked in member-options.ts.
  */
-import { isObject } from '#codec';
+import { isFields, isObject } from '#codec';
 import { defaultConfig } from '#core';
 import { didYouMean } from '#nearest';
 import { UsageError } from '#support/exit-codes';
@@ -59,7 +59,7 @@ const written =
 const amount =
   (kind: kinds.Kind<number>, number = kinds.whole): Reader =>
   (value, name) => {
-    if (value === Number.POSITIVE_INFINITY) return value;
+    if (typeof value === 'number' && value >= 1) return Math.floor(value);
     const read = isScalar(value) ? (kind.read(`${value}`) ?? number.read(`${value}`)) : undefined;
     const expected = kind === number ? kind.expected : `${number.expected}, or ${kind.expected}`;
     return read ?? refuse(name, value, expected);
@@ -79,14 +79,11 @@ const listOf =
       item(one, `${name}[${at}]`),
     );
 
-/** An array of strings, or one string with commas. */
+/** An array of strings, or one string. Each string may list several values, as a flag does. */
 const texts =
-  (kind: kinds.Kind<kinds.SettingValue>): Reader =>
+  (kind: kinds.Kind<readonly string[]>): Reader =>
   (value, name) =>
-    listOf(written(kind))(
-      typeof value === 'string' ? value.split(',').map((one) => one.trim()) : value,
-      name,
-    );
+    (listOf(parsed(kind))(typeof value === 'string' ? [value] : value, name) as string[][]).flat();
 
 /** Reads an object. `others` maps names known from `serve` or the client to the option to suggest. */
 function fields(
@@ -97,7 +94,6 @@ function fields(
   const readers = { ...required, ...optional };
   return (value, name) => {
     const names = Object.keys(readers);
-    const isFields = (one: unknown): boolean => isObject(one) && !Array.isArray(one);
     const given = checked(isFields, `an object with ${names.join(', ')}`)(value, name) as Readers;
     const prefix = name === '' ? '' : `${name}.`;
 
@@ -129,6 +125,7 @@ const bytesOrZero = amount(kinds.size, kinds.wholeOrZero);
 /** The core checks the ranges of its numbers. */
 function raftSetting(name: string, fallback: unknown): Reader {
   if (typeof fallback === 'boolean') return flag;
+  if (!Number.isInteger(fallback)) return checked(Number.isFinite, 'a number');
   const isTime = /Timeout|Interval/.test(name);
   const fromText = amount(
     name.endsWith('Bytes') ? kinds.size : isTime ? kinds.duration : kinds.whole,
@@ -146,11 +143,13 @@ const token = checked(
   (value) => typeof value === 'string' && /^\S+$/.test(value),
   'one word, without white space',
 );
-const tokens: Reader = (value, name) => {
-  const isList = (one: unknown): boolean => Array.isArray(one) && one.length > 0;
-  checked(isList, "at least one, as in [{ token: 'TOKEN', role: 'admin' }], or none")(value, name);
-  return listOf(fields({ token, role: oneOf(...kinds.ROLES) }))(value, name);
-};
+const tokenList = listOf(fields({ token, role: oneOf(...kinds.ROLES) }));
+/** An empty list would admit everybody. */
+const tokens: Reader = (value, name) =>
+  checked((list) => Object(list).length > 0, 'at least one, or leave the option out')(
+    tokenList(value, name),
+    name,
+  );
 
 const peerKind = oneOf('open', 'secret', 'tls');
 const PEER_SECURITY: Readers = {
@@ -159,7 +158,7 @@ const PEER_SECURITY: Readers = {
   tls: fields({ kind: peerKind, ...TLS }),
 };
 const peerSecurity: Reader = (value, name) =>
-  PEER_SECURITY[peerKind(Object(value).kind, `${name}.kind`) as string]!(value, name);
+  PEER_SECURITY[peerKind(Object(value).kind ?? '', `${name}.kind`) as string]!(value, name);
 
 const REQUIRED = {
   address: hostAndPort,
@@ -191,7 +190,7 @@ const OPTIONS = fields(
         { clientAddress: (value, name) => (value === '' ? value : hostAndPort(value, name)) },
       ),
     ),
-    join: texts(kinds.address),
+    join: texts(kinds.addresses),
     ticket: checked(
       (value) => Array.isArray(Object(value).peers) && Object(value).peers.every(isObject),
       'the object that requestId returned',
@@ -226,7 +225,10 @@ const OPTIONS = fields(
       {},
       {
         peers: peerSecurity,
-        clients: fields({}, { anonymous: oneOf(...kinds.ROLES, 'none'), tokens, tls: fields(TLS) }),
+        clients: fields(
+          {},
+          { anonymous: oneOf(...kinds.ROLES, 'none'), tokens: tokenList, tls: fields(TLS) },
+        ),
       },
     ),
     insecure: flag,

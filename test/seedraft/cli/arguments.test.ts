@@ -3,10 +3,10 @@
  * flag and what it accepts.
  */
 import { describe, expect, test } from 'vitest';
+import { nearest } from '#nearest';
 import { parseWorkers, seedRange } from '../../../packages/seedraft/src/cli/shared/arguments.ts';
 import { parseTime } from '../../../packages/seedraft/src/cli/shared/time.ts';
 import { UsageError } from '../../../packages/support/src/exit-codes.ts';
-import { nearestNames } from '../../../packages/support/src/nearest-names.ts';
 import { compareRules, RULE_DEFINITIONS } from '../../../packages/testbed/src/rules.ts';
 
 test.each([
@@ -58,10 +58,11 @@ test('rules are listed in the order in which users meet them', () => {
 test.each([
   ['paper/figre-8', 'paper/figure-8'],
   ['figure-8', 'paper/figure-8'],
+  ['figure8', 'paper/figure-8'],
   ['deaf', 'elections/deaf-leader'],
   ['elections/def-leader', 'elections/deaf-leader'],
 ])('%s is recognised as a misspelling of %s', (written, meant) => {
   const known = ['calm', 'paper/figure-7', 'paper/figure-8', 'elections/deaf-leader'];
-  expect(nearestNames(written, known)[0]).toBe(meant);
-  expect(nearestNames('xyz', known)).toEqual([]);
+  expect(nearest(written, known)).toBe(meant);
+  expect(nearest('xyz', known)).toBeNull();
 });

@@ -107,6 +107,14 @@ export async function withoutTypes(options: CreateNodeOptions, body: unknown): P
   (await untyped.propose(['anything'])) as string;
   (await untyped.query(null)) as string;
 
+  const typed = await createNode({ ...member, machine: () => new Scheduler() });
+  const [command, query] = [{ op: 'take', count: 1 }, ['has', 'a']];
+  await typed.propose(command);
+  await typed.query(query);
+  await typed.propose(body);
+  await typed.propose(body as Record<string, unknown>);
+  await typed.propose(JSON.parse('{}'));
+
   const client: Awaited<ReturnType<typeof connect>> = await connect({ endpoints });
   (await client.command(body)) as string;
 }

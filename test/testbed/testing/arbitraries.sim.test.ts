@@ -10,7 +10,7 @@ import * as fc from 'fast-check';
 import { assertPass, simulate } from 'seedraft';
 import { defineModel } from 'seedraft/check';
 import { scenarios } from 'seedraft/fast-check';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import paxos from '../../../examples/multi-paxos/seedraft.config.ts';
 import commit from '../../../examples/two-phase-commit/seedraft.config.ts';
 import { NAMED_FAULTS } from '../../../sim/src/faults/index.ts';
@@ -22,13 +22,10 @@ import { Project } from '../regression-tests/project.ts';
 const sample = (constraints: object, numRuns: number) =>
   fc.sample(scenarios(constraints), { seed: 1, numRuns });
 
-test('only an unknown option causes a warning', () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
+test('only an unknown option is refused', () => {
   const known = { config: paxos, bare: false, skew: true, maxVoters: 3, maxFaults: 1, seconds: 2 };
-  scenarios({ ...known, nodes: 5 });
-  expect(warn).toHaveBeenCalledOnce();
-  expect(warn.mock.calls[0][0]).toMatch(/nodes is not an option.*maxVoters/);
+  scenarios(known);
+  expect(() => scenarios({ ...known, nodes: 5 })).toThrow(/nodes is not an option.*maxVoters/);
 });
 
 test('without skew, a seed draws the values of 0.7.0', () => {

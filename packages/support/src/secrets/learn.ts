@@ -25,7 +25,7 @@ export type SecretFiles = ReadonlyMap<string, Uint8Array>;
 const EXAMPLES = ['.env.example', '.env.sample', '.env.template'];
 
 /** A public default in plain words, as in `process.env.JWT_SECRET ?? 'change-me'`. */
-const FALLBACK = /(\?\?|\|\||default\w*[(:])\s*(['"`])[a-z _-]+\2/gi;
+const FALLBACK = /(\?\?|\|\||[dD]efault\w*[(:])\s*(['"`])[a-z _-]+\2/g;
 
 const learned = new Map<string, Secret>();
 let masks: Masks | null = null;

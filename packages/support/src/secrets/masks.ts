@@ -36,7 +36,8 @@ const looksRandom = (part: string): boolean =>
 
 /** Whether a text has the form of a generated key. */
 export const isToken = (text: string): boolean =>
-  /^[\w+=-][\w+/=-]{19,}$/.test(text) && looksRandom(text);
+  /^[\w+=-][\w+/=-]{19,}$/.test(text) &&
+  text.split(/[-_]/).some((part) => part.length >= MIN_LENGTH && looksRandom(part));
 
 /** Many secrets begin with a word, such as `test` or `secret`, that messages use too. */
 const isShortWord = (part: string): boolean => /^[A-Z]?[a-z]{1,7}$/.test(part);

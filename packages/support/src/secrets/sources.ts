@@ -1,7 +1,7 @@
 /** Decides which files and which variables of the environment hold secrets. */
 import path from 'node:path';
 import { parseEnvFile } from '../env-file.ts';
-import { isToken } from './masks.ts';
+import { isToken, MIN_LENGTH } from './masks.ts';
 import { passwordsIn, type Secret } from './spellings.ts';
 
 const ENV_FILE = /^\.env([._-].*|rc)?$|\.env$|^\.dev\.vars(\..*)?$/i;
@@ -10,7 +10,7 @@ const EXAMPLE = /(^|[._-])(example|sample|template|dist)([._-]|$)/i;
 const LOGIN_FILE = /^\.(npmrc|netrc|pgpass)$|\.(p12|pfx)$/i;
 /** In JSON, as in the key of a service account, the line breaks are escaped. */
 const PRIVATE_KEY = /PRIVATE KEY-----((?:[\w\s+/=:,\\]|-(?!-)){60,})-----END /g;
-const CREDENTIAL_WORD = '(SECRET|TOKEN|PASS(WORD|WD|PHRASE)?|(^|_|API)KEY|CREDENTIALS|_DSN|_PWD)';
+const CREDENTIAL_WORD = '(SECRET|TOKEN|PASS(WORD|WD|PHRASE)?|(^|_|API)KEY|CREDENTIALS|_DSN|_PWD?)';
 const CREDENTIAL_NAME = new RegExp(`${CREDENTIAL_WORD}$`, 'i');
 /** Fits `SECRET_KEY_BASE`, and `TOKEN_URL` too, so the value decides. */
 const MAYBE_CREDENTIAL_NAME = new RegExp(`${CREDENTIAL_WORD}_`, 'i');
@@ -64,14 +64,17 @@ export function credentialsAmong(variables: readonly Secret[]): Secret[] {
     // Some of these variables name the file that has the secret.
     if (CREDENTIAL_NAME.test(name) && !/^[./].*\.\w{2,4}$/.test(value)) return { name, value };
     if (MAYBE_CREDENTIAL_NAME.test(name) && isToken(value)) return { name, value };
-    return passwordsIn(value).map((password) => ({ name, value: password }));
+    const passwords = passwordsIn(value);
+    // A short password can be recognised only within the whole value.
+    return passwords.map((one) => ({ name, value: one.length < MIN_LENGTH ? value : one }));
   });
 }
 
-/** Whether a variable holds plain words, as `SERVICE_NAME=order-service` does. */
+/** Whether a variable holds a plain name, as `SERVICE_NAME=order-service` does. */
 export const isSetting = ({ name, value }: Secret): boolean =>
-  value.split(/[-_. ]/).every((word) => /^([A-Z]?[a-z]{1,19}|v?\d{1,4})$/.test(word)) &&
-  !CREDENTIAL_NAME.test(name);
+  /^[A-Z]?[a-z]{1,19}([-_.]([a-z]{1,19}|v?\d{1,2})){0,2}$/.test(value) &&
+  !CREDENTIAL_NAME.test(name) &&
+  !MAYBE_CREDENTIAL_NAME.test(name);
 
 export const credentialsOfEnvironment = (): Secret[] =>
   credentialsAmong(Object.entries(process.env).map(([name, value = '']) => ({ name, value })));

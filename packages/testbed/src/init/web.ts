@@ -59,7 +59,7 @@ export function webTemplates(layout: Layout): readonly Template[] {
  */
 export function webIgnoreFile({ ignoreFiles }: Layout): string | null {
   if (!ignoreFiles.includes('.gitignore')) return null;
-  const before = readText('.gitignore', { isLenient: true });
+  const before = readText('.gitignore');
   const present = before.split(/\s+/);
   const lacking = `${ENV_FILES}${BUILT}`
     .split('\n')

@@ -53,8 +53,6 @@ export function runJson({
     scenario: plan.scenario,
     seed: plan.seed,
     ...rest,
-    ...(result.identity && { identity: result.identity }),
-    ...(result.known && { known: result.known }),
     ...checkJson(result),
     folder,
     replay,

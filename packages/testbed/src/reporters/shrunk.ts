@@ -33,7 +33,6 @@ export function shrunkJson(report: ShrunkReport): Record<string, unknown> {
   const { failure, plan, result, rawEvents, planEvents, runs, finished, story, artifacts } = shrunk;
   return {
     ...failure,
-    ...(failure.identity && { identity: failure.identity }),
     ...checkJson(result),
     sentence: result.sentence,
     scenario: plan.scenario,

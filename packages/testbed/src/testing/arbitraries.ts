@@ -68,11 +68,9 @@ const frequentSnapshots = fc.constant({ everyEntries: 5, keep: 0 });
  */
 export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<ScenarioInput> {
   const { config, bare = false, maxVoters, maxFaults = 6, seconds = 6, skew = true } = constraints;
-  // An unknown option only causes a warning, since released versions accept it.
-  for (const key of Object.keys(constraints).filter((one) => !OPTIONS.includes(one))) {
-    const message = `scenarios: ${key} is not an option, and is ignored. Use ${OPTIONS.join(', ')}.`;
-    process.emitWarning(message, { code: 'SEEDRAFT_INVALID_OPTION' });
-  }
+  const unknown = Object.keys(constraints).find((one) => !OPTIONS.includes(one));
+  if (unknown !== undefined)
+    throw new RangeError(`scenarios: ${unknown} is not an option. Use ${OPTIONS.join(', ')}.`);
   if (!(seconds >= 2)) throw new RangeError(`seconds: ${seconds}: give at least 2.`);
   if (bare && config)
     throw new RangeError(
