@@ -7,7 +7,12 @@ import { problemOf } from '../../packages/server/src/member-options.ts';
 const [local, exposed] = ['127.0.0.1', '0.0.0.0'].map((host) => ({ host, port: 1 }));
 const tokens = [{ token: 'a-long-enough-token', role: 'admin' }];
 const problem = (clients, more) =>
-  problemOf({ peerListen: local, credentials: new Credentials({ clients }), ...more });
+  problemOf({
+    start: { how: 'existing' },
+    peerListen: local,
+    credentials: new Credentials({ clients }),
+    ...more,
+  });
 
 test.each([{ clientListen: exposed }, { apis: [{ protocol: 'redis', listen: exposed }] }])(
   'beyond loopback it is refused: %j',

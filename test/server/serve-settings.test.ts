@@ -127,7 +127,6 @@ describe('settings that belong together', () => {
     [{ bootstrap: 'true' }, /--cluster NAME/],
     [{ cluster: 'c' }, /add --bootstrap/],
     [{ id: '1' }, /needs --bootstrap or --join/],
-    [{ bootstrap: 'true', cluster: 'c', members: '1=a:1/a:2,1=b:1/b:2', id: '1' }, /same id/],
     [{ bootstrap: 'true', cluster: 'c', members: '1=a:1/a:2,2=b:1/b:2', id: '3' }, /1, 2/],
     [{ 'peer-cert': 'x' }, /all of --peer-cert/],
     [{ 'peer-cert': 'x', 'secret-file': 'y' }, /give one of them/],
@@ -137,6 +136,11 @@ describe('settings that belong together', () => {
     ],
   ])('%j is refused', (flags, message) => {
     expect(() => start(flags as Record<string, string>)).toThrow(message);
+  });
+
+  test('two first members need different ids', () => {
+    const flags = { bootstrap: 'true', cluster: 'c', members: '1=a:1/a:2,1=b:1/b:2', id: '1' };
+    expect(problemOf(start(flags))).toMatch(/^--members: two members have the same id/);
   });
 
   test('--api-tls-only needs a certificate, and only an explicit false turns it off', () => {
