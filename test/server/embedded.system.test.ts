@@ -74,7 +74,7 @@ test.each([
     /wildcard.* in the option advertise\.peer for members/,
   ],
   [{ advertise: 'a:1' }, /^advertise: give an object/],
-  [{ advertise: { peer: 'a' } }, /^advertise\.peer: write host:port/],
+  [{ advertise: { peer: 'a' } }, /^advertise\.peer: "a" is not host:port/],
   [{ advertise: { client: 'a:1' } }, /needs clientAddress/],
   [{ machine: () => {} }, /must return the state machine/],
   [{ machine: () => null }, /must return the state machine/],

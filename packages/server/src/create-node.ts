@@ -223,9 +223,22 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
 }
 
 async function memberOptionsOf(options: ReadOptions): Promise<MemberOptions> {
-  const { Credentials, parseAddress } = await import('#node');
+  const { Credentials, parseAddress, validateTls } = await import('#node');
   const listen = (text?: string): Address | null =>
     text === undefined ? null : parseAddress(text);
+
+  if (options.advertise?.client !== undefined && options.clientAddress === undefined)
+    throw invalid('advertise.client needs clientAddress, on which this member listens.');
+
+  const credentials = new Credentials(securityOf(options));
+  // The node itself refuses an invalid certificate or key.
+  for (const [name, tls] of Object.entries({
+    peers: credentials.peerTls,
+    'clients.tls': credentials.clientTls,
+  })) {
+    const error = tls && validateTls(tls);
+    if (error?.part === 'ca') throw invalid(`security.${name}.ca ${error.sentence}.`);
+  }
 
   const { config, snapshot, durability, maxStateBytes, raiseLevelAfter } = options;
   const { state, stateCacheBytes, skipEntries } = options;
@@ -243,7 +256,7 @@ async function memberOptionsOf(options: ReadOptions): Promise<MemberOptions> {
     origins: options.apiOrigins ?? [],
     isTlsOnly: options.apiTlsOnly,
     start: startOf(options),
-    credentials: new Credentials(securityOf(options)),
+    credentials,
     insecure: options.insecure === true,
     log: options.log ?? warningWriter(options.address),
     ...(config && { raft: config }),

@@ -5,9 +5,8 @@ import {
   formatAddress,
   type NodeEvent,
   type NodeOptions,
-  validateTls,
 } from '#node';
-import { isLoopbackHost, parseAddress } from '#node/address';
+import { isLoopbackHost } from '#node/address';
 import type { StateMachine } from '#replica';
 import { unfitApi } from './serve/api-names.ts';
 import type { ApiPorts } from './serve/apis.ts';
@@ -45,11 +44,7 @@ export interface SettingNames
       | 'tlsOnly'
       | 'certificate'
       | 'insecure'
-      | 'members'
-      | 'peerAdvertise'
-      | 'clientAdvertise'
-      | 'peerCa'
-      | 'clientCa',
+      | 'members',
       string
     >
   > {
@@ -67,55 +62,21 @@ const OPTION_NAMES: SettingNames = {
   certificate: 'security.clients.tls',
   insecure: 'set insecure: true',
   members: 'id and peers',
-  peerAdvertise: 'advertise.peer',
-  clientAdvertise: 'advertise.client',
-  peerCa: 'security.peers.ca',
-  clientCa: 'security.clients.tls.ca',
 };
 
 /** Returns why no member may start with these options, or null. `startNode` checks its own part. */
 export function problemOf(options: Omit<MemberOptions, 'log'>): string | null {
-  const { apis = [], machine, isTlsOnly, credentials, insecure, names = OPTION_NAMES } = options;
+  const { apis = [], machine, isTlsOnly, credentials, insecure, start } = options;
+  const { names = OPTION_NAMES } = options;
   const protocols = apis.map(({ protocol }) => protocol);
   const unfit = unfitApi(protocols, machine !== undefined);
   if (unfit !== null) return `${names.apis}: ${unfit}.`;
   if (isTlsOnly && apis.length > 0 && credentials.clientTls === null)
     return `${names.tlsOnly} needs a certificate. Give ${names.certificate}, or leave it out.`;
-  return (
-    identityProblem(options, names) ??
-    invalidCa(credentials, names) ??
-    (insecure ? null : openPort(options, names))
-  );
-}
-
-function identityProblem(
-  { start, advertise = {}, clientListen }: Omit<MemberOptions, 'log'>,
-  names: SettingNames,
-): string | null {
   const ids = start.how === 'bootstrap' ? start.members.map(({ id }) => id) : [];
   if (new Set(ids).size < ids.length)
     return `${names.members}: two members have the same id. Give each its own.`;
-  for (const [name, text = ''] of [
-    [names.peerAdvertise, advertise.peer],
-    [names.clientAdvertise, advertise.client],
-  ]) {
-    if (parseAddress(text)?.port === 0) return `${name}: give the real port, not 0.`;
-  }
-  if (advertise.client !== undefined && !clientListen)
-    return `${names.clientAdvertise} needs ${names.clientListen}, on which this member listens.`;
-  return null;
-}
-
-/** The node itself refuses an invalid certificate or key. */
-function invalidCa({ peerTls, clientTls }: Credentials, names: SettingNames): string | null {
-  for (const [name, tls] of [
-    [names.peerCa, peerTls],
-    [names.clientCa, clientTls],
-  ] as const) {
-    const error = tls && validateTls(tls);
-    if (error?.part === 'ca') return `${name} ${error.sentence}.`;
-  }
-  return null;
+  return insecure ? null : openPort(options, names);
 }
 
 /** Finds a port beyond loopback without authentication, where anyone could vote or write. */

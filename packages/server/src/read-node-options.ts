@@ -118,6 +118,11 @@ function fields(
 
 const flag = parsed(kinds.toggle);
 const hostAndPort = written(kinds.address);
+const advertised = written({
+  ...kinds.address,
+  read: (text) => (kinds.address.read(text)?.port ? text : undefined),
+  expected: 'host:port, such as 10.0.0.1:7400',
+});
 const id = parsed(kinds.whole);
 const bytes = amount(kinds.size);
 const bytesOrZero = amount(kinds.size, kinds.wholeOrZero);
@@ -172,7 +177,7 @@ const OPTIONS = fields(
     clientAddress: hostAndPort,
     advertise: fields(
       {},
-      { peer: hostAndPort, client: hostAndPort },
+      { peer: advertised, client: advertised },
       { address: 'peer', clientAddress: 'client' },
     ),
     httpAddress: hostAndPort,

@@ -35,10 +35,6 @@ const FLAG_NAMES: SettingNames = {
   certificate: '--client-cert, --client-key and --client-ca',
   insecure: 'give --insecure',
   members: '--members',
-  peerAdvertise: '--peer-advertise',
-  clientAdvertise: '--client-advertise',
-  peerCa: '--peer-ca',
-  clientCa: '--client-ca',
 };
 
 /** Turns settings into a member's options. Conflicts and unreadable files throw UsageError. */
