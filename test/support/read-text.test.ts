@@ -24,6 +24,7 @@ const utf16 = (text: string): Buffer => Buffer.from(`\uFEFF${text}`, 'utf16le');
 const SAVED = {
   'UTF-8 with a byte-order mark': (text: string) => Buffer.from(`\uFEFF${text}`),
   'line ends of Windows': (text: string) => Buffer.from(text.replaceAll('\n', '\r\n')),
+  'line ends of old Macs': (text: string) => Buffer.from(text.replaceAll('\n', '\r')),
 };
 
 function securityOf(secret: string, tokens: string) {
