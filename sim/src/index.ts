@@ -281,7 +281,8 @@ export {
   startOf,
 } from './shrink/shrink-plan.ts';
 export { shrinkProtocol } from './shrink/shrink-protocol.ts';
-export { type ScheduleShrink, shrinkSchedule } from './shrink/shrink-steps.ts';
+export { shrinkSchedule } from './shrink/shrink-raft.ts';
+export type { ScheduleShrink } from './shrink/shrink-steps.ts';
 export { formatStep, type ScheduleStep } from './steps/step.ts';
 export {
   AmbientAccess,

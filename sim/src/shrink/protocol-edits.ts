@@ -3,14 +3,17 @@
 import type { Protocol } from '../protocol/protocol.ts';
 import { roleOf, rosterOf, sizesOf } from '../protocol/roster.ts';
 import type { ProtocolStep } from '../protocol/schedule/step.ts';
+import { derived } from '../scenario/plan-common.ts';
+import type { Removal, Schedule } from './shrink-steps.ts';
 
-export type Steps = readonly ProtocolStep[];
+export type ProtocolSchedule = Schedule<ProtocolStep>;
+type Steps = readonly ProtocolStep[];
 
 /** The edits that have many candidates are tried only on schedules up to this length. */
-export const FEW_STEPS = 60;
+const FEW_STEPS = 60;
 
 /** The kind of a step, its members, its type of message, its client and its operation. */
-function groupsOf(one: ProtocolStep): string[] {
+export function groupsOf(one: ProtocolStep): string[] {
   if (!('member' in one)) return [one.step];
   const groups = [one.step, one.member, `${one.step} ${one.member}`];
   if (one.step === 'deliver')
@@ -19,11 +22,25 @@ function groupsOf(one: ProtocolStep): string[] {
   return groups;
 }
 
-/** Returns, for each group of steps, an edit that removes it. */
-export function groupEdits(steps: Steps): ((from: Steps) => Steps)[] {
-  return [...new Set(steps.flatMap(groupsOf))].map(
-    (group) => (from) => from.filter((one) => !groupsOf(one).includes(group)),
-  );
+/** Removes steps of one kind. It goes by their ids, since playing drops other steps too. */
+export function removalOf(mayGo: (step: ProtocolStep) => boolean): Removal<ProtocolStep> {
+  return ({ steps }) => ({
+    numbers: steps.filter(mayGo).map(({ id }) => id!),
+    keep(ids, current) {
+      const kept = new Set(ids);
+      return current.filter((step) => kept.has(step.id!) || !mayGo(step));
+    },
+  });
+}
+
+/** Rounds all waits up to tenths of a second, or else to milliseconds. */
+export function* roundedWaits({ plan, steps }: ProtocolSchedule): Generator<ProtocolSchedule> {
+  for (const unit of [100_000, 1_000]) {
+    const rounded = steps.map((one) =>
+      one.step === 'wait' ? { ...one, micros: Math.ceil(one.micros / unit) * unit } : one,
+    );
+    yield { plan, steps: rounded };
+  }
 }
 
 export function joinWaits(steps: Steps): Steps {
@@ -59,7 +76,7 @@ export function renumbered(steps: Steps): Steps {
 }
 
 /** A later `stall` needs fewer `persisted`, and a wait can join its neighbour. */
-export function* moves(steps: Steps): Generator<Steps> {
+export function* moves({ plan, steps }: ProtocolSchedule): Generator<ProtocolSchedule> {
   for (const [from, step] of steps.entries()) {
     const others = steps.toSpliced(from, 1);
     const places = [...others.keys()].filter((at) => {
@@ -74,29 +91,28 @@ export function* moves(steps: Steps): Generator<Steps> {
     });
     const nearest = [places.findLast((at) => at < from), places.find((at) => at >= from)];
     for (const at of step.step === 'wait' ? nearest : places.reverse()) {
-      if (at !== undefined) yield others.toSpliced(at + 1, 0, step);
+      if (at !== undefined) yield { plan, steps: others.toSpliced(at + 1, 0, step) };
     }
   }
 }
 
 /** Steps often depend on each other, as two rounds of an election do, and go only together. */
-export function* pairsAndRanges(steps: Steps): Generator<Steps> {
+export function* pairsAndRanges({ plan, steps }: ProtocolSchedule): Generator<ProtocolSchedule> {
+  if (steps.length > FEW_STEPS) return;
   for (let first = 0; first < steps.length; first += 1) {
     for (let last = steps.length - 1; last > first; last -= 1) {
-      yield steps.toSpliced(first, last - first + 1);
-      if (last > first + 1) yield steps.toSpliced(last, 1).toSpliced(first, 1);
+      yield { plan, steps: steps.toSpliced(first, last - first + 1) };
+      if (last > first + 1) yield { plan, steps: steps.toSpliced(last, 1).toSpliced(first, 1) };
     }
   }
 }
 
-/**
- * Yields the positions of the members that may stay: the busiest of a smaller size, or nearly so.
- */
+/** Yields smaller clusters that keep the busiest members, or nearly so. */
 export function* smallerClusters(
   protocol: Protocol,
-  size: number,
-  steps: Steps,
-): Generator<{ kept: number[]; steps: Steps }> {
+  { plan: whole, steps }: ProtocolSchedule,
+): Generator<ProtocolSchedule> {
+  const size = whole.members.length;
   const roster = rosterOf(protocol, size);
   const work = roster.members.map(
     (name) => steps.filter((one) => 'member' in one && one.member === name).length,
@@ -111,7 +127,12 @@ export function* smallerClusters(
     for (const gone of subsets(idlest, size - smaller).slice(0, MAX_SUBSETS)) {
       const kept = [...work.keys()].filter((at) => !gone.includes(at));
       const names = new Map(kept.map((at, position) => [roster.members[at]!, members[position]!]));
-      yield { kept, steps: steps.flatMap((step) => renamed(step, names)) };
+      const staying = kept.map((at, position) => ({
+        ...whole.members[at]!,
+        name: `n${position + 1}`,
+      }));
+      const plan = derived({ ...whole, members: staying });
+      yield { plan, steps: steps.flatMap((step) => renamed(step, names)) };
       if (steps.length > FEW_STEPS || gone.length > 2 || smaller > 5 || protocol.roles) continue;
       // The members that stay may also take over the steps of those that go.
       for (const first of members) {
@@ -120,7 +141,7 @@ export function* smallerClusters(
             (at, n) => [roster.members[at]!, n === 0 ? first : second] as const,
           );
           const all = new Map([...names, ...heirs]);
-          yield { kept, steps: steps.flatMap((step) => renamed(step, all)) };
+          yield { plan, steps: steps.flatMap((step) => renamed(step, all)) };
         }
       }
     }

@@ -1,36 +1,39 @@
 /**
- * Stage two of shrinking for a user's protocol: its run is recorded as steps, and steps are removed
- * while the same rule still fails. Removing a step loses a message or delays a member, so this
- * stage needs a protocol that tolerates both.
+ * Describes the steps of a user's protocol to `shrink-steps.ts`. Removing a step loses a message or
+ * delays a member, so the protocol must tolerate both.
  */
 
-import type { RunResult } from '../engine/result.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Invocation } from '../protocol/early-observer.ts';
 import { classesFor } from '../protocol/fault-classes.ts';
 import type { Protocol } from '../protocol/protocol.ts';
-import { formatProtocolStep, hasText } from '../protocol/schedule/step.ts';
+import { formatProtocolStep, hasText, type ProtocolStep } from '../protocol/schedule/step.ts';
 import { ProtocolSystem } from '../protocol/system.ts';
 import { Run } from '../run/run.ts';
-import { derived } from '../scenario/plan-common.ts';
 import { withSchedule } from '../scenario/plan-schedule.ts';
 import { setRunTraps } from '../time/ambient.ts';
 import { isSame } from '../values/compare.ts';
-import { ddmin } from './ddmin.ts';
 import {
-  FEW_STEPS,
-  groupEdits,
+  groupsOf,
   joinWaits,
   moves,
+  type ProtocolSchedule,
   pairsAndRanges,
+  removalOf,
   renumbered,
-  type Steps,
+  roundedWaits,
   smallerClusters,
 } from './protocol-edits.ts';
 import { protocolStepsOf } from './protocol-steps-of-run.ts';
 import { type Failure, isFailure } from './same-failure.ts';
 import type { ShrinkBudget } from './shrink-plan.ts';
-import type { ScheduleShrink } from './shrink-steps.ts';
+import {
+  planEdit,
+  type ScheduleShrink,
+  type StepModel,
+  shrinkSteps,
+  withExactClocks,
+} from './shrink-steps.ts';
 
 /** Returns null if the failure cannot be written as steps. */
 export function shrinkProtocol(
@@ -40,163 +43,75 @@ export function shrinkProtocol(
   budget: ShrinkBudget,
 ): ScheduleShrink | null {
   const classes = classesFor(protocol);
-  if (!classes.has('pause') || !classes.has('drop') || budget.runs < 2) return null;
+  if (!classes.has('pause') || !classes.has('drop')) return null;
   // Setting the traps for each run would cost more than a short run does.
   const removeTraps = setRunTraps(true);
   try {
-    const { search: _, ...idle } = withSchedule(plan, []);
-    const shrink = (keepsHeal: boolean): ScheduleShrink | null => {
-      const recorded = protocolStepsOf(plan, protocol, keepsHeal);
-      if (!recorded.every(hasText)) return null;
-      return new Search(protocol, failure, budget, idle, recorded).shrink();
-    };
-    // First try to list every step of the run's fault-free end, so that those can be shrunk too.
-    // Only if that fails, keep the single step `heal`, which stands for all of them.
-    return shrink(false) ?? shrink(true);
+    return shrinkSteps(modelOf(plan, protocol, failure), budget);
   } finally {
     removeTraps();
   }
 }
 
-class Search {
-  readonly #protocol: Protocol;
-  readonly #failure: Failure;
-  readonly #budget: ShrinkBudget;
-  /** Whether clients choose their operations by the answers to earlier ones. */
-  readonly #clientsLearn: boolean;
-  #plan: Plan;
-  #steps: Steps;
-  #operations: readonly Invocation[] | null = null;
-  /** The recording was the first run. */
-  #runs = 1;
-  #isSpent = false;
-
-  constructor(
-    protocol: Protocol,
-    failure: Failure,
-    budget: ShrinkBudget,
-    plan: Plan,
-    steps: Steps,
-  ) {
-    this.#protocol = protocol;
-    this.#failure = failure;
-    this.#budget = budget;
-    this.#clientsLearn = protocol.workload?.(0).learn !== undefined;
-    this.#plan = plan;
-    this.#steps = steps;
-  }
-
-  shrink(): ScheduleShrink | null {
-    const before = this.#steps.length;
-    if (!this.#take(this.#steps, this.#plan, 0)) return null;
-    for (let length = Infinity; this.#steps.length < length && !this.#isSpent; ) {
-      length = this.#steps.length;
-      for (const edit of groupEdits(this.#steps)) this.#take(edit(this.#steps));
-      this.#fewerMembers();
-      this.#removeSteps(({ step }) => step === 'request');
-      this.#removeSteps(({ step }) => step !== 'wait');
-      this.#removeSteps(({ step }) => step === 'wait');
-      while (this.#takeFirst(moves(this.#steps)));
-      if (this.#steps.length === length && length <= FEW_STEPS)
-        this.#takeFirst(pairsAndRanges(this.#steps));
-    }
-    this.#roundNumbers();
-    this.#simplifyIds();
-    return {
-      plan: this.#best(),
-      before,
-      steps: this.#steps.length,
-      runs: this.#runs,
-      finished: !this.#isSpent,
-    };
-  }
-
-  #best(): Plan {
-    return { ...this.#plan, schedule: this.#steps.map(formatProtocolStep) };
-  }
-
-  #removeSteps(isCandidate: (step: Steps[number]) => boolean): void {
-    ddmin(
-      this.#steps.filter(isCandidate).map(({ id }) => id),
-      (ids) => {
-        if (this.#isSpent) return false;
-        const kept = new Set(ids);
-        const fewer = this.#steps.filter((step) => kept.has(step.id) || !isCandidate(step));
-        // Steps that depended on removed ones are gone already.
-        return fewer.length === this.#steps.length || this.#take(fewer);
-      },
-    );
-  }
-
-  #fewerMembers(): void {
-    const { members } = this.#plan;
-    for (const { kept, steps } of smallerClusters(this.#protocol, members.length, this.#steps)) {
-      const fewer = kept.map((at, position) => ({ ...members[at]!, name: `n${position + 1}` }));
-      if (this.#take(steps, derived({ ...this.#plan, members: fewer }), 0)) return;
-    }
-  }
-
-  #roundNumbers(): void {
-    const members = this.#plan.members.map((one) => ({ ...one, clock: { offset: 0, drift: 0 } }));
-    this.#take(this.#steps, derived({ ...this.#plan, members }), 0);
-    const rounded = (unit: number): Steps =>
-      this.#steps.map((one) =>
-        one.step === 'wait' ? { ...one, micros: Math.ceil(one.micros / unit) * unit } : one,
-      );
-    [100_000, 1_000].some((unit) => this.#take(rounded(unit), this.#plan, 0));
-  }
-
-  /**
-   * Tries to number the operations from 1 and to remove the plan's `date`. Most failures do not
-   * depend on large ids or timestamps, and are easier to read without them.
-   */
-  #simplifyIds(): void {
-    // `#isPossible` looks operations up by their old ids, so turn that check off. It is not needed,
-    // since renumbering leaves the operations themselves unchanged.
-    this.#operations = null;
-    this.#take(renumbered(this.#steps), this.#plan, 0);
-    const { date, ...undated } = this.#plan;
-    if (date !== undefined) this.#take(this.#steps, undated, 0);
-  }
-
-  #takeFirst(candidates: Iterable<Steps>): boolean {
-    for (const steps of candidates) if (this.#isSpent || this.#take(steps)) return !this.#isSpent;
-    return false;
-  }
-
-  /** Accepts a candidate that fails in the same way, with at least `gain` steps fewer. */
-  #take(steps: Steps, plan = this.#plan, gain = 1): boolean {
-    this.#isSpent ||= this.#runs >= this.#budget.runs || this.#budget.stop?.() === true;
-    if (this.#isSpent) return false;
-    this.#runs += 1;
-    this.#budget.onRun?.();
-    const { result, system } = this.#play({ ...plan, schedule: [] }, steps);
-    if (!isFailure(this.#failure, result)) return false;
-    const performed = joinWaits(system.player!.performed);
-    const { operations } = system.clients;
-    if (performed.length > this.#steps.length - gain || !this.#isPossible(operations)) return false;
-
-    this.#plan = plan;
-    this.#steps = performed;
-    this.#operations ??= operations;
-    this.#budget.onBest?.(this.#best(), result.events);
-    return true;
-  }
-
-  #play(plan: Plan, steps: Steps): { result: RunResult; system: ProtocolSystem } {
-    const system = new ProtocolSystem(plan, this.#protocol, {}, steps);
-    return { result: new Run(plan, { own: this.#protocol }, () => system).toEnd(), system };
-  }
+function modelOf(given: Plan, protocol: Protocol, failure: Failure): StepModel<ProtocolStep> {
+  const clientsLearn = protocol.workload?.(0).learn !== undefined;
+  /** The `lastAnswers` of the first schedule that failed. */
+  let recorded: ReadonlyMap<number, unknown> | undefined;
 
   /**
    * A client that releases a lock must first have got it. So each operation of a client that learns
-   * needs the last answer that preceded it in the recorded run.
+   * from answers needs the last answer that preceded it in the recorded run.
    */
-  #isPossible(operations: readonly Invocation[]): boolean {
-    const recorded = this.#operations;
-    if (!this.#clientsLearn || recorded === null) return true;
-    const before = lastAnswers(recorded);
-    return [...lastAnswers(operations)].every(([id, answer]) => isSame(answer, before.get(id)));
+  const isPossible = (operations: readonly Invocation[]): boolean => {
+    const answers = lastAnswers(operations);
+    const expected = recorded ?? answers;
+    recorded = expected;
+    return [...answers].every(([id, answer]) => isSame(answer, expected.get(id)));
+  };
+
+  return {
+    starts: startsOf(given, protocol),
+    format: formatProtocolStep,
+    play({ plan, steps }) {
+      const system = new ProtocolSystem(plan, protocol, {}, steps);
+      const result = new Run(plan, { own: protocol }, () => system).toEnd();
+      if (!isFailure(failure, result)) return null;
+      if (clientsLearn && !isPossible(system.clients.operations)) return null;
+      return { steps: joinWaits(system.player!.performed), events: result.events };
+    },
+    groupsOf,
+    smallerClusters: (schedule) => smallerClusters(protocol, schedule),
+    removals: [
+      removalOf(({ step }) => step === 'request'),
+      removalOf(({ step }) => step !== 'wait'),
+      removalOf(({ step }) => step === 'wait'),
+    ],
+    moves,
+    whenStuck: [pairsAndRanges],
+    // Most failures do not depend on odd times, large ids or the date.
+    tidyings: [
+      planEdit(withExactClocks),
+      roundedWaits,
+      ({ plan, steps }) => {
+        // `isPossible` would look operations up by their old ids. It has nothing to check here,
+        // since renumbering leaves the operations themselves unchanged.
+        recorded = undefined;
+        return [{ plan, steps: renumbered(steps) }];
+      },
+      planEdit(({ date: _, ...undated }) => undated),
+    ],
+  };
+}
+
+/**
+ * First lists every step of the run's fault-free end, so that those can be shrunk too. Only if that
+ * does not fail, keeps the single step `heal`, which stands for all of them.
+ */
+function* startsOf(given: Plan, protocol: Protocol): Generator<ProtocolSchedule> {
+  const { search: _, ...plan } = withSchedule(given, []);
+  for (const keepsHeal of [false, true]) {
+    const steps = protocolStepsOf(given, protocol, keepsHeal);
+    if (steps.every(hasText)) yield { plan, steps };
   }
 }
 

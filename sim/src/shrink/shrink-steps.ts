@@ -1,227 +1,133 @@
 /**
- * Stage two of shrinking: the schedule. The run is recorded as steps without time. If they still
- * break the same rule, heartbeats, retries and waiting are no longer needed, and delta debugging
- * removes steps until each one is necessary.
+ * Stage two of shrinking: the schedule. The run is recorded as steps. If they still break the same
+ * rule, steps and members are removed until each one is necessary.
  *
- * Failures that depend on time (liveness, leases) or on events without a step cannot be recorded
- * this way; then the plan is the result.
+ * Raft and users' protocols have different kinds of steps. `shrink-raft.ts` and
+ * `shrink-protocol.ts` each describe theirs to this search as a `StepModel`.
  */
 
 import type { Plan } from '../plan/plan.ts';
-import { CALM_RAFT, CALM_SNAPSHOT } from '../scenario/defaults.ts';
 import { derived } from '../scenario/plan-common.ts';
-import { withSchedule } from '../scenario/plan-schedule.ts';
-import { parseStep } from '../steps/parse.ts';
-import { formatStep, type ScheduleStep } from '../steps/step.ts';
 import { ddmin } from './ddmin.ts';
-import { isExpressible, seedEdits, withoutMember } from './edits.ts';
-import type { SameFailure } from './same-failure.ts';
-import { onlySteps, sendsOf } from './sends.ts';
 import type { ShrinkBudget } from './shrink-plan.ts';
-import { type RecordedSchedule, recordSchedule } from './steps-of-run.ts';
+
+export interface Schedule<Step> {
+  /** The members and settings with which the steps are played. */
+  readonly plan: Plan;
+  readonly steps: readonly Step[];
+}
+
+/** Returns variants of a schedule. The search takes the first that still fails. */
+export type ScheduleEdit<Step> = (schedule: Schedule<Step>) => Iterable<Schedule<Step>>;
+
+/** Prepares delta debugging: numbers the steps that may go, and says how to keep only some. */
+export type Removal<Step> = (schedule: Schedule<Step>) => {
+  readonly numbers: readonly number[];
+  /** `current` lacks the steps that were removed since the preparation. */
+  keep(numbers: readonly number[], current: readonly Step[]): readonly Step[];
+};
+
+export interface StepModel<Step> {
+  /** Ways to write the run as a schedule. The first that fails is shrunk. */
+  readonly starts: Iterable<Schedule<Step>>;
+  format(step: Step): string;
+  /** Returns null unless the schedule fails in the same way. May leave out steps without effect. */
+  play(schedule: Schedule<Step>): { steps: readonly Step[]; events: number } | null;
+  /** Names the groups with which a step may be removed, such as its member or its client. */
+  groupsOf(step: Step): readonly string[];
+  readonly smallerClusters: ScheduleEdit<Step>;
+  readonly removals: readonly Removal<Step>[];
+  /** Reorders steps so that some are no longer needed. Tried after the removals. */
+  readonly moves?: ScheduleEdit<Step>;
+  /** Tried once nothing more can be removed. If one of them succeeds, removing begins again. */
+  readonly whenStuck: readonly ScheduleEdit<Step>[];
+  /** Tried at the end. They make the schedule easier to read, and need not make it shorter. */
+  readonly tidyings?: readonly ScheduleEdit<Step>[];
+}
 
 export interface ScheduleShrink {
   /** The shrunk plan, with its schedule. */
   readonly plan: Plan;
-  /** The number of steps before and after. */
-  readonly before: number;
-  readonly steps: number;
+  /** How many candidates were played. */
   readonly runs: number;
-  /** True if no single step can be removed. */
+  /** False if the budget ended the search. */
   readonly finished: boolean;
 }
 
-/** Shrinks a plan to a schedule. Returns null if its steps alone do not fail. */
-export function shrinkSchedule(
-  plan: Plan,
-  sameFailure: SameFailure,
+/** Returns null if the steps of the run do not fail as the run did. */
+export function shrinkSteps<Step>(
+  model: StepModel<Step>,
   budget: ShrinkBudget,
 ): ScheduleShrink | null {
-  const recorded = recordSchedule(plan);
-  let best = withSchedule(plan, []);
-  let steps: readonly ScheduleStep[] = [];
+  let best!: Schedule<Step>;
   let runs = 0;
   let isSpent = false;
 
-  const take = (edited: Plan, fewer: readonly ScheduleStep[]): boolean => {
+  const bestPlan = (): Plan => ({ ...best.plan, schedule: best.steps.map(model.format) });
+
+  /** Makes the candidate the best schedule if it fails in the same way within `maxSteps`. */
+  const take = (candidate: Schedule<Step>, maxSteps: number): boolean => {
     isSpent ||= runs >= budget.runs || budget.stop?.() === true;
     if (isSpent) return false;
-    const candidate = derived(edited);
-    if (!isExpressible(candidate)) return false;
     runs += 1;
     budget.onRun?.();
-    const scheduled = withSteps(candidate, fewer);
-    const failingRun = sameFailure(scheduled, Infinity);
-    if (failingRun === null) return false;
-    budget.onBest?.(scheduled, failingRun.events);
-    best = candidate;
-    steps = fewer;
+    const played = model.play(candidate);
+    if (played === null || played.steps.length > maxSteps) return false;
+    best = { plan: candidate.plan, steps: played.steps };
+    budget.onBest?.(bestPlan(), played.events);
     return true;
   };
 
-  /** Tries both ways to remove steps: with and without renumbering later messages. */
-  const minimize = (): void => {
-    for (let before = Infinity; steps.length < before && !isSpent; ) {
-      before = steps.length;
-      ddmin(steps, (some) => take(best, some));
-      const all = steps;
-      isSpent ||= runs >= budget.runs;
+  /** A candidate is progress if it has fewer steps, or a simpler plan and no more steps. */
+  const takeSmaller = (candidate: Schedule<Step>): boolean =>
+    take(candidate, best.steps.length - (candidate.plan === best.plan ? 1 : 0));
+
+  const takeFirst = (candidates: Iterable<Schedule<Step>>, accept = takeSmaller): boolean => {
+    for (const candidate of candidates) {
+      if (accept(candidate)) return true;
+      if (isSpent) break;
+    }
+    return false;
+  };
+
+  /** Nothing is played if the steps to remove are gone already, with steps that they needed. */
+  const keepOnly = (steps: readonly Step[]): boolean =>
+    steps.length === best.steps.length || takeSmaller({ ...best, steps });
+
+  const removeSteps = (): void => {
+    for (const group of new Set(best.steps.flatMap(model.groupsOf)))
+      keepOnly(best.steps.filter((step) => !model.groupsOf(step).includes(group)));
+    while (takeFirst(model.smallerClusters(best)));
+    for (const removal of model.removals) {
       if (isSpent) return;
-      const sends = sendsOf(best, all);
-      runs += 1;
-      budget.onRun?.();
-      // Renumbering thousands of steps for each attempt takes minutes, so skip it once the budget
-      // is spent.
-      const fails = (positions: readonly number[]): boolean =>
-        !isSpent && take(best, onlySteps(all, positions, sends));
-      ddmin([...all.keys()], fails);
+      const { numbers, keep } = removal(best);
+      // Building candidates of thousands of steps takes minutes, so stop once the budget is spent.
+      ddmin(numbers, (some) => !isSpent && keepOnly(keep(some, best.steps)));
     }
+    while (takeFirst(model.moves?.(best) ?? []));
   };
 
-  /** Tries to remove the members at these positions, given in descending order. */
-  const removeMembers = (positions: readonly number[]): boolean => {
-    let fewer: Plan | null = best;
-    let left = steps;
-    for (const position of positions) {
-      fewer = fewer === null ? null : withoutMember(fewer, position);
-      left = stepsWithout(left, position + 1);
-    }
-    return fewer !== null && left.length > 0 && take(fewer, left);
-  };
-
-  /**
-   * Smaller clusters have smaller quorums, so two members can often be removed together where one
-   * cannot.
-   */
-  const fewerMembers = (): boolean => {
-    let changed = false;
-    for (let position = best.members.length - 1; position >= 0; position -= 1) {
-      for (let other = position; other >= 0 && position < best.members.length; other -= 1) {
-        if (removeMembers(other === position ? [position] : [position, other])) {
-          changed = true;
-          break;
-        }
-      }
-    }
-    return changed;
-  };
-
-  const resetSettings = (): boolean => {
-    let changed = false;
-    for (const apply of SETTING_RESETS) {
-      const calm = apply(best);
-      if (JSON.stringify(calm) !== JSON.stringify(best) && take(calm, steps)) changed = true;
-    }
-    return changed;
-  };
-
-  if (!startsOf(plan, recorded).some(([start, all]) => take(start, all))) return null;
-  for (const without of stepGroups(steps, best)) {
-    const fewer = steps.filter((step) => !without(step));
-    if (fewer.length < steps.length) take(best, fewer);
+  if (budget.runs < 1 || !takeFirst(model.starts, (start) => take(start, Infinity))) return null;
+  for (let before: Schedule<Step> | undefined; best !== before && !isSpent; ) {
+    before = best;
+    removeSteps();
+    if (best === before) for (const edit of model.whenStuck) takeFirst(edit(best));
   }
-
-  fewerMembers();
-  minimize();
-  // Each of these may make more steps removable, and fewer steps may free more members and knobs.
-  for (let again = true; again && !isSpent; ) {
-    again = fewerMembers();
-    again = resetSettings() || again;
-    if (again) minimize();
-  }
-  const before = recorded.steps.length;
-  return { plan: withSteps(best, steps), before, steps: steps.length, runs, finished: !isSpent };
+  for (const edit of model.tidyings ?? [])
+    takeFirst(edit(best), (tidy) => take(tidy, best.steps.length));
+  return { plan: bestPlan(), runs, finished: !isSpent };
 }
 
-/**
- * Returns candidates that may fail as the run did; the first that does is shrunk. A flipped bit is
- * random, and disks hold slightly different bytes without time, so several seeds are tried for real
- * bytes.
- */
-function startsOf(
-  plan: Plan,
-  { steps, timed }: RecordedSchedule,
-): (readonly [Plan, readonly ScheduleStep[]])[] {
-  const timeless = withSchedule(plan, []);
-  const plain = [steps, keeping(steps), timed, keeping(timed)];
-  const starts = plain.map((all) => [timeless, all] as const);
-  if (!plan.bytes) return starts;
-  const whole = { ...timeless, bytes: true };
-  const others = seedEdits(whole, 0, DISK_SEEDS).flatMap(({ apply }) => apply(whole) ?? []);
-  const torn = [keeping(steps), tearing(steps), keeping(timed), tearing(timed)];
-  return [
-    ...starts,
-    ...[whole, ...others].flatMap((other) => torn.map((all) => [other, all] as const)),
-  ];
-}
-const DISK_SEEDS = 20;
-
-/**
- * Settings that a schedule may not need. PreVote goes last, together with its messages, which are
- * steps too.
- */
-const SETTING_RESETS: readonly ((plan: Plan) => Plan)[] = [
-  (plan) => ({
-    ...plan,
-    members: plan.members.map((member) => ({ ...member, clock: { offset: 0, drift: 0 } })),
-  }),
-  (plan) => ({ ...plan, snapshot: CALM_SNAPSHOT }),
-  (plan) => ({ ...plan, raft: { ...CALM_RAFT, preVote: plan.raft.preVote } }),
-  ...Object.entries(CALM_RAFT).map(
-    ([key, value]) =>
-      (plan: Plan): Plan =>
-        key === 'preVote' ? plan : { ...plan, raft: { ...plan.raft, [key]: value } },
-  ),
-  (plan) => ({ ...plan, raft: { ...plan.raft, preVote: false } }),
-];
-
-/** Removes the steps of a member. Members after it move down by one. */
-function stepsWithout(steps: readonly ScheduleStep[], gone: number): readonly ScheduleStep[] {
-  const left: ScheduleStep[] = [];
-  for (const step of steps) {
-    const text = formatStep(step);
-    if (new RegExp(`\\bn${gone}\\b`).test(text)) continue;
-    const renamed = text.replaceAll(/\bn([1-9][0-9]*)\b/g, (name, number) =>
-      Number(number) > gone ? `n${Number(number) - 1}` : name,
-    );
-    const parsed = parseStep(renamed);
-    if (parsed !== null) left.push(parsed);
-  }
-  return left;
+/** Creates an edit of the plan alone. It has no candidate if the plan would stay the same. */
+export function planEdit<Step>(change: (plan: Plan) => Plan): ScheduleEdit<Step> {
+  return ({ plan, steps }) => {
+    const changed = change(plan);
+    const isSame = JSON.stringify(changed) === JSON.stringify(plan);
+    return isSame ? [] : [{ plan: derived(changed), steps }];
+  };
 }
 
-const withSteps = (plan: Plan, steps: readonly ScheduleStep[]): Plan => ({
+export const withExactClocks = (plan: Plan): Plan => ({
   ...plan,
-  schedule: steps.map(formatStep),
+  members: plan.members.map((member) => ({ ...member, clock: { offset: 0, drift: 0 } })),
 });
-
-/** Makes every crash keep a pending write. The recording does not say whether it did. */
-function keeping(steps: readonly ScheduleStep[]): readonly ScheduleStep[] {
-  return steps.map((step) => (step.step === 'crash' ? { ...step, kept: 1 } : step));
-}
-
-/** Makes every crash tear the pending writes. */
-function tearing(steps: readonly ScheduleStep[]): readonly ScheduleStep[] {
-  return steps.map((step) =>
-    step.step === 'crash' ? { step: 'tear', member: step.member } : step,
-  );
-}
-
-/** Steps that can be removed as a group: clocks, one member, one client. */
-function stepGroups(
-  steps: readonly ScheduleStep[],
-  plan: Plan,
-): ((step: ScheduleStep) => boolean)[] {
-  const clients = new Set(steps.flatMap((step) => ('client' in step ? [step.client] : [])));
-  return [
-    (step) => step.step === 'clock',
-    ...plan.members.map(
-      ({ name }) =>
-        (step: ScheduleStep) =>
-          'ordinal' in step ? step.from === name || step.to === name : step.member === name,
-    ),
-    ...[...clients].map(
-      (client) => (step: ScheduleStep) => 'client' in step && step.client === client,
-    ),
-  ];
-}

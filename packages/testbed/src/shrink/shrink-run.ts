@@ -213,9 +213,9 @@ function smallestInTime(
   if (protocol !== null && plan.schedule !== undefined) {
     const { events } = run(plan, { own });
     const onBest = (best: Plan): void => onPlan(best, events);
-    const steps = shrinkProtocol(startOf(plan), protocol, failure, { ...budget, onBest });
-    if (steps !== null)
-      return { plan: steps.plan, planEvents: events, runs: steps.runs, finished: steps.finished };
+    const left = { ...budget, runs: budget.runs - 1, onBest };
+    const steps = shrinkProtocol(startOf(plan), protocol, failure, left);
+    if (steps !== null) return { ...steps, planEvents: events, runs: 1 + steps.runs };
   }
   const mayHaveSteps =
     protocol !== null || (failure.verdict !== 'liveness' && !isUnschedulable(plan));
