@@ -1,6 +1,6 @@
 # A rolling upgrade with rollbacks: every restart brings another version, with faults in between.
 name: upgraded one by one
-story: Members restart with the newer or the older version. No lease may rely on an older one. Once all run the newer version the feature level rises, and a member that is then rolled back stops and says why.
+story: Members restart with the newer or the older version. Once all run the newer version the feature level rises, and a member that is then rolled back stops and says why.
 cluster:
   voters: 3
   learners: 1

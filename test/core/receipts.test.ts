@@ -6,14 +6,11 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { forPeerVersion } from '#wire';
 import { append, only, Subject, snapshotAt } from './subject.ts';
 
 const RATE = 100;
 const arriving = (subject, from = 2, rate = RATE) => subject.step({ type: 'Arriving', from, rate });
 const receipt = (subject, rest = {}) => subject.hear({ type: 'Receipt', rate: RATE, ...rest });
-const oldReceipt = (subject) =>
-  subject.hear(forPeerVersion({ type: 'Receipt', from: 2, term: subject.raft.currentTerm }, 2));
 
 function follower(config = {}) {
   const subject = new Subject({
@@ -130,7 +127,6 @@ describe('a leader', () => {
   it.each([
     ['receipts', 'leader', receipt],
     ["a follower's bytes", 'leader', arriving],
-    ['the receipts of version 2', 'leader', oldReceipt],
     ['receipts of an older term', 'follower', (subject) => receipt(subject, { term: 0 })],
     ['receipts of a stranger', 'follower', (subject) => receipt(subject, { from: 9 })],
   ])('that gets only %s ends as a %s', (_, role, signOfLife) => {
@@ -139,10 +135,7 @@ describe('a leader', () => {
     expect(subject.raft.role).toBe(role);
   });
 
-  it.each([
-    ['receipts', receipt],
-    ['the receipts of version 2', oldReceipt],
-  ])('does not commit entries or serve reads on the strength of %s', (_, receipt) => {
+  it('does not commit entries or serve reads on the strength of receipts', () => {
     const subject = leader({ leaseReads: true });
     const { commitIndex } = subject.raft;
     subject.propose(1);
@@ -165,6 +158,7 @@ describe('a leader', () => {
       rejectedIndex: 5,
       conflictIndex: 0,
       conflictTerm: 0,
+      promise: 0,
     };
     const sent = subject.hear({ type: 'AppendEntriesReply', ...refusal, round: 0, lastIndex: 0 });
     expect(only(sent, 'InstallSnapshot')).toHaveLength(1);
@@ -191,6 +185,7 @@ describe('a leader', () => {
         conflictTerm: 0,
         round,
         lastIndex: 1,
+        promise: 0,
       });
     const receiversOf = (seen) => only(seen, 'AppendEntries').map(({ to }) => to);
     const read = (id) => {

@@ -16,9 +16,8 @@ import {
   FRAME_KIND,
   FrameDecoder,
   type Handshake,
-  NEWEST_PEER_VERSION,
+  PEER_VERSION,
   readHandshakeFrame,
-  readPeerFrame,
   readRefusalFrame,
 } from '#wire';
 import { NodeCluster, type Overrides, untilBound } from '../tools/members.ts';
@@ -57,7 +56,7 @@ function dial(node: RunningNode): Raw {
 }
 
 const handshake: Handshake = {
-  version: 1,
+  version: PEER_VERSION,
   clusterId: 'test',
   id: 9,
   incarnation: 'ab'.repeat(16),
@@ -251,17 +250,14 @@ describe('admission', () => {
   });
 });
 
-/**
- * A scripted peer port. It speaks the given versions, and records each handshake and what follows.
- */
+/** A scripted peer port, which records the version of each handshake. */
 class ListeningPeer {
-  versions: readonly number[] = [1];
+  version = PEER_VERSION;
   /** Handshakes are answered once this has happened. */
   answers: Promise<void> = Promise.resolve();
   /** Ends each connection as soon as it is open. */
   hangsUp = false;
   readonly dialled: number[] = [];
-  readonly heard: string[] = [];
   readonly #server = createServer((socket) => this.#accept(socket));
 
   async listen(): Promise<string> {
@@ -276,21 +272,17 @@ class ListeningPeer {
 
   #accept(socket: Socket): void {
     const decoder = new FrameDecoder();
-    let version = 0;
+    let isIntroduced = false;
     socket.on('error', () => {});
     socket.on('data', (chunk: Uint8Array) => {
       for (const frame of decoder.push(chunk).frames) {
-        if (version > 0) {
-          const read = readPeerFrame(frame, version);
-          this.heard.push(read.ok ? read.message.type : read.reason);
-          continue;
-        }
+        if (isIntroduced) continue;
         const read = readHandshakeFrame(frame);
         if (!read.ok) throw new Error(read.reason);
         this.dialled.push(read.message.version);
-        if (this.versions.includes(read.message.version)) {
-          version = read.message.version;
-          const answer = encodeHandshake({ ...handshake, version });
+        if (read.message.version === this.version) {
+          isIntroduced = true;
+          const answer = encodeHandshake(handshake);
           void this.answers.then(() => (this.hangsUp ? socket.end(answer) : socket.write(answer)));
         } else
           socket.end(encodeRefusal({ code: 'VERSION', sentence: 'run versions that overlap' }));
@@ -299,24 +291,25 @@ class ListeningPeer {
   }
 }
 
-test('peers use the newest common protocol version, and a newer one after an upgrade', async () => {
+test('a member of an older protocol is refused with the remedy, whichever of the two dials', async () => {
   cluster = await NodeCluster.start(1);
   const node = await cluster.leader();
-  const peer = new ListeningPeer();
-  const address = await peer.listen();
-  const first = dial(node);
-  first.send(encodeHandshake({ ...handshake, address }));
-  await cluster.event('PeerConnected', ({ id }) => id === 9);
-  expect(peer.dialled).toEqual([4, 3, 2, 1]);
-  expect(cluster.events.filter(({ type }) => type === 'PeerRefused')).toEqual([]);
-  expect(peer.heard).not.toContain('About');
+  const remedy = expect.stringMatching(/0\.8\.0 or earlier.*Run 0\.9\.0 on every member/);
+  const old = dial(node);
+  old.send(encodeHandshake({ ...handshake, version: 3 }));
+  expect(readRefusalFrame((await old.next())!)).toEqual({
+    ok: true,
+    message: { code: 'VERSION', sentence: remedy },
+  });
 
-  peer.versions = [1, 2];
-  const second = dial(node);
-  second.send(encodeHandshake({ ...handshake, address, version: 2 }));
-  await cluster.until('it says what it is', async () => peer.heard.includes('About'));
-  expect(peer.dialled).toEqual([4, 3, 2, 1, 2]);
-  expect(peer.heard.at(-1)).toBe('About');
+  const peer = new ListeningPeer();
+  peer.version = 3;
+  await record(node, await peer.listen());
+  await cluster.until('it was dialled again', () => peer.dialled.length >= 2);
+  expect(new Set(peer.dialled)).toEqual(new Set([PEER_VERSION]));
+  expect(node.status().problems).toContainEqual(
+    expect.objectContaining({ code: 'PEER_REFUSED', sentence: remedy }),
+  );
   peer.close();
 });
 
@@ -334,7 +327,6 @@ test('a peer that closes each connection at once is redialled with increasing ba
   cluster = await NodeCluster.start(1);
   const node = await cluster.leader();
   const peer = new ListeningPeer();
-  peer.versions = [NEWEST_PEER_VERSION];
   peer.hangsUp = true;
   const began = performance.now();
   await record(node, await peer.listen());
@@ -348,16 +340,20 @@ test('a member that reconnects while its new address is being dialled still has 
   const node = await cluster.leader();
   await record(node, '127.0.0.1:1');
   const peer = new ListeningPeer();
-  peer.versions = [NEWEST_PEER_VERSION];
   const address = await peer.listen();
   let answer = (): void => {};
   peer.answers = new Promise((resolve) => {
     answer = resolve;
   });
+  const facts = { level: 5, version: '', name: '', peerAddress: address, clientAddress: '' };
+  const introduction = [
+    encodeHandshake({ ...handshake, address }),
+    encodePeer({ type: 'About', from: 9, to: 1, term: 0, process: '01'.repeat(16), ...facts }),
+  ];
   const first = dial(node);
-  first.send(encodeHandshake({ ...handshake, address }));
+  first.send(...introduction);
   await cluster.until('it is dialled there', () => peer.dialled.length === 1);
-  dial(node).send(encodeHandshake({ ...handshake, address }));
+  dial(node).send(...introduction);
   // Its second connection has taken the place of the first.
   await first.closed();
   answer();
@@ -412,7 +408,7 @@ describe('bad connections', () => {
     const connected = async (process: string): Promise<Raw> => {
       const raw = dial(node);
       raw.send(
-        encodeHandshake({ ...handshake, version: NEWEST_PEER_VERSION }),
+        encodeHandshake(handshake),
         encodePeer({ type: 'About', from: 9, to: 1, term: 0, process, ...facts }),
       );
       await raw.next();

@@ -378,16 +378,6 @@ describe('the comparison of states', () => {
     expect(outcome(() => new Changed())).toEqual([null, [false]]);
     expect(outcome(() => Object.assign(new Sum(), { digestVersion: 2 }))).toEqual([null, []]);
   });
-
-  test('sends nothing to a member of an earlier version', () => {
-    const { cluster, restart } = clusterOf({ all: () => new KvMachine() });
-    cluster.member(3).build = 2;
-    restart(3);
-    const receivers = new Set();
-    cluster.passes = ({ type, to }) => Boolean(type !== 'StateDigest' || receivers.add(to));
-    cluster.run(12_000);
-    expect([...receivers].sort()).toEqual([1, 2]);
-  });
 });
 
 test('all members skip an entry that throws, and its repetition, and never meet it again', () => {

@@ -87,7 +87,7 @@ test.each([
   expect(write(cluster, id, put('', 'k0', 1)).type).toBe('Ok');
 });
 
-test('the leader refuses writes forwarded by a follower that knows no limit, such as one of 0.2.0', () => {
+test('the leader refuses writes forwarded by a follower that has not heard of the limit', () => {
   const cluster = clusterWith({ bytes: 4000 });
   cluster.passes = ({ type, to }) => type !== 'About' || to !== 2;
   cluster.crash(2);

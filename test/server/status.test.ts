@@ -10,6 +10,7 @@ import { statusText } from '../../packages/seedraft/src/cli/commands/debug-node.
 import {
   type Answer,
   advice,
+  ask,
   combineAnswers,
   isWell,
   levelLine,
@@ -42,7 +43,15 @@ function status(id: number, members: readonly Member[], more: Partial<MemberStat
     firstIndex: 1,
   };
   const plain = { clusterId: 'c', id, name: `n${id}`, damaged: null, founding: null };
-  return { ...plain, ...raft, appliedIndex: 9, configuration, ...more } as unknown as MemberStatus;
+  const calm = { level: 5, highestLevel: 5, heldBack: null, paused: [], problems: [] };
+  return {
+    ...plain,
+    ...calm,
+    ...raft,
+    appliedIndex: 9,
+    configuration,
+    ...more,
+  } as unknown as MemberStatus;
 }
 
 const refused = (address: string): Answer => {
@@ -127,8 +136,7 @@ test('a healthy cluster gets no advice', () => {
 test('the feature level is shown with what keeps it from rising', () => {
   const reported = (facts: Partial<MemberStatus>) =>
     levelLine(combineAnswers([answers(status(1, three, { role: 'leader', ...facts }))]));
-  const heldBack = 'n3 still runs 0.1.0';
-  expect(reported({})).toBeNull();
+  const heldBack = 'n3 still runs 0.9.0';
   expect(reported({ level: 1, highestLevel: 2, heldBack })).toMatch(
     /level 1; 2 is not possible yet: n3 still/,
   );
@@ -141,6 +149,14 @@ test('the feature level is shown with what keeps it from rising', () => {
 test('without a leader, the feature level names the member that reported it', () => {
   const view = combineAnswers([answers(status(2, three, { level: 1, highestLevel: 2 }))]);
   expect(levelLine(view)).toBe('feature level 1 (member 2 supports 2); raising it is optional');
+});
+
+test('a member that is too old counts as silent, and the remedy is named', async () => {
+  const old = { status: async () => status(1, three, { version: '0.8.0' }) };
+  expect(await ask(old, 'h:11', 1000)).toMatchObject({
+    status: null,
+    why: expect.stringMatching(/runs seedraft 0.8.0.*Run 0.9.0 on every member/),
+  });
 });
 
 test('a leader of an older term is not shown as leader', () => {
@@ -229,6 +245,7 @@ test('with tables, calls are summed over the members, which may differ in versio
           version: 1,
           dryRun: null,
           tables: [],
+          differences: { lackedIndexes: [], editedIndexes: [], lackedTables: [], lackedFields: [] },
           handlers: [handler],
           builtIn: { keys: 1200, keyBytes: 300_000 },
         };

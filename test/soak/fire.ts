@@ -16,6 +16,7 @@ import {
   type Handshake,
   HEADER_BYTES,
   NONCE_BYTES,
+  PEER_VERSION,
   proofInput,
   readClientFrame,
   readRefusalFrame,
@@ -191,7 +192,7 @@ function keyOf({ secret, clusterId }: Target): Uint8Array {
 /** Introduces a new, unknown member each time. */
 function introduction({ clusterId }: Target): Handshake {
   return {
-    version: WIRE_VERSION,
+    version: PEER_VERSION,
     clusterId,
     id: 1_000_000 + randomBytes(4).readUInt32BE(),
     incarnation: randomBytes(16).toString('hex'),

@@ -130,9 +130,9 @@ describe('the vectors in packages/wire/PROTOCOL.md', () => {
     }
   };
 
-  const peer = (value: MemberMessage, bytes: Uint8Array, version: number) => ({
-    encoded: encodePeer(value, version),
-    read: decodePeer(bytes, bytes.length, version),
+  const peer = (value: MemberMessage, bytes: Uint8Array) => ({
+    encoded: encodePeer(value),
+    read: decodePeer(bytes, bytes.length),
   });
 
   test('the proofs are the HMAC-SHA-256 that the manual specifies', () => {
@@ -161,7 +161,7 @@ describe('the vectors in packages/wire/PROTOCOL.md', () => {
     const value = JSON.parse(json, revive);
     const bytes = Uint8Array.from(Buffer.from(hex, 'hex'));
     const { encoded, read } = name.startsWith('peer')
-      ? peer(value as MemberMessage, bytes, name.endsWith('version 1') ? 1 : 2)
+      ? peer(value as MemberMessage, bytes)
       : name.startsWith('members')
         ? introduction(name, value, bytes)
         : { encoded: encodeClient(value as ClientFrame), read: readClientFrame(opened(bytes)) };

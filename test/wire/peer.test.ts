@@ -17,8 +17,6 @@ import {
   encodePeer,
   FRAME_KIND,
   type Frame,
-  forPeerVersion,
-  MAX_PAYLOAD_BYTES,
   PEER_TYPES,
   PeerEncoder,
   proofInput,
@@ -40,47 +38,6 @@ describe('peer messages', () => {
       { numRuns: 1500 },
     );
     expect([...seen].sort()).toEqual([...PEER_TYPES].sort());
-  });
-
-  test.each([2, 3])('peer protocol version %i encodes what it has identically', (version) => {
-    fc.assert(
-      fc.property(peerMessage, (message) => {
-        const bytes = encodePeer(message);
-        const hasType =
-          message.type !== 'FetchSnapshot' && (message.type !== 'Receipt' || version > 2);
-        const isKnown = hasType && message.check === undefined;
-        expect(decodePeer(bytes, MAX_PAYLOAD_BYTES, version).ok).toBe(isKnown);
-        if (isKnown) expect(encodePeer(message, version)).toEqual(bytes);
-        if (!hasType) expect(() => encodePeer(message, version)).toThrow(InvariantError);
-
-        // The digest of corrupt rows must not outvote an older member.
-        const older = forPeerVersion(message, version);
-        expect(older === null).toBe(message.type === 'FetchSnapshot' || message.check === 'failed');
-        if (older)
-          expect(decodePeer(encodePeer(older, version), MAX_PAYLOAD_BYTES, version).ok).toBe(true);
-      }),
-      { numRuns: 300 },
-    );
-  });
-
-  test('version 1 is the same, except that it has no promise, no loss and no About', () => {
-    fc.assert(
-      fc.property(peerMessage, (message) => {
-        if (['About', 'StateDigest', 'Receipt', 'FetchSnapshot'].includes(message.type)) {
-          expect(() => encodePeer(message, 1)).toThrow(InvariantError);
-          expect(decodePeer(encodePeer(message), MAX_PAYLOAD_BYTES, 1)).toMatchObject({
-            ok: false,
-          });
-          return;
-        }
-        const { repairUntil: _, ...known } = message;
-        const old = message.type === 'AppendEntriesReply' ? { ...known, promise: 0 } : known;
-        const bytes = encodePeer(message, 1);
-        expect(decodePeer(bytes, MAX_PAYLOAD_BYTES, 1)).toEqual({ ok: true, message: old });
-        expect(decodePeer(bytes).ok).toBe(message.type !== 'AppendEntriesReply');
-      }),
-      { numRuns: 500 },
-    );
   });
 
   test('About may end with a limit', () => {

@@ -31,7 +31,7 @@ export function reasonOf(
   if (reply.type === 'Unknown') return UNKNOWN;
 
   const { code } = reply;
-  const obstacle = founding ?? problems?.find((problem) => problem.code === 'DISK_FULL')?.sentence;
+  const obstacle = founding ?? problems.find((problem) => problem.code === 'DISK_FULL')?.sentence;
   if (obstacle && LEADERLESS.has(code)) {
     const capitalized = `${obstacle[0]!.toUpperCase()}${obstacle.slice(1)}`;
     return {

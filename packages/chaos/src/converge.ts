@@ -99,7 +99,7 @@ function checkStates(cluster: ChaosCluster, isBusy: boolean): Convergence {
 function divergence(statuses: readonly MemberStatus[]): string | null {
   const byIndex = new Map<number, MemberStatus>();
   for (const status of statuses) {
-    const reported = status.problems?.find(({ code }) => code === 'STATE_DIVERGED');
+    const reported = status.problems.find(({ code }) => code === 'STATE_DIVERGED');
     if (reported !== undefined)
       return `${status.name} reports STATE_DIVERGED: ${reported.sentence}`;
     if (status.stateDigest === '') continue;

@@ -10,7 +10,7 @@ import type { MemberStatus } from '#wire';
 import { acquire, type LockOptions } from './acquire.ts';
 import type { CallOptions, Driver } from './driver.ts';
 import type { Answered, Ask } from './engine/index.ts';
-import { failure, SeedraftError } from './error.ts';
+import { failure } from './error.ts';
 import { type Holder, type HolderOptions, holders } from './holders.ts';
 import { Kv } from './kv.ts';
 import type { Lock } from './lock.ts';
@@ -33,8 +33,6 @@ import { Watcher } from './watch.ts';
 export interface AddressOptions extends CallOptions {
   readonly address?: string;
 }
-
-const QUICK_STATUS: CallOptions = { timeout: 2000 };
 
 export class Client {
   readonly #driver: Driver;
@@ -132,49 +130,17 @@ export class Client {
   async raiseLevel(options?: CallOptions): Promise<number> {
     const { leaderAddress } = await this.status(options);
     if (leaderAddress !== '') {
-      const leader = await this.status({ ...options, address: leaderAddress });
-      // Version 0.1.0 does not report a level, and would not understand the request.
-      const isOld = leader.level === undefined;
-      const why = isOld ? `${leader.name} still runs ${leader.version}` : leader.heldBack;
-      if (why != null) {
-        throw failure('LEVEL_HELD_BACK', `${why}: start or upgrade it, then try again`);
-      }
+      const { heldBack } = await this.status({ ...options, address: leaderAddress });
+      if (heldBack !== null)
+        throw failure('LEVEL_HELD_BACK', `${heldBack}: start or upgrade it, then try again`);
     }
     const request = { type: 'RaiseLevel' } as const;
     return this.#driver.ask({ type: 'admin', request, address: null }, options, answered<number>);
   }
 
   /** @internal Resolves with those of commands and timers that are paused afterwards. */
-  async setSwitches(request: SwitchRequest): Promise<readonly Switch[]> {
-    // A member of 0.5.0 would not understand the request, and drop the connection.
-    let old = await this.#memberWithoutSwitches();
-    if (old === undefined) {
-      try {
-        const ask = { type: 'admin', request, address: null } as const;
-        return await this.#driver.ask(ask, {}, answered<Switch[]>);
-      } catch (error) {
-        // Such a member may have been elected since the check.
-        if (error instanceof SeedraftError && error.outcome === 'unknown')
-          old = await this.#memberWithoutSwitches(QUICK_STATUS).catch(() => undefined);
-        if (old === undefined) throw error;
-      }
-    }
-    if (request.type === 'Resume') return [];
-    const why = `${old.name} still runs ${old.version}, which cannot pause`;
-    throw failure('LEVEL_HELD_BACK', `${why}: upgrade every member, then try again`);
-  }
-
-  /** Looks at the connected member and at the leader, which knows about the others. */
-  async #memberWithoutSwitches(options?: CallOptions): Promise<MemberStatus | undefined> {
-    const asked = await this.status(options);
-    if (asked.paused === undefined) return asked;
-    const isUpgraded = asked.level === asked.highestLevel;
-    if (isUpgraded || asked.role === 'leader' || asked.leaderAddress === '') return undefined;
-    // The leader may have just failed, which must not prevent a pause.
-    const leader = await this.status({ ...QUICK_STATUS, address: asked.leaderAddress }).catch(
-      () => asked,
-    );
-    return leader.paused === undefined ? leader : undefined;
+  setSwitches(request: SwitchRequest): Promise<readonly Switch[]> {
+    return this.#driver.ask({ type: 'admin', request, address: null }, {}, answered<Switch[]>);
   }
 
   /** Creates a snapshot. Resolves with its last index once it is durable. */
@@ -305,21 +271,14 @@ export class Members {
    * Applies membership changes. With `explicit`, the joint configuration stays until an empty
    * explicit change leaves it. LAGGING if the voters that can store entries would be no majority.
    */
-  async change(
+  change(
     changes: readonly MemberChange[],
     mode: 'single' | 'joint' | 'explicit',
     options?: ChangeOptions,
   ): Promise<void> {
-    const send = (force: boolean): Promise<void> => {
-      const request = { type: 'ChangeMembership', changes, mode, force } as const;
-      return this.#driver.ask({ type: 'admin', request, address: null }, options, () => {});
-    };
-    // Members before 0.9.0 cannot read a forced request, and never ask for one.
-    await send(false).catch((error: SeedraftError) => {
-      const asksForForce = error.code === 'LAGGING' && error.message.includes('--force');
-      if (options?.force !== true || !asksForForce) throw error;
-      return send(true);
-    });
+    const force = options?.force === true;
+    const request = { type: 'ChangeMembership', changes, mode, force } as const;
+    return this.#driver.ask({ type: 'admin', request, address: null }, options, () => {});
   }
 
   #status(options?: CallOptions, address: string | null = null): Promise<MemberStatus> {

@@ -47,7 +47,7 @@ interface Link {
   unsent: Uint8Array[];
 }
 
-/** Older members that require TLS close a plain connection without an answer. */
+/** A server or proxy that requires TLS may close a plain connection without an answer. */
 const SILENT_END =
   'the connection was closed without an answer; if the member speaks TLS, give its CA (--tls-ca)';
 

@@ -123,8 +123,7 @@ function validatePeerMessage(rpc: PeerMessage): void {
       expectNumber(rpc.conflictTerm, 'rpc.conflictTerm');
       expectNumber(rpc.round, 'rpc.round');
       expectNumber(rpc.lastIndex, 'rpc.lastIndex');
-      // The messages of 0.1.0 have no promise.
-      if (rpc.promise !== undefined) expectNumber(rpc.promise, 'rpc.promise');
+      expectNumber(rpc.promise, 'rpc.promise');
       break;
     case 'RequestVote':
     case 'PreVote':

@@ -8,7 +8,7 @@
  * - answer: `[result]`, `[details, code]`, or `[message, code, true]` for a command that was
  *   applied and whose result cannot be sent, or `[message, code, ms]` for an operation that has not
  *   run, and is to be sent again after that time, or `[message, code, culprit]` for a built-in
- *   rejection, whose third part 0.4.0 ignores
+ *   rejection
  *
  * Input, result, details and culprit are bytes (values/cbor.ts).
  */

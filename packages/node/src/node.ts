@@ -421,7 +421,7 @@ export class Member implements RunningNode {
     const hasNewSnapshot = raft.snapshot?.id !== this.#storage.recovered.core.snapshot?.id;
     if (isKeyValueStore || evaluation || (definedMachine?.isUpgraded() && !hasNewSnapshot))
       return false;
-    // Members before 0.4.0 do not announce their version.
+    // A member that has not announced its machine may run the first version.
     const versionOf = (id: MemberId): number => peers.get(id)?.machine?.version ?? 1;
     return raft.configuration.members.every(
       ({ id }) => id === this.id || versionOf(id) >= (machineInfo?.version ?? 1),

@@ -1,6 +1,6 @@
 /**
  * Handles a start that moves the state between disk and memory. It logs the move, and completes a
- * move into memory, after which the directory holds nothing that 0.1.0 cannot read.
+ * move into memory, after which no record in the directory refers to rows on disk.
  */
 import type { Replica } from '#replica';
 import type { NodeEnvironment } from './node-environment.ts';

@@ -52,10 +52,9 @@ export class Applier {
 
   /** Notifies everything that depends on the state, including the core. */
   onStateChanged(): void {
-    const { member, tasks, timestamps, limits, archiver } = this.#components;
+    const { member, tasks, limits, archiver } = this.#components;
     tasks.onStateChanged();
     archiver?.onStateChanged();
-    timestamps.onStateChanged();
     this.#clients.queries.serveReads();
     limits.onStateChanged();
 

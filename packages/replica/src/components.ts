@@ -4,7 +4,6 @@ import { type Configuration, type MemberId, Raft, type RaftConfig } from '#core'
 import { Archiver } from './archive/archiver.ts';
 import { type ClientLimits, Clients } from './clients/clients.ts';
 import { StateLimits } from './clients/state-limits.ts';
-import { Timestamps } from './clients/timestamps.ts';
 import type { ArchiveOptions } from './contract/archive.ts';
 import { HIGHEST_LEVEL } from './contract/levels.ts';
 import type { ProcessFacts } from './contract/messages.ts';
@@ -91,7 +90,6 @@ export interface Components {
   readonly jump: IndexJump;
   readonly snapshots: Snapshots;
   readonly raiseLevel: RaiseLevel;
-  readonly timestamps: Timestamps;
   readonly limits: StateLimits;
   readonly tables: Tables | null;
   readonly clients: Clients;
@@ -123,21 +121,10 @@ export function createComponents(options: ReplicaOptions): Components {
 
   const raiseLevel = new RaiseLevel(member, peers, raiseLevelAfter, recovered, archiver);
   raiseLevel.reconsider(at);
-  const timestamps = new Timestamps(member, peers);
   const limit = { bytes: options.maxStateBytes, heapBytes: options.maxHeapBytes ?? Infinity };
   const limits = new StateLimits(member, peers, limit, options.isDiskNearlyFull);
   const tables = createTables(options, { member, peers, snapshots, jump, limits });
-  const clients = new Clients(
-    member,
-    snapshots,
-    options,
-    raiseLevel,
-    timestamps,
-    limits,
-    jump,
-    peers,
-    tables,
-  );
+  const clients = new Clients(member, snapshots, options, raiseLevel, limits, jump, peers, tables);
 
   const bootstrap = new Bootstrap(id, recovered, config.heartbeatInterval, at, member);
   const { incarnation } = recovered;
@@ -171,7 +158,6 @@ export function createComponents(options: ReplicaOptions): Components {
     jump,
     snapshots,
     raiseLevel,
-    timestamps,
     limits,
     tables,
     clients,

@@ -90,7 +90,6 @@ export {
   EVALUATION_LEVEL,
   HIGHEST_LEVEL,
   HISTORY_LEVEL,
-  VALIDATION_LEVEL,
 } from './contract/levels.ts';
 export type { Received, Sent } from './contract/machine-types.ts';
 export type { About, Meet, ProcessFacts } from './contract/messages.ts';
@@ -125,7 +124,6 @@ export {
 } from './contract/temporary-states.ts';
 export type { BootstrapStatus } from './membership/bootstrap.ts';
 export { MIN_JUMP } from './membership/index-jump.ts';
-export { aboutOldMember } from './membership/known-peers.ts';
 export { Replica } from './replica.ts';
 export { snapshotFits } from './rows/capacity.ts';
 export { SnapshotDigest } from './rows/snapshot-digest.ts';

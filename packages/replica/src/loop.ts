@@ -8,6 +8,7 @@
 
 import type { Effects, Message, PeerMessage, Persist, Receive, Reply, Tick } from '#core';
 import type { Applier } from './applier.ts';
+import { followLeadersTime, restampForwarded } from './clients/timestamps.ts';
 import type { Components } from './components.ts';
 import { stoppedBefore, writeFailed } from './contract/stopped.ts';
 import type { Input, Member } from './member.ts';
@@ -75,11 +76,11 @@ export class Loop {
   }
 
   #dispatch(input: Input): void {
-    const { member, clients, snapshots, timestamps, tasks } = this.#components;
+    const { member, clients, snapshots, tasks } = this.#components;
     switch (input.type) {
       case 'Receive':
         this.#noteAnswer(input);
-        this.#step(this.#markRefusal(timestamps.onReceive(input)));
+        this.#step(this.#markRefusal(restampForwarded(member, input)));
         break;
       case 'Request':
         clients.ask(input.at, input.asked);
@@ -195,8 +196,8 @@ export class Loop {
   }
 
   #persist(write: Persist, at: number): void {
-    const { member, timestamps, snapshots, clients, tasks } = this.#components;
-    if (!member.isLeader) timestamps.onReplicated(write, at);
+    const { member, snapshots, clients, tasks } = this.#components;
+    if (!member.isLeader) followLeadersTime(member, write, at);
     if (write.snapshot !== null && snapshots.install(write.seq, write.snapshot)) {
       clients.admin.onSnapshotFailed('NOT_READY');
     }
@@ -212,8 +213,8 @@ export class Loop {
   }
 
   #onReply(reply: Reply): void {
-    const { tasks, timestamps, clients, tables } = this.#components;
-    if (tasks.ended(reply.id) || timestamps.onReply(reply)) return;
+    const { tasks, clients, tables } = this.#components;
+    if (tasks.ended(reply.id)) return;
     if (tables?.ended(reply.id, reply.result.outcome === 'rejected')) return;
     clients.onReply(reply);
   }

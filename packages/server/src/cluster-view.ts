@@ -9,7 +9,7 @@ import { type Configuration, type Member, quorumSize } from '#core';
 import type { MachineInfo } from '#replica';
 import { commandLine, withLocalCommands } from '#support/shell';
 import type { MemberStatus, Problem } from '#wire';
-import { isSameCluster } from '#wire';
+import { isSameCluster, isTooOld, UPGRADE_REMEDY } from '#wire';
 import { blocksWrites, corruptionIn, problemsOf } from './problems-of.ts';
 
 /** The answer from an address, or the failure. */
@@ -26,14 +26,20 @@ export type Answer =
 /** A status over a new TLS connection takes up to five round trips, each of up to 600 ms. */
 export const STATUS_TIMEOUT_MS = 4000;
 
-/** Asks one address for its status. A member that takes over `within` ms counts as silent. */
+/**
+ * Asks one address for its status. A member that takes over `within` ms counts as silent. So does a
+ * member that is too old for this version, since its status lacks fields.
+ */
 export async function ask(
   client: Client | Promise<Client>,
   address: string,
   within: number,
 ): Promise<Answer> {
   try {
-    return { address, status: await (await client).status({ address, timeout: within }) };
+    const status = await (await client).status({ address, timeout: within });
+    if (!isTooOld(status.version)) return { address, status };
+    const why = `the member at ${address} runs seedraft ${status.version}, which cannot work with this version. ${UPGRADE_REMEDY}.`;
+    return { address, status: null, code: 'VERSION', why };
   } catch (error) {
     if (!(error instanceof SeedraftError)) throw error;
     const { code, systemCode, message } = error;
@@ -274,17 +280,13 @@ export function title({ clusterId, leader, rows, hasMajority }: ClusterView): st
 const GUARDS_OFF =
   'Until level 3, a member whose code lacks a committed command rejects it instead of stopping, a command that a voter lacks is proposed, and `time` can decrease in timers.';
 
-/**
- * One line about the feature level, and what prevents a higher one. Returns null if all members
- * that answered run version 0.1.0, which has no levels.
- */
+/** One line about the feature level, and what prevents a higher one. Null if no member answered. */
 export function levelLine({ leader, rows }: ClusterView): string | null {
-  const statuses = [leader, ...rows.map(({ status }) => status)];
-  const known = statuses.find((status) => status?.level !== undefined);
-  if (known?.level === undefined) return null;
-  const { level, highestLevel = level, heldBack } = known;
+  const known = leader ?? rows.find(({ status }) => status !== null)?.status;
+  if (!known) return null;
+  const { level, highestLevel, heldBack } = known;
   const off = known.machine !== undefined && level < 3 && highestLevel >= 3 ? GUARDS_OFF : '';
-  if (heldBack != null)
+  if (heldBack !== null)
     return `feature level ${level}; ${highestLevel} is not possible yet: ${heldBack}${off && `. ${off}`}`;
   if (level >= highestLevel) return `feature level ${level}`;
   if (off !== '') {

@@ -52,7 +52,7 @@ export function reportRows({ rows: members }: ClusterView): ReportedRows | null 
 }
 
 function indexLines(member: string, { differences }: Rows): string[] {
-  const { lackedIndexes = [], editedIndexes = [] } = differences ?? {};
+  const { lackedIndexes, editedIndexes } = differences;
   return [
     ...lackedIndexes.map(
       (name) =>
@@ -77,7 +77,7 @@ function removedLines(
     names
       // A member that cannot serve may lack a name by mistake, so deleting it is not advised.
       .filter((name) =>
-        answers.every(({ rows }) => !rows.whyNoQueries && rows.differences?.[key]?.includes(name)),
+        answers.every(({ rows }) => !rows.whyNoQueries && rows.differences[key].includes(name)),
       )
       .map(
         (name) =>

@@ -142,7 +142,7 @@ export interface ClusterNews {
 
 /**
  * Sent by a client right after its hello, to offer flow control. It is encoded as a cancel of an
- * unused request id, since members up to 0.6.0 ignore that but reject unknown frame types.
+ * request id that is never used.
  */
 export const FLOW_OFFER: Cancel = { type: 'cancel', requestId: Number.MAX_SAFE_INTEGER };
 
@@ -198,14 +198,11 @@ const REQUESTS = [
 const REPLIES = ['Ok', 'Refused', 'Unknown'] as const satisfies readonly ClientReply['type'][];
 const READ_MODES = ['linearizable', 'lease', 'stale'] as const;
 const CHANGE_MODES = ['single', 'joint', 'explicit'] as const;
-/** The second half means `force`. Members before 0.9.0 take it for a malformed frame. */
+/** The second half means `force`. */
 const FORCIBLE_MODES = [...CHANGE_MODES, ...CHANGE_MODES] as const;
 const SWITCHES = ['commands', 'timers', 'effects'] as const;
 
-/**
- * A client of 0.5.0 drops the connection at a code that it does not know. So COMMANDS_PAUSED
- * travels as STATE_LIMIT, which no client retries, with a reason that begins like this.
- */
+/** COMMANDS_PAUSED travels as STATE_LIMIT, with a reason that begins like this. */
 const PAUSED_PREFIX = 'COMMANDS_PAUSED: ';
 
 type ClientOnly = Exclude<ClientRefusalCode, import('#core').RefusalCode>;

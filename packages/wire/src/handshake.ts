@@ -14,12 +14,8 @@ import { FRAME_KIND, type Frame, HEADER_BYTES, sealFrame } from './frame.ts';
 import * as shape from './shapes.ts';
 import { type FrameError, frameError } from './validation.ts';
 
-/**
- * Versions of the peer protocol. Version 2 adds About, and `promise` in AppendEntriesReply. Version
- * 3 adds Receipt, and version 4 FetchSnapshot and `check` in StateDigest. Frames and the client protocol use WIRE_VERSION.
- */
-export const OLDEST_PEER_VERSION = 1;
-export const NEWEST_PEER_VERSION = 4;
+/** The version of the peer protocol. Frames and the client protocol use WIRE_VERSION. */
+export const PEER_VERSION = 4;
 
 /** How members authenticate each other. `tls`: by certificates, below this protocol. */
 export const AUTHENTICATIONS = ['open', 'secret', 'tls'] as const;
@@ -30,7 +26,7 @@ export type Authentication = (typeof AUTHENTICATIONS)[number];
  * data directory.
  */
 export interface Handshake {
-  /** Version of the peer protocol, chosen by the member that connected; the answer has the same. */
+  /** The sender's version of the peer protocol. */
   readonly version: number;
   readonly clusterId: string;
   readonly id: MemberId;
@@ -50,10 +46,10 @@ const MAC_BYTES = 32;
 
 /**
  * Reasons why a member refuses another one. WRONG_CLUSTER: another cluster id. WRONG_MEMBER:
- * another member listens at the address. VERSION: no common version. UNAUTHENTICATED: a missing or
+ * another member listens at the address. VERSION: another PEER_VERSION. UNAUTHENTICATED: a missing or
  * wrong proof. MEMBER_WIPED: the id is bound to another data directory. UNKNOWN_MEMBER: the id was
  * removed, or the cluster began without it. NOT_READY: the member is still starting. TWO_PROCESSES:
- * another process runs as this member; not used in version 1.
+ * another process runs as this member.
  */
 export const PEER_REFUSALS = [
   'WRONG_CLUSTER',

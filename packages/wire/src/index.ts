@@ -44,10 +44,9 @@ export {
   encodeProof,
   encodeRefusal,
   type Handshake,
-  NEWEST_PEER_VERSION,
   NONCE_BYTES,
-  OLDEST_PEER_VERSION,
   PEER_REFUSALS,
+  PEER_VERSION,
   type PeerRefusal,
   proofInput,
   readHandshakeFrame,
@@ -58,12 +57,12 @@ export { incarnationsOf, isSameCluster } from './incarnations.ts';
 export {
   decodePeer,
   encodePeer,
-  forPeerVersion,
   PEER_TYPES,
   type PeerDecoded,
   readPeerFrame,
 } from './peer.ts';
 export { PeerEncoder } from './peer-encoder.ts';
+export { isTooOld, UPGRADE_REMEDY } from './releases.ts';
 export { type ReplyKind, replyKindOf, SendQueue } from './send-queue.ts';
 export * as shape from './shapes.ts';
 export { encodeEventValue, eventFrame, type OutgoingFrame, sharingPort } from './shared-frames.ts';

@@ -8,23 +8,19 @@ import { copyBytes, crc32cChange } from '#codec';
 import type { AppendEntries } from '#core';
 import type { MemberMessage } from '#replica';
 import { readChecksum, writeChecksum } from './frame.ts';
-import { NEWEST_PEER_VERSION } from './handshake.ts';
 import { encodePeer, ONE_BYTE_IDS, TO_OFFSET } from './peer.ts';
 
-/**
- * One encoder serves all peers of a member, since an AppendEntries without repairUntil is the same
- * in all versions of the protocol. The returned frames must not be written to.
- */
+/** One encoder serves all peers of a member. The returned frames must not be written to. */
 export class PeerEncoder {
   #last: AppendEntries | null = null;
   #frame: Uint8Array = new Uint8Array(0);
 
-  encode(message: MemberMessage, version = NEWEST_PEER_VERSION): Uint8Array {
+  encode(message: MemberMessage): Uint8Array {
     const isShared =
       message.type === 'AppendEntries' &&
       message.entries.length > 0 &&
       message.repairUntil === undefined;
-    if (!isShared) return encodePeer(message, version);
+    if (!isShared) return encodePeer(message);
     const last = this.#last;
     if (last !== null && differOnlyInReceiver(last, message))
       return readdressed(this.#frame, message.to);

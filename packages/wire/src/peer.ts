@@ -27,7 +27,6 @@ import {
   sealFrame,
   validateFrame,
 } from './frame.ts';
-import { NEWEST_PEER_VERSION } from './handshake.ts';
 import * as shape from './shapes.ts';
 import { type FrameError, frameError } from './validation.ts';
 
@@ -55,8 +54,6 @@ export const PEER_TYPES = [
 ] as const satisfies readonly MemberMessage['type'][];
 
 const CHECKS = ['unchecked', 'passed', 'failed'] as const;
-/** The first version in which StateDigest has `check`. */
-const CHECK_VERSION = 4;
 
 const NUMBER = Object.fromEntries(PEER_TYPES.map((type, i) => [type, i + 1])) as Readonly<
   Record<MemberMessage['type'], number>
@@ -71,65 +68,26 @@ export const TO_OFFSET = HEADER_BYTES + 3;
 
 export type PeerDecoded = { readonly ok: true; readonly message: MemberMessage } | FrameError;
 
-/** Whether this version of the peer protocol has the type of the message. */
-function isInPeerVersion({ type }: MemberMessage, version: number): boolean {
-  return (
-    version >= NEWEST_PEER_VERSION ||
-    NUMBER[type] <= (LENGTHS_BY_VERSION[version - 1] ?? LENGTHS).length
-  );
-}
-
-/**
- * Translates a message for a peer of this version, or returns null if that is impossible. For an
- * older leader, a Receipt becomes an empty snapshot reply, which it treats only as a sign of life.
- */
-export function forPeerVersion(message: MemberMessage, version: number): MemberMessage | null {
-  if (message.type === 'StateDigest' && version > 1 && version < CHECK_VERSION) {
-    const { check, ...plain } = message;
-    // An older member would let the digests of corrupt rows outvote it.
-    return check === 'failed' ? null : plain;
-  }
-  if (isInPeerVersion(message, version)) return message;
-  if (message.type !== 'Receipt') return null;
-  const { from, to, term } = message;
-  const nothing = { snapshotId: '', offset: 0, installed: false, matchIndex: 0, round: 0 };
-  return { type: 'InstallSnapshotReply', from, to, term, ...nothing };
-}
-
-/**
- * Encodes a message as a whole frame. An InstallSnapshot must already contain its bytes. `version`:
- * that of the connection, from its handshakes.
- */
-export function encodePeer(message: MemberMessage, version = NEWEST_PEER_VERSION): Uint8Array {
-  if (!isInPeerVersion(message, version)) {
-    throw new InvariantError('local', `wire version ${version} has no ${message.type}`);
-  }
-  const put = version === 1 ? putPeerV1 : putPeer;
-  return sealFrame(FRAME_KIND.peer, encodeBy(HEADER_BYTES, put, message));
+/** Encodes a message as a whole frame. An InstallSnapshot must already contain its bytes. */
+export function encodePeer(message: MemberMessage): Uint8Array {
+  return sealFrame(FRAME_KIND.peer, encodeBy(HEADER_BYTES, putPeer, message));
 }
 
 /** Decodes exactly one frame. Never throws: damaged or malformed input returns an error. */
-export function decodePeer(
-  bytes: Uint8Array,
-  maxPayload = MAX_PAYLOAD_BYTES,
-  version = NEWEST_PEER_VERSION,
-): PeerDecoded {
+export function decodePeer(bytes: Uint8Array, maxPayload = MAX_PAYLOAD_BYTES): PeerDecoded {
   const bad = validateFrame(bytes, maxPayload);
   if (bad !== null) return bad;
   if (kindOf(bytes) !== FRAME_KIND.peer) return wrongKind(kindOf(bytes));
-  return field.readMessage(bytes, READERS[version - 1] ?? readPeer, HEADER_BYTES);
+  return field.readMessage(bytes, readPeer, HEADER_BYTES);
 }
 
 /**
  * Decodes a frame from a FrameDecoder. The bytes of entries are views of the payload, since they
  * are released together anyway.
  */
-export function readPeerFrame(
-  { kind, payload }: Frame,
-  version = NEWEST_PEER_VERSION,
-): PeerDecoded {
+export function readPeerFrame({ kind, payload }: Frame): PeerDecoded {
   if (kind !== FRAME_KIND.peer) return wrongKind(kind);
-  return field.readShared(payload, READERS[version - 1] ?? readPeer);
+  return field.readShared(payload, readPeer);
 }
 
 function wrongKind(kind: number): FrameError {
@@ -145,13 +103,6 @@ function putPeer(m: MemberMessage): void {
   else putValue(peerTuple(m));
 }
 
-function putPeerV1(m: MemberMessage): void {
-  if (m.type === 'AppendEntriesReply') putAppendReplyV1(m, 11);
-  else if (m.type === 'AppendEntries') putAppendV1(m, 9);
-  else if (m.type === 'InstallSnapshot') putValue(installTuple(m).slice(0, 9));
-  else putPeer(m);
-}
-
 type Frequent = AppendEntries | AppendEntriesReply;
 
 function putCommonFields(length: number, { type, from, to, term }: Frequent): void {
@@ -163,14 +114,8 @@ function putCommonFields(length: number, { type, from, to, term }: Frequent): vo
 }
 
 function putAppend(m: AppendEntries): void {
-  const { repairUntil } = m;
-  putAppendV1(m, repairUntil === undefined ? 9 : 10);
-  if (repairUntil !== undefined) putNumber(repairUntil);
-}
-
-function putAppendV1(m: AppendEntries, length: number): void {
-  const { prevLogIndex, entries } = m;
-  putCommonFields(length, m);
+  const { prevLogIndex, entries, repairUntil } = m;
+  putCommonFields(repairUntil === undefined ? 9 : 10, m);
   putNumber(prevLogIndex);
   putNumber(m.prevLogTerm);
   putNumber(m.leaderCommit);
@@ -185,15 +130,11 @@ function putAppendV1(m: AppendEntries, length: number): void {
     }
     shape.putEntry(entry);
   }
+  if (repairUntil !== undefined) putNumber(repairUntil);
 }
 
 function putAppendReply(m: AppendEntriesReply): void {
-  putAppendReplyV1(m, 12);
-  putNumber(m.promise);
-}
-
-function putAppendReplyV1(m: AppendEntriesReply, length: number): void {
-  putCommonFields(length, m);
+  putCommonFields(12, m);
   putFlag(m.success);
   putNumber(m.matchIndex);
   putNumber(m.rejectedIndex);
@@ -201,6 +142,7 @@ function putAppendReplyV1(m: AppendEntriesReply, length: number): void {
   putNumber(m.conflictTerm);
   putNumber(m.round);
   putNumber(m.lastIndex);
+  putNumber(m.promise);
 }
 
 function peerTuple(m: Exclude<MemberMessage, Frequent>): unknown[] {
@@ -245,12 +187,9 @@ function peerTuple(m: Exclude<MemberMessage, Frequent>): unknown[] {
   }
 }
 
-/**
- * Marks the tables and unique indexes in the list of a machine's commands. A member of 0.4.0
- * ignores further commands, but would close the connection at a further field.
- */
+/** An About lists tables and unique indexes among a machine's commands, behind this prefix. */
 const DECLARED = '\0';
-/** A member of 0.5.0 takes these for the names of tables that the rows do not have. */
+/** The prefix of an index whose function was edited. */
 const EDITED = '\0\0edited ';
 const CONFLICT = '\0\0conflict';
 
@@ -294,36 +233,22 @@ function installTuple(m: InstallSnapshot): unknown[] {
 
 // --- reading
 
-/**
- * Length of the tuple for each type, without `repairUntil`, `limit`, `machine` and `check`. Older versions
- * have fewer types, and version 1 has a shorter AppendEntriesReply.
- */
+/** Length of the tuple for each type, without `repairUntil`, `limit`, `machine` and `check`. */
 const LENGTHS: readonly number[] = [7, 5, 6, 5, 9, 12, 9, 9, 4, 5, 5, 7, 8, 6, 6, 10, 7, 5, 7];
-const LENGTHS_V1: readonly number[] = LENGTHS.slice(0, 15).with(5, 11);
-const LENGTHS_BY_VERSION = [LENGTHS_V1, LENGTHS.slice(0, 17), LENGTHS.slice(0, 18), LENGTHS];
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
-const readPeer = (value: unknown): MemberMessage => readTuple(value, LENGTHS);
-const READERS = LENGTHS_BY_VERSION.map(
-  (lengths) =>
-    (value: unknown): MemberMessage =>
-      readTuple(value, lengths),
-);
-
-function readTuple(value: unknown, lengths: readonly number[]): MemberMessage {
+function readPeer(value: unknown): MemberMessage {
   const all = field.list(value, 'message');
   const number = field.identity(all[0], 'message type');
   const type = field.choice(number - 1, PEER_TYPES, 'message type');
-  const length = lengths[number - 1];
-  if (length === undefined) field.refuse(`this version of the protocol has no ${type}`);
+  const length = LENGTHS[number - 1]!;
 
   const extra = all.length - length;
-  const hasCheck = type === 'StateDigest' && lengths === LENGTHS;
   const optional =
     type === 'About'
       ? 2
-      : Number(type === 'AppendEntries' || type === 'InstallSnapshot' || hasCheck);
-  const isLonger = extra > 0 && extra <= optional && lengths !== LENGTHS_V1;
+      : Number(type === 'AppendEntries' || type === 'InstallSnapshot' || type === 'StateDigest');
+  const isLonger = extra > 0 && extra <= optional;
   const t = isLonger ? all : field.tuple(value, length, type);
 
   const from = field.identity(t[1], 'from');
@@ -545,8 +470,7 @@ function readAppendReply(
     conflictTerm: field.natural(t[8], 'conflictTerm'),
     round: field.natural(t[9], 'round'),
     lastIndex: field.natural(t[10], 'lastIndex'),
-    // Version 1 does not send this field, and its members promise nothing.
-    promise: t.length > 11 ? field.natural(t[11], 'promise') : 0,
+    promise: field.natural(t[11], 'promise'),
   };
 }
 

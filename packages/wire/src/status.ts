@@ -48,25 +48,21 @@ export interface MemberStatus {
   readonly name: string;
   readonly incarnation: string;
   readonly version: string;
-  /**
-   * The cluster's feature level (replica's levels.ts). Undefined, like the next two fields, for a
-   * member of version 0.1.0, whose level is 1.
-   */
-  readonly level?: number;
+  /** The cluster's feature level (replica's levels.ts). */
+  readonly level: number;
   /** The highest feature level that this member's version supports. */
-  readonly highestLevel?: number;
+  readonly highestLevel: number;
   /**
    * A message that names the members that keep the level from rising, and why. Null if there are
    * none.
    */
-  readonly heldBack?: string | null;
-  /** What is paused. Members before 0.6.0 do not report it. */
-  readonly paused?: readonly Switch[];
+  readonly heldBack: string | null;
+  readonly paused: readonly Switch[];
   /** Present from feature level 5 on. */
   readonly history?: History;
   /** Present if this member archives the log. It is null below feature level 5. */
   readonly archive?: ArchiveStatus | null;
-  /** Null if this member makes no scheduled backups. Members before 0.7.0 do not report it. */
+  /** Null if this member makes no scheduled backups. */
   readonly backupSchedule?: BackupScheduleStatus | null;
   readonly role: 'follower' | 'pre-candidate' | 'candidate' | 'leader';
   readonly term: Term;
@@ -105,34 +101,31 @@ export interface MemberStatus {
     readonly whyNoQueries: string | null;
     /** Empty while the rows cannot be read. */
     readonly tables: readonly TableStatus[];
-    /** The names of the stored fields. Undefined before 0.6.0. */
-    readonly fields?: readonly string[];
-    /** How its machine differs from the rows. Undefined before 0.5.0. */
-    readonly differences?: {
+    /** The names of the stored fields. */
+    readonly fields: readonly string[];
+    /** How its machine differs from the rows. */
+    readonly differences: {
       /** The unique indexes that it lacks, such as `users.email`. */
       readonly lackedIndexes: readonly string[];
       /** The indexes for which its functions give other keys than the rows have. */
       readonly editedIndexes: readonly string[];
       readonly lackedTables: readonly string[];
-      /** Undefined before 0.6.0. */
-      readonly lackedFields?: readonly string[];
+      readonly lackedFields: readonly string[];
     };
     /** Since this member started. Commands and timers run on the leader only. */
     readonly handlers: readonly HandlerStatus[];
-    /** How often this member has terminated running code. Undefined before 0.6.0. */
-    readonly hardStops?: number;
+    /** How often this member has terminated running code. */
+    readonly hardStops: number;
     /** Null while the rows cannot be read. */
     readonly effects: EffectsStatus | null;
-    /** Null while the rows cannot be read. Undefined before 0.5.0. */
-    readonly builtIn?: BuiltInStatus | null;
+    /** Null while the rows cannot be read. */
+    readonly builtIn: BuiltInStatus | null;
     /** The subscribers that this member serves. */
     readonly liveQueries: number;
   };
-  /**
-   * The last index at which another member had the same state; 0 if none. Undefined before 0.4.0.
-   */
-  readonly comparedIndex?: number;
-  /** What can make a user's machine differ between hosts. Undefined before 0.4.0. */
+  /** The last index at which another member had the same state; 0 if none. */
+  readonly comparedIndex: number;
+  /** What can make a user's machine differ between hosts. */
   readonly host?: { readonly node: string; readonly timeZone: string; readonly locale: string };
   /** Describes damage to this member's data. Null if there is none. */
   readonly damaged: string | null;
@@ -143,21 +136,16 @@ export interface MemberStatus {
   readonly founding: string | null;
   /**
    * Explains why the cluster cannot count on the vote that this member has asked for. Null if it
-   * can, or if the member asks for none. Undefined before 0.9.0.
+   * can, or if the member asks for none.
    */
-  readonly joining?: string | null;
-  /**
-   * Address of its status page, `host:port`. Empty if it has none, undefined for a member of 0.1.0.
-   */
-  readonly httpAddress?: string;
-  /**
-   * Its problems, the oldest first; undefined for a member of 0.1.0, which reports only `damaged`
-   * and `founding`.
-   */
-  readonly problems?: readonly Problem[];
+  readonly joining: string | null;
+  /** Address of its status page, `host:port`. Empty if it has none. */
+  readonly httpAddress: string;
+  /** Its problems, the oldest first. */
+  readonly problems: readonly Problem[];
   readonly configuration: Configuration;
-  /** Index of the entry that holds the configuration; undefined for a member of 0.1.0. */
-  readonly configurationIndex?: Index;
+  /** Index of the entry that holds the configuration. */
+  readonly configurationIndex: Index;
   /** On the leader, one for each other member; elsewhere empty. */
   readonly progress: readonly MemberProgress[];
   /** True if the member is a voter in a configuration that may be in force. */

@@ -35,7 +35,6 @@ export function hasVersions({ mixed, archive }: Pick<Plan, 'mixed' | 'archive'>)
   return archive !== undefined || (mixed?.some(({ level }) => level !== undefined) ?? false);
 }
 
-/** The feature level of 0.1.0, whose members speak version 1 of the peer protocol. */
 export const OLDEST_LEVEL = 1;
 
 /** The level of the version to which members are upgraded: the newest that the plan names. */

@@ -15,9 +15,3 @@ export const soloSeeds = (seed: string): string[] =>
 export const soloNumberOf = (seed: string): number => Number(SOLO_SEED.exec(seed)?.[1] ?? 0);
 
 export const isSoloSeed = (seed: string): boolean => soloNumberOf(seed) > 0;
-
-/**
- * 0.4.0 has printed these seeds for tables with `before`, so they still run. The earlier version
- * writes rows for most of a run, and then all members restart with the current one.
- */
-export const isMigrationSeed = (seed: string): boolean => soloNumberOf(seed) > SOLO_SEEDS;

@@ -32,7 +32,6 @@ import type { Waiting } from '../engine/turn.ts';
 import type { HostedMachine } from '../machine/application.ts';
 import { closeMachine } from '../machine/checked-class.ts';
 import type { Digest, MemberView, RowStep, StoreStep } from '../plan/observer.ts';
-import { OLDEST_LEVEL } from '../plan/settings.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Clock, Micros } from '../time/clock.ts';
@@ -42,7 +41,7 @@ import { MemberChecks } from './checkers/member-checks.ts';
 import { DiskEvents } from './disk-events.ts';
 import { DiskFaults } from './disk-faults.ts';
 import { MemberHost } from './member-host.ts';
-import { isUnreadableAt, throughOldWire, type Versions } from './versions.ts';
+import type { Versions } from './versions.ts';
 import type { World } from './world.ts';
 
 /** An operator's request to this member. */
@@ -237,10 +236,9 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
       const message = flight.message as MemberMessage;
       const { incarnation } = flight;
       world.network.recycle(flight);
-      if (isUnreadableAt(this.level, message)) return;
       this.checks.onReceive(message);
       this.#noteConnection(replica, at, message.from);
-      replica.receive(at, incarnation, this.#inOwnVersion(message));
+      replica.receive(at, incarnation, message);
       if (message.type === 'About') this.#host?.noteAnnouncement(message, at);
     } else if (kind === EventKind.Tick) {
       this.#host?.runDue(at);
@@ -372,12 +370,9 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
     this.replica!.request(this.clock(), requestId, request);
   }
 
-  /**
-   * Tells the replica that a peer's message has partly arrived. A member that simulates the oldest
-   * version is not told, since that version notices only whole messages.
-   */
+  /** Tells the replica that a peer's message has partly arrived. */
   #onPart(replica: Replica, at: number, { message, incarnation, bytes }: Part): void {
-    if ('client' in (message as object) || this.level === OLDEST_LEVEL) return;
+    if ('client' in (message as object)) return;
     replica.arriving(at, incarnation, (message as MemberMessage).from, bytes);
   }
 
@@ -423,16 +418,12 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   send(message: MemberMessage): void {
     this.checks.onSend(message);
     this.#world.hosting += 1;
-    this.#world.network.sendPeer(this.id, this.incarnation, this.#inOwnVersion(message));
+    this.#world.network.sendPeer(this.id, this.incarnation, message);
     this.#world.hosting -= 1;
   }
 
   discard(): void {
     this.#world.network.discard?.(this.id);
-  }
-
-  #inOwnVersion(message: MemberMessage): MemberMessage {
-    return this.level === OLDEST_LEVEL ? throughOldWire(message) : message;
   }
 
   reply(requestId: number, reply: ClientReply): void {

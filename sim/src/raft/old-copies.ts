@@ -7,7 +7,6 @@
  */
 
 import type { Index, MemberId, Term } from '#core';
-import { hasVersions } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
 import { msg } from '../violations/text.ts';
 import type { CoreWorld } from './liveness-core.ts';
@@ -39,11 +38,10 @@ export class OldCopies {
 
   /**
    * Copies the disk now, and rolls it back to that copy after `age`. Returns false on a disk
-   * without bytes, or beside members of an older version, which know nothing of missing entries.
+   * without bytes.
    */
   setBack(member: SimMember, age: Micros): boolean {
     const { disk, replica } = member;
-    if (hasVersions(this.#world.plan)) return false;
     const copy = disk?.copy?.();
     if (copy === undefined || replica === null) return false;
     const { durableIndex, log } = replica.raft;

@@ -9,7 +9,6 @@ import type { MemberStopped, StateMachine } from '#replica';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { isRunning, restartIfDown } from '../faults/crash.ts';
 import { NEWER_MACHINE } from '../machine/system.ts';
-import { isMigrationSeed } from '../plan/solo-seeds.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
 import { msg } from '../violations/text.ts';
@@ -82,11 +81,7 @@ export class Rollout {
 
   /** The earlier version, each change of version and the current one get about equal times. */
   schedule(world: RaftFaultWorld, draw: Draw): void {
-    const { duration, members, seed } = world.plan;
-    if (isMigrationSeed(seed)) {
-      this.#scheduleAtOnce(world);
-      return;
-    }
+    const { duration, members } = world.plan;
     const phase = Math.ceil(duration / this.#kind.phases);
     const interval = Math.ceil(phase / members.length);
     world.after(draw.between('begin', Math.ceil(phase / 3), phase), () => {
@@ -100,21 +95,6 @@ export class Rollout {
         );
       }
       world.after(4 * phase, () => this.#upgradeNext(world, draw, interval));
-    });
-  }
-
-  /** The plan's restart of all members brings the current version, as it does without a cluster. */
-  #scheduleAtOnce(world: RaftFaultWorld): void {
-    const restart = world.plan.faults.find(({ fault }) => fault === 'crash-all');
-    if (restart === undefined) return;
-    world.after(Math.max(0, restart.at - 1), () => {
-      this.#hasBegun = true;
-      for (const member of this.#remaining()) {
-        this.install(member);
-        world.report('upgrade', msg`${member} gets the current version of the machine`, [
-          'upgrade',
-        ]);
-      }
     });
   }
 

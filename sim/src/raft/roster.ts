@@ -19,7 +19,6 @@ import {
   Replica,
   type ReplicaOptions,
   type StateMachine,
-  VALIDATION_LEVEL,
 } from '#replica';
 import { hasBandwidth } from '../clients/flows.ts';
 import type { Disk, DiskOptions } from '../disk/disk.ts';
@@ -277,7 +276,6 @@ export class Roster {
     member.store = new CheckedStore(member.disk, member, this.#world.plan);
 
     const steady = this.#world.plan.steady && { slowCheckBytes: ROWS.mostBytes };
-    const isGuarded = hasGuards(this.#world.plan) && member.level >= VALIDATION_LEVEL;
     const replica = new Replica({
       id: member.id,
       raft,
@@ -299,7 +297,7 @@ export class Roster {
       ...memberLimits(this.#world.plan),
       highestLevel: member.level,
       raiseLevelAfter: hasVersions(this.#world.plan) ? raft.electionTimeoutMax : Infinity,
-      ...(isGuarded && guardsOf(machine, member.replayRecords)),
+      ...(hasGuards(this.#world.plan) && guardsOf(machine, member.replayRecords)),
     });
     this.#world.acting = null;
     if (!member.hasAmnesia) {

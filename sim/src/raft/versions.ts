@@ -1,13 +1,11 @@
 /**
- * Members of an older version beside new ones. An older member runs the current code, but reads no
- * entry above its feature level. At level 1 it only sends and reads what version 1 of the peer
- * protocol contains: no lease promise, no introduction. Members know each other's versions from the
- * moment they start.
+ * Members that support different feature levels. A member whose level is capped runs the current
+ * code, but reads no entry above that level. Members know each other's levels from the moment they
+ * start.
  */
 
 import type { Configuration, MemberId, Message } from '#core';
-import { aboutOldMember, type MemberMessage, type MemberStopped, VALIDATION_LEVEL } from '#replica';
-import { decodePeer, encodePeer, MAX_PAYLOAD_BYTES } from '#wire';
+import type { MemberStopped } from '#replica';
 import { OLDEST_LEVEL } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
 import type { SimMember } from './member.ts';
@@ -63,26 +61,7 @@ export class Versions {
 }
 
 function introduce(from: SimMember, to: SimMember): void {
-  const isOld = Math.min(from.level, to.level) === OLDEST_LEVEL;
-  const about = isOld
-    ? aboutOldMember(from.id, to.id, '')
-    : from.replica!.peers.introduction(to.id);
+  const about = from.replica!.peers.introduction(to.id);
   to.replica?.receive(to.clock(), from.incarnation, about);
   to.arm();
-}
-
-/** Returns the parts of a message that an older version of the protocol can transmit. */
-export function throughOldWire(message: MemberMessage): MemberMessage {
-  const read = decodePeer(encodePeer(message, 1), MAX_PAYLOAD_BYTES, 1);
-  if (!read.ok) throw new Error(`version 1 of the protocol cannot say this: ${read.reason}`);
-  return read.message;
-}
-
-/**
- * Whether software of this level does not know the message. It was then sent to an earlier process
- * of the member, and a real one closes the connection.
- */
-export function isUnreadableAt(level: number, { type }: MemberMessage): boolean {
-  if (type === 'StateDigest') return level < VALIDATION_LEVEL;
-  return type === 'Receipt' && level === OLDEST_LEVEL;
 }

@@ -5,7 +5,7 @@
  */
 
 import type { FaultPlan } from '../plan/plan.ts';
-import { isMigrationSeed, soloNumberOf } from '../plan/solo-seeds.ts';
+import { soloNumberOf } from '../plan/solo-seeds.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
 import { type Draw, expandSeed, Randomness } from '../time/random.ts';
 import { DEFAULTS } from './defaults.ts';
@@ -222,25 +222,21 @@ const endOf = (faults: readonly Pick<Fault, 'at' | 'duration'>[]): number =>
 
 /** The planned operations of each solo run. Short ones come first, since they explain best. */
 const SOLO_OPERATIONS = [20, 20, 20, 20, 50, 50, 50, 50, 120, 120, 240, 240];
-/** Those of the later solo runs, which are there to give `migrate` many states. */
-const MIGRATION_OPERATIONS = [60, 120, 240];
-const AFTER_MIGRATION = 600 * MILLISECOND;
 const SOLO_RATE = 20;
 const SOLO_RESTARTS = 3;
 const INSTANT: LatencyKnobs = { distribution: 'uniform', minimum: 10, mean: 10 };
 
 function drawSoloScenario(given: Scenario, seed: string, number: number): Scenario {
   const draw = new Randomness(expandSeed(seed)).draw('plan.machine', 0);
-  const isMigration = isMigrationSeed(seed);
-  const lengths = isMigration ? MIGRATION_OPERATIONS : SOLO_OPERATIONS;
-  const operations = lengths[(number - 1) % lengths.length]!;
+  const operations = SOLO_OPERATIONS[(number - 1) % SOLO_OPERATIONS.length]!;
   const duration = (operations * 1_000_000) / SOLO_RATE;
 
   // The first runs have no restart, so that a bug that needs none is shown without one.
   const faults = [election(0, 'n1')];
-  const restarts = isMigration
-    ? [duration - AFTER_MIGRATION]
-    : Array.from({ length: SOLO_RESTARTS }, (_, n) => ((n + 1) * duration) / (SOLO_RESTARTS + 1));
+  const restarts = Array.from(
+    { length: SOLO_RESTARTS },
+    (_, n) => ((n + 1) * duration) / (SOLO_RESTARTS + 1),
+  );
   for (const at of number > 2 ? restarts : []) {
     const snapshot = fault(at, 'snapshot', { target: 'all' });
     faults.push(snapshot, powerFailure(at + 2_000, 100), election(at + 2_200, 'n1'));

@@ -24,7 +24,7 @@ const LOCAL_ROUND_TRIP = 10;
 export class Estimates {
   /** The shortest time from a dial to its welcome, in ms. */
   dial = Infinity;
-  /** The assumed bytes per ms to a member that sends no receipts, such as one of version 0.6.0. */
+  /** The assumed bytes per ms to a member that has sent no receipt. */
   bandwidth = FAST_BANDWIDTH;
 }
 

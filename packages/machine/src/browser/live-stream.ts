@@ -57,7 +57,7 @@ export class LiveStream {
   readonly #commands = new OwnCommands();
   /** The latest stream, which may have ended. */
   #stream: Stream | null = null;
-  /** This is false if the last member that has answered runs 0.5.0. */
+  /** This is false if the last stream that has brought events had no marks. */
   #hasMarks = true;
   #controller: AbortController | null = null;
   #timer: ReturnType<typeof setTimeout> | undefined;

@@ -1,6 +1,6 @@
 /**
- * One `POST /live` with its events, and the requests that change its queries. A member of 0.5.0
- * gives the stream no id. It then sends no marks, and its queries cannot be changed.
+ * One `POST /live` with its events, and the requests that change its queries. If a proxy replaces the
+ * header `accept`, the stream gets no id and no marks, and its queries cannot be changed.
  */
 import { parseJsonText } from '../values/parse-json.ts';
 import type { Body } from './attempts.ts';
@@ -60,7 +60,7 @@ export class Subscription<One extends Query> {
   readonly queries: Map<number, One>;
   /** The updates that wait for a mark. */
   readonly updates = new Map<One, Update>();
-  /** It is undefined until the first event, and null for a member of 0.5.0. */
+  /** It is undefined until the first event, and null for a stream without marks. */
   id: string | null | undefined;
   /** The latest mark. */
   mark: number | null | undefined;

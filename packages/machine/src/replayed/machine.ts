@@ -75,7 +75,8 @@ export class DefinedMachine<State extends object = object> implements StateMachi
       setLevel: (level) => {
         this.#isBelowLevel3 = level < 3;
       },
-      validate: (command, whoLacks, mayCopy) => validate(this.#spec, command, whoLacks, mayCopy),
+      validate: (command, whoLacks, mayCopy = true) =>
+        validate(this.#spec, command, whoLacks, mayCopy),
       apply: (command, context, recorded) => {
         const validation = recorded as Validation | undefined;
         const call = this.callOf(command, context, validation);

@@ -17,7 +17,7 @@ import { ownCopy, rememberConstant, sharedParts } from '../values/own-copy.ts';
  * - `2@22`: valid for version 2 of the machine on Node 22, whose schema returned the input as it
  *   was
  * - `copy`: valid, and the handler gets a copy of the input, since the schema has returned a
- *   constant in it. Versions before 0.9.0 read this as `true`.
+ *   constant in it.
  * - `[code, message]`: rejected
  */
 export type Validation = true | string | readonly [code: string, message: string];

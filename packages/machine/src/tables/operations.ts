@@ -20,7 +20,7 @@ export interface Call {
   readonly key?: readonly [scope: string, key: string];
   /** The key of the effect whose result this command delivers. */
   readonly effect?: string;
-  /** The stored schema values that the effect ran with. A run on 0.4.0 does not use them. */
+  /** The stored schema values that the effect ran with. */
   readonly computed?: Uint8Array;
 }
 
@@ -47,7 +47,7 @@ export interface LiveRequest extends Pick<Call, 'call' | 'token' | 'caller' | 'i
 /** Deletes some rows of a table that the machine no longer declares. */
 interface DropRequest {
   readonly drop: string;
-  /** With this key, even a member of 0.4.0 requires an admin before it forwards the request. */
+  /** With this key, a member requires an admin, as it does for an import. */
   readonly import: null;
 }
 

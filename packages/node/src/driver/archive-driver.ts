@@ -44,7 +44,7 @@ export function watchArchive(
   const status = (): ArchiveStatus | null => replica.archiveStatus(now());
   problems.watch('ARCHIVE_WAITS', () =>
     status() === null && replica.raft.role === 'leader' && replica.levelHeldBackBy.length > 0
-      ? 'The log is not archived until all members are connected and run 0.6.0 or later. `npx seedraft status` names those to start or upgrade.'
+      ? 'The log is not archived until all members are connected. `npx seedraft status` names those to start.'
       : null,
   );
   problems.watch('ARCHIVE_LAGS', () => {

@@ -49,8 +49,8 @@ export function servedMachine(
     machineInfo: defined.machineInfo,
     definedMachine: {
       ...definition,
-      validate: (command, whoLacks, mayCopy) =>
-        inCommand(command, () => definition.validate(command, whoLacks, mayCopy)),
+      validate: (command, whoLacks) =>
+        inCommand(command, () => definition.validate(command, whoLacks)),
       apply: (command, context, validation) =>
         inCommand(command, () => definition.apply(command, context, validation)),
     },

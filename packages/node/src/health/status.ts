@@ -21,7 +21,7 @@ export function statusOf(
   damaged: string | null,
   uptime: number,
   stateDigest: string,
-): MemberStatus {
+): Omit<MemberStatus, 'joining' | 'httpAddress' | 'problems'> {
   const { clusterId, id, name, incarnation } = identity;
   const raft = replica.raft.status();
   const { members } = raft.configuration;

@@ -91,7 +91,7 @@ async function requestPromotion(
   }
   if (status.role !== 'leader') return { ok: false, code: 'NOT_LEADER', reason: 'NOT_LEADER' };
   // The changes that this member has not seen may be its promotion, and a demotion after that.
-  if ((status.configurationIndex ?? 0) > member.configurationIndex())
+  if (status.configurationIndex > member.configurationIndex())
     return { ok: false, code: 'LAGGING', reason: 'LAGGING' };
   if (member.hasJoined()) return answer;
   return await connection.ask(promotionOf(member));

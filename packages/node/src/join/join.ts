@@ -13,7 +13,7 @@ import {
   type MemberId,
 } from '#core';
 import { HIGHEST_LEVEL, type MachineInfo, refusalMessage } from '#replica';
-import { isConfigurationCommitted, type MemberStatus } from '#wire';
+import { isConfigurationCommitted, isTooOld, type MemberStatus, UPGRADE_REMEDY } from '#wire';
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
 import {
@@ -93,7 +93,7 @@ export async function join(
     if ('code' in leader) failure = leader;
     else {
       try {
-        const refusal = refusalIfTooOld(leader) ?? refusalIfOtherMachine(joining, leader);
+        const refusal = refusalOfVersions(leader) ?? refusalIfOtherMachine(joining, leader);
         if (refusal !== null) return refusal;
 
         if (identity === null) {
@@ -165,10 +165,20 @@ function joinFailed(cause: JoinFailure): StorageRefusal {
 }
 
 /**
- * Refuses a cluster at a higher feature level. The member would stop at its first unreadable entry.
+ * Refuses a cluster whose leader is too old to speak with this member. Also refuses one at a higher
+ * feature level, where the member would stop at its first unreadable entry.
  */
-function refusalIfTooOld({ address, status }: Leader): StorageRefusal | null {
-  const { level = 1, version } = status;
+function refusalOfVersions({ address, status }: Leader): StorageRefusal | null {
+  const { level, version } = status;
+  if (isTooOld(version)) {
+    const reason = `The cluster at ${address} runs seedraft ${version}, which cannot work with this version`;
+    return {
+      outcome: 'refused',
+      code: 'JOIN_FAILED',
+      sentence: `${reason}. ${UPGRADE_REMEDY}. Then start this member again`,
+      cause: { code: 'VERSION', address, reason },
+    };
+  }
   if (level <= HIGHEST_LEVEL) return null;
   const reason = `The cluster at ${address} is at feature level ${level}, and this version supports only ${HIGHEST_LEVEL}`;
   return {

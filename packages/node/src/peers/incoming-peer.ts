@@ -1,7 +1,6 @@
 /** A connection that another member has opened, starting with its handshake. */
 import type { Socket } from 'node:net';
 import type { MemberId } from '#core';
-import { type About, aboutOldMember } from '#replica';
 import {
   encodeRefusal,
   FRAME_KIND,
@@ -27,10 +26,8 @@ export class IncomingPeer implements SocketOwner {
   readonly #cancel: Cancel;
   #introduction: Accepting | null;
   peer: Handshake | null = null;
-  /** The random id of the peer's process. It is '' until announced, and for members of 0.1.0. */
+  /** The random id of the peer's process. It is '' until announced. */
   process = '';
-  /** The peer's announcement, which tells what its version can read. */
-  about: About | null = null;
   /** True once messages from this connection are accepted. */
   #isEstablished = false;
   /** Called when the peer answers a liveness probe. */
@@ -89,7 +86,7 @@ export class IncomingPeer implements SocketOwner {
       return;
     }
 
-    const read = readPeerFrame(frame, this.peer?.version);
+    const read = readPeerFrame(frame);
     if (!read.ok) {
       this.onFrameError(read);
       this.#socket.destroy();
@@ -99,8 +96,7 @@ export class IncomingPeer implements SocketOwner {
     const peer = this.peer!;
     // A peer may send only in its own name.
     if (read.message.from === peer.id && read.message.to === this.#context.own.id) {
-      if (read.message.type === 'About')
-        this.#peers.introduced(this, peer, withAge(read.message, peer.version));
+      if (read.message.type === 'About') this.#peers.introduced(this, peer, read.message);
       else if (this.#isEstablished) this.#peers.received(this, peer, read.message);
     } else {
       const { from, to } = read.message;
@@ -165,9 +161,7 @@ export class IncomingPeer implements SocketOwner {
     this.#introduction = null;
     this.peer = peer;
     this.#socket.trust(this.#context.limits.maxPeerFrame);
-    const about = aboutOldMember(peer.id, this.#context.own.id, peer.address);
-    // From version 2 on, members send the rest in their next frame.
-    this.#peers.introduced(this, peer, peer.version > 1 ? null : about);
+    this.#peers.introduced(this, peer, null);
   }
 
   #onAddressUpdate(frame: Frame): void {
@@ -206,7 +200,3 @@ export class IncomingPeer implements SocketOwner {
     this.#context.log({ type: 'BadFrame', from: 'peer', address, code, reason });
   }
 }
-
-/** Version 4 of the peer protocol came with 0.9.0. */
-const withAge = (about: About, version: number): About =>
-  version < 4 ? { ...about, isBefore090: true } : about;

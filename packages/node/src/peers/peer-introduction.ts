@@ -13,15 +13,15 @@ import {
   type FrameError,
   type Handshake,
   HEADER_BYTES,
-  NEWEST_PEER_VERSION,
   NONCE_BYTES,
-  OLDEST_PEER_VERSION,
+  PEER_VERSION,
   type PeerRefusal,
   readHandshakeFrame,
   readProofFrame,
   readRefusalFrame,
 } from '#wire';
 import type { OwnIdentity, Prover } from './peer-handshake.ts';
+import { refusalOfVersion, withUpgradeRemedy } from './version-refusal.ts';
 
 /** What to do after a handshake frame. */
 export type HandshakeAction =
@@ -52,11 +52,11 @@ abstract class Introduction {
     return this.ownFrame.subarray(HEADER_BYTES);
   }
 
-  protected handshake(version: number): Uint8Array {
+  protected handshake(): Uint8Array {
     const { own, prover } = this;
     const { authentication } = prover;
     const nonce = prover.isSecret ? new Uint8Array(randomBytes(NONCE_BYTES)) : new Uint8Array(0);
-    return encodeHandshake({ version, ...own, authentication, nonce });
+    return encodeHandshake({ version: PEER_VERSION, ...own, authentication, nonce });
   }
 
   /** The peer's id, or 0 before its handshake has arrived. */
@@ -68,7 +68,7 @@ abstract class Introduction {
     if (frame.kind === FRAME_KIND.refusal) {
       const read = readRefusalFrame(frame);
       if (!read.ok) return { to: 'error', error: read };
-      return { to: 'refused', refusal: read.message, id: this.peerId };
+      return { to: 'refused', refusal: withUpgradeRemedy(read.message), id: this.peerId };
     }
     return this.peer === null ? this.#onHandshake(frame) : this.#onProof(frame);
   }
@@ -95,13 +95,7 @@ abstract class Introduction {
 
   protected refusalFor(peer: Handshake): PeerRefusal | null {
     const { clusterId, id } = this.own;
-    if (!this.acceptsVersion(peer.version)) {
-      const versions = `${OLDEST_PEER_VERSION} to ${NEWEST_PEER_VERSION}`;
-      return {
-        code: 'VERSION',
-        sentence: `member ${id} speaks versions ${versions} of the peer protocol, not ${peer.version}: run versions that overlap`,
-      };
-    }
+    if (peer.version !== PEER_VERSION) return refusalOfVersion(id, peer);
     if (peer.clusterId !== clusterId) {
       return {
         code: 'WRONG_CLUSTER',
@@ -117,11 +111,6 @@ abstract class Introduction {
     return null;
   }
 
-  /**
-   * Whether to accept this protocol version. The dialling side chooses it, and the reply must
-   * match.
-   */
-  protected abstract acceptsVersion(version: number): boolean;
   protected abstract onIntroduced(peer: Handshake): HandshakeAction;
   protected abstract onProven(peer: Handshake): HandshakeAction;
   protected abstract acceptsProof(proof: Uint8Array): boolean;
@@ -130,21 +119,15 @@ abstract class Introduction {
 /** The side that opened the connection. It sends its handshake and its proof first. */
 export class Dialling extends Introduction {
   readonly #expected: MemberId;
-  readonly #version: number;
 
-  constructor(own: OwnIdentity, prover: Prover, expected: MemberId, version: number) {
+  constructor(own: OwnIdentity, prover: Prover, expected: MemberId) {
     super(own, prover);
     this.#expected = expected;
-    this.#version = version;
-    this.ownFrame = this.handshake(version);
+    this.ownFrame = this.handshake();
   }
 
   get first(): Uint8Array {
     return this.ownFrame;
-  }
-
-  protected acceptsVersion(version: number): boolean {
-    return version === this.#version;
   }
 
   protected override refusalFor(peer: Handshake): PeerRefusal | null {
@@ -177,12 +160,8 @@ export class Dialling extends Introduction {
  * peer's.
  */
 export class Accepting extends Introduction {
-  protected acceptsVersion(version: number): boolean {
-    return version >= OLDEST_PEER_VERSION && version <= NEWEST_PEER_VERSION;
-  }
-
   protected onIntroduced(peer: Handshake): HandshakeAction {
-    this.ownFrame = this.handshake(peer.version);
+    this.ownFrame = this.handshake();
     const send = this.ownFrame;
     return this.prover.isSecret ? { to: 'wait', send } : { to: 'accept', peer, send };
   }

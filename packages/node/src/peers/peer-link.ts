@@ -15,10 +15,7 @@ import {
   encodeRefusal,
   type Frame,
   type FrameError,
-  forPeerVersion,
   type Handshake,
-  NEWEST_PEER_VERSION,
-  OLDEST_PEER_VERSION,
   type PeerRefusal,
   readRefusalFrame,
 } from '#wire';
@@ -84,10 +81,6 @@ const SUPERSEDED: CloseCause = {
   reason: 'it has connected again, so this connection may be dead',
   isRedial: true,
 };
-const UPGRADED: CloseCause = {
-  reason: 'it now speaks a newer version of the peer protocol',
-  isRedial: true,
-};
 const DISCARDED: CloseCause = {
   reason: 'its queued entries were discarded, so that they do not delay the next leader',
   isRedial: true,
@@ -104,10 +97,6 @@ export class PeerLink implements SocketOwner, Flushable {
   readonly #failed = new Set<string>();
   /** The logged address, if the peer was found at a different one, and '' otherwise. */
   #staleAddress = '';
-  /** The peer protocol version to use: the newest, until the peer refuses it. */
-  #version = NEWEST_PEER_VERSION;
-  /** True if the peer refused the version, so the previous one is tried at once. */
-  #triesOlder = false;
   #isOpen = false;
   readonly #silence: Silence;
   #dialledAt = 0;
@@ -216,20 +205,13 @@ export class PeerLink implements SocketOwner, Flushable {
    *
    * The peer may have found its old connection dead, in which case this one is dead too. If the
    * logged address had failed, it is tried once more: another failure means that the peer has
-   * moved. `version` is the peer's protocol version, so that an upgraded peer is soon addressed in
-   * the new one.
+   * moved.
    */
-  onPeerConnected(version: number): void {
+  onPeerConnected(): void {
     // This does not count as an answer: if one of two members could not answer, they would
     // otherwise reconnect for ever.
     this.#silence.reset();
     this.#failed.clear();
-
-    if (version > this.#version) {
-      this.#version = version;
-      this.#pause = IMMEDIATE_MS;
-      if (this.#socket !== null) this.#fail(UPGRADED);
-    }
 
     const isElsewhere = this.#staleAddress === '' && this.#address !== this.#known[0];
     // The peer may have connected in response to our connection, so allow for both handshakes.
@@ -261,7 +243,7 @@ export class PeerLink implements SocketOwner, Flushable {
     }
 
     const { tls, socketContext, limits, own, prover, clock } = this.#context;
-    const introduction = new Dialling(own, prover, this.id, this.#version);
+    const introduction = new Dialling(own, prover, this.id);
     const stream = dial(address, tls(), () => socket.send(introduction.first));
     const socket = new FrameSocket(stream, this, socketContext);
     this.#introduction = introduction;
@@ -318,10 +300,8 @@ export class PeerLink implements SocketOwner, Flushable {
     if (!this.#isOpen || socket === null || this.#cause === DISCARDED) return;
     if (socket.backlog >= SOCKET_BYTES) return;
 
-    for (const queued of this.#queue.takeUrgent()) {
-      const message = forPeerVersion(queued, this.#version);
-      if (message === null) continue;
-      socket.send(this.#context.encoder.encode(message, this.#version));
+    for (const message of this.#queue.takeUrgent()) {
+      socket.send(this.#context.encoder.encode(message));
       this.#silence.sent(message);
       this.#context.metrics.messagesSent += 1;
     }
@@ -329,15 +309,14 @@ export class PeerLink implements SocketOwner, Flushable {
     if (socket.backlog === 0) {
       const chunk = this.#queue.takeChunk();
       if (chunk !== null) {
-        socket.send(this.#context.encoder.encode(chunk, this.#version));
+        socket.send(this.#context.encoder.encode(chunk));
         this.#silence.sent(chunk);
       }
     }
   }
 
-  /** Sends an address update, if the connection's protocol version has them (2 or later). */
   sendAddressUpdate(update: AddressUpdate): void {
-    if (this.#isOpen && this.#version > 1) this.#socket?.send(encodeAddressUpdate(update));
+    if (this.#isOpen) this.#socket?.send(encodeAddressUpdate(update));
   }
 
   /** Reconnects, which is the only way to drop the bytes that the kernel has already buffered. */
@@ -380,8 +359,7 @@ export class PeerLink implements SocketOwner, Flushable {
         this.#refuse(socket, step.refusal);
         break;
       case 'refused':
-        this.#triesOlder = step.refusal.code === 'VERSION' && this.#version > OLDEST_PEER_VERSION;
-        if (!this.#triesOlder) this.#onRefused(step.refusal, false);
+        this.#onRefused(step.refusal, false);
         socket.close();
         break;
       case 'error':
@@ -410,13 +388,6 @@ export class PeerLink implements SocketOwner, Flushable {
     this.#silence.reset();
     this.#cancel?.();
     this.#cancel = null;
-
-    if (this.#triesOlder) {
-      this.#triesOlder = false;
-      this.#version -= 1;
-      this.connect();
-      return;
-    }
 
     // If `discard` closed the connection, keep the queue. Its messages were added after that call,
     // and are meant for the next connection.
@@ -494,7 +465,7 @@ export class PeerLink implements SocketOwner, Flushable {
 
     this.#setProblem(null);
     this.#context.log({ type: 'PeerConnected', id: this.id, address: this.#address });
-    if (this.#version > 1) socket.send(encodePeer(this.#context.about(this.id), this.#version));
+    socket.send(encodePeer(this.#context.about(this.id)));
     this.#flushLater();
     this.#context.opened();
   }

@@ -8,7 +8,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Configuration, MemberId } from '#core';
-import { type About, type MemberMessage, VALIDATION_LEVEL } from '#replica';
+import type { About, MemberMessage } from '#replica';
 import { type AddressUpdate, type Handshake, PeerEncoder, type PeerRefusal } from '#wire';
 import { isReachableFrom } from '../net/address.ts';
 import type { SocketContext, TlsMaterial } from '../net/frame-socket.ts';
@@ -136,7 +136,7 @@ export class Peers {
       ...parts,
       metrics: this.metrics,
       encoder: new PeerEncoder(),
-      about: (to) => this.#readable(this.#host.about(to)),
+      about: (to) => this.#host.about(to),
       opened: () => this.#shareMovedAddresses(),
       addressesOf: (id) => this.#addressesOf(id),
       down: (id) => this.#host.onDown(id),
@@ -164,14 +164,7 @@ export class Peers {
     for (const incoming of this.#incoming.values()) incoming.reauthorize();
   }
 
-  #readable(about: About): About {
-    return readable(about, this.#incoming.get(about.to)?.about ?? null);
-  }
-
-  send(sent: MemberMessage): void {
-    const message = sent.type === 'About' ? this.#readable(sent) : sent;
-    // An About is sent again only to update its limit.
-    if (message.type === 'About' && message.limit === undefined) return;
+  send(message: MemberMessage): void {
     // The message is for a temporary peer that has disconnected, and whose address is unknown.
     if (!this.#links.has(message.to) && this.#addressesOf(message.to).length === 0) {
       this.metrics.messagesDropped += 1;
@@ -244,7 +237,7 @@ export class Peers {
     }
 
     const isOther = before !== undefined && before !== incoming && before.process !== about.process;
-    if (isOther && before.process !== '' && about.process !== '') {
+    if (isOther && before.process !== '') {
       this.#resolveDuplicate(before, incoming, () => this.#establish(incoming, peer, about));
     } else this.#establish(incoming, peer, about);
   }
@@ -278,13 +271,6 @@ export class Peers {
 
   #establish(incoming: IncomingPeer, peer: Handshake, about: About | null): void {
     if (about !== null) this.#host.receive(peer.incarnation, about);
-    if (about !== null && incoming.about === null) {
-      incoming.about = about;
-      // A link that opens later sends it as its first message.
-      const link = this.#links.get(peer.id);
-      const own = readable(this.#host.about(peer.id), about);
-      if (link?.isOpen && own.limit !== undefined) link.send(own);
-    }
 
     this.#handshaking.delete(incoming);
     const before = this.#incoming.get(peer.id);
@@ -296,7 +282,7 @@ export class Peers {
 
     if (isReachableFrom(peer.address, incoming.from))
       this.#announcedAddresses.set(peer.id, peer.address);
-    this.#linkTo(peer.id).onPeerConnected(peer.version);
+    this.#linkTo(peer.id).onPeerConnected();
   }
 
   received(incoming: IncomingPeer, peer: Handshake, message: MemberMessage): void {
@@ -461,17 +447,4 @@ export class Peers {
 
 function find(configuration: Configuration, id: MemberId) {
   return configuration.members.find((member) => member.id === id);
-}
-
-/** Whether members of this version announce their state limits, as they do from 0.3.0 on. */
-function hasLimits(version: string): boolean {
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  return major > 0 || minor >= 3;
-}
-
-/** Leaves out the fields at which the receiver's version would close the connection. */
-function readable(about: About, receiver: About | null): About {
-  if (receiver !== null && receiver.level >= VALIDATION_LEVEL) return about;
-  const { limit, machine: _, ...rest } = about;
-  return limit !== undefined && hasLimits(receiver?.version ?? '') ? { ...rest, limit } : rest;
 }

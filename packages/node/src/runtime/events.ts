@@ -27,7 +27,7 @@ type EventBody =
   | { readonly type: 'ApiWarning'; readonly sentence: string }
   /** With tables: a dry run has passed, the switch, or a migration begins or ends. */
   | { readonly type: 'Migration'; readonly sentence: string; readonly isWarning?: true }
-  /** The state moves between disk and memory. After `inMemory`, 0.1.0 can open the directory. */
+  /** The state moves between disk and memory. After `inMemory`, the rows are not needed. */
   | {
       readonly type: 'StateMove';
       readonly step: 'toDisk' | 'toMemory' | 'inMemory';

@@ -49,7 +49,7 @@ export type StartCode =
 export interface JoinFailure {
   /**
    * The member's refusal code, or one of NO_LEADER, NO_TICKET, TICKET_TAKEN, NEWER_FORMAT,
-   * BAD_ADDRESS, WRONG_PORT, TIMEOUT, CONNECTION_LOST, BAD_REPLY and UNKNOWN_OUTCOME.
+   * VERSION, BAD_ADDRESS, WRONG_PORT, TIMEOUT, CONNECTION_LOST, BAD_REPLY and UNKNOWN_OUTCOME.
    */
   readonly code: string;
   /** The client address of the member that was asked. */

@@ -20,7 +20,6 @@ import { Queries } from './queries.ts';
 import { WHOLE_STATE } from './reads.ts';
 import { refusal, type SendReply } from './reply.ts';
 import type { StateLimits } from './state-limits.ts';
-import type { Timestamps } from './timestamps.ts';
 
 export interface ClientLimits {
   /**
@@ -72,7 +71,6 @@ export class Clients {
     snapshots: Snapshots,
     limits: ClientLimits,
     raiseLevel: RaiseLevel,
-    timestamps: Timestamps,
     stateLimits: StateLimits,
     jump: IndexJump,
     peers: KnownPeers,
@@ -96,7 +94,7 @@ export class Clients {
       limits.guardsMajority === true,
       answer,
     );
-    this.#commands = new Commands(member, proposals, raiseLevel, timestamps, stateLimits, peers);
+    this.#commands = new Commands(member, proposals, raiseLevel, stateLimits, peers);
     const { maxHeapBytes = Infinity } = limits;
     this.#window =
       member.state.definition === undefined

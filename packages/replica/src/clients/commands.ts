@@ -9,13 +9,11 @@ import type { RaiseLevel } from '../membership/raise-level.ts';
 import type { Proposals } from './proposals.ts';
 import { refusal } from './reply.ts';
 import type { StateLimits } from './state-limits.ts';
-import type { Timestamps } from './timestamps.ts';
 
 export class Commands {
   readonly #member: Member;
   readonly #proposals: Proposals;
   readonly #raiseLevel: RaiseLevel;
-  readonly #timestamps: Timestamps;
   readonly #stateLimits: StateLimits;
   readonly #peers: KnownPeers;
   /** Maps the id of a forwarded proposal to the voter whose limit may make the leader refuse it. */
@@ -25,14 +23,12 @@ export class Commands {
     member: Member,
     proposals: Proposals,
     raiseLevel: RaiseLevel,
-    timestamps: Timestamps,
     stateLimits: StateLimits,
     peers: KnownPeers,
   ) {
     this.#member = member;
     this.#proposals = proposals;
     this.#raiseLevel = raiseLevel;
-    this.#timestamps = timestamps;
     this.#stateLimits = stateLimits;
     this.#peers = peers;
   }
@@ -45,9 +41,8 @@ export class Commands {
     proposals: Proposal[],
   ): ClientReply | null {
     const { state, raft, config, isLeader } = this.#member;
-    const time = this.#timestamps.forRequest(at);
     const validations = state.definition && this.#validate(request);
-    const data = encodeRequest(request, time ?? 0, validations ?? undefined);
+    const data = encodeRequest(request, state.time.stamp(at), validations ?? undefined);
     if (data === null) return refusal(this.#member, 'BAD_REQUEST');
     if (validations === null)
       return refusal(this.#member, raft.leader === 0 ? 'NO_LEADER' : 'NOT_READY');
@@ -56,7 +51,6 @@ export class Commands {
     const limits = this.#stateLimits;
     const full = limits.fullMember;
     if (full !== 0 && limits.mayGrow(commandsOf(request))) return this.#atLimit(full);
-    if (time === null) return refusal(this.#member, 'NOT_READY');
 
     const id = this.#member.nextId();
     this.#proposals.open(id, requestId, config.forwardProposals && !isLeader ? state.index : -1);
@@ -87,8 +81,7 @@ export class Commands {
     const validates = this.#raiseLevel.validates();
     if (validates !== true) return validates === null ? null : undefined;
     const whoLacks = (name: string): string | null => this.#peers.whoLacks(name);
-    const mayCopy = this.#peers.areAllSince090();
-    return commands.map((command) => state.calls.validate(command, whoLacks, mayCopy));
+    return commands.map((command) => state.calls.validate(command, whoLacks));
   }
 
   #atLimit(full: MemberId): ClientReply {

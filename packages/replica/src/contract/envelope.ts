@@ -215,7 +215,7 @@ export function restamp(data: Uint8Array, time: number): Uint8Array {
   return copy;
 }
 
-/** Higher than any level of 0.2.0, which would not jump and so must stop at this entry. */
+/** The stored format of a jump has this in place of a feature level. */
 const JUMP_VERSION = 3;
 
 export function encodeJump(index: number, time: number, fork?: Fork): Uint8Array {

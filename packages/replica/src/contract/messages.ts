@@ -24,9 +24,9 @@ export interface ProcessFacts {
   readonly name: string;
   readonly peerAddress: string;
   readonly clientAddress: string;
-  /** The state limit, announced again when it changes. Members before 0.3.0 omit it. */
+  /** The state limit, announced again when it changes. The first About of 0.9.0 omits it. */
   readonly limit?: StateLimit;
-  /** Present for a definition. Only members that support feature level 3 exchange it. */
+  /** Present for a definition. The first About of 0.9.0 omits it. */
   readonly machine?: {
     readonly version: number;
     readonly commands: readonly string[];
@@ -40,7 +40,7 @@ export interface TableFacts {
   readonly date: number;
   /** Whether the migration to its version has passed its dry run. */
   readonly isReady: boolean;
-  /** The names of its tables and unique indexes. Members before 0.5.0 omit them. */
+  /** The names of its tables and unique indexes. */
   readonly declared?: readonly string[];
   /** The indexes for which it computes other keys than the rows have, if there are any. */
   readonly edited?: readonly string[];
@@ -64,14 +64,9 @@ export interface About extends ProcessFacts {
   readonly term: 0;
   /** The highest feature level that its build supports. */
   readonly level: number;
-  /** The sender is of 0.8.0 or older. This is not sent: the receiver knows it from the handshake. */
-  readonly isBefore090?: true;
 }
 
-/**
- * The digest of a member's state at an index, or the leader's request for it. It is sent only to
- * members that support feature level 3, whatever the cluster's level is.
- */
+/** The digest of a member's state at an index, or the leader's request for it. */
 export interface StateDigest {
   readonly type: 'StateDigest';
   readonly from: MemberId;
@@ -82,7 +77,7 @@ export interface StateDigest {
   readonly version: number;
   /** 16 hex digits, or '' in a request. */
   readonly digest: string;
-  /** Present for keys and tables, unless the sender's version checks no rows. */
+  /** Present for keys and tables. */
   readonly check?: CheckStatus;
 }
 

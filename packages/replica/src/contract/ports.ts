@@ -299,10 +299,10 @@ export interface Definition {
   setLevel(level: number): void;
   /**
    * Returns what the entry is to record about a command. `whoLacks` describes a voter whose version
-   * lacks a command, or returns null. `mayCopy` is false while some member may run 0.8.0 or older,
-   * which would give a handler the schema's own constant where the entry asks for a copy.
+   * lacks a command, or returns null. Unless `mayCopy` is false, the entry may ask that the handler
+   * gets a copy of a constant of its schema.
    */
-  validate(command: unknown, whoLacks: (name: string) => string | null, mayCopy: boolean): unknown;
+  validate(command: unknown, whoLacks: (name: string) => string | null, mayCopy?: boolean): unknown;
   /** Replaces `StateMachine.apply`. `validation` is undefined in an entry that has none. */
   apply(command: unknown, context: ApplyContext, validation: unknown): unknown;
   /** The result that replaces one that cannot be sent. */

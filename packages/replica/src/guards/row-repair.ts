@@ -174,17 +174,8 @@ export class RowRepair {
   /** A leader must be able to send snapshots, and to apply entries while others are repaired. */
   #handOver(round: Round): void {
     const { raft, now: at, config } = this.#member;
-    // A leader of an older version has the bug that corrupts rows, so it is the last resort.
-    const isStuck =
-      this.#disk.isUnusable ||
-      raft
-        .status()
-        .followers.some(
-          ({ state, silentFor }) => state === 'snapshot' && silentFor < config.electionTimeoutMax,
-        );
     const others = [...round].filter(
-      ([id, { check }]) =>
-        (check ? check !== 'failed' : isStuck) && isVoterIn(raft.configuration, id),
+      ([id, { check }]) => check !== 'failed' && isVoterIn(raft.configuration, id),
     );
     const [target] = others.find(([, { check }]) => check === 'passed') ?? others[0] ?? [];
     if (target === undefined || at < this.#handOverAt) return;

@@ -9,7 +9,6 @@
  */
 import { hexOf } from '#codec';
 import { type Index, type MemberId, memberOf } from '#core';
-import { VALIDATION_LEVEL } from '../contract/levels.ts';
 import type { StateDigest } from '../contract/messages.ts';
 import type { StateMachine } from '../contract/ports.ts';
 import { MemberStopped } from '../contract/stopped.ts';
@@ -174,8 +173,7 @@ export class StateComparison {
   #broadcast(index: Index, report: Report): void {
     const { id: from, raft, transport } = this.#member;
     for (const { id: to } of raft.configuration.members) {
-      const level = this.#peers.isConnected(to) ? (this.#peers.get(to)?.level ?? 0) : 0;
-      if (to === from || level < VALIDATION_LEVEL) continue;
+      if (to === from || !this.#peers.isConnected(to)) continue;
       transport.send({ type: 'StateDigest', from, to, term: 0, index, ...report });
     }
   }

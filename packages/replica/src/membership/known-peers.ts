@@ -14,12 +14,6 @@ const NO_FACTS: ProcessFacts = {
   clientAddress: '',
 };
 
-/** Builds the About that a member with wire version 1 does not send. Its `process` is ''. */
-export function aboutOldMember(from: MemberId, to: MemberId, peerAddress: string): About {
-  const facts = { ...NO_FACTS, version: '0.1.0', peerAddress };
-  return { type: 'About', from, to, term: 0, level: 1, isBefore090: true, ...facts };
-}
-
 interface Announcement {
   readonly incarnation: string;
   readonly about: About;
@@ -81,14 +75,6 @@ export class KnownPeers {
       return `version ${machine.version} on ${name || `member ${id}`}`;
     }
     return null;
-  }
-
-  /** Whether every other member has connected, and ran 0.9.0 or later when it last did. */
-  areAllSince090(): boolean {
-    return this.#configuration().members.every(({ id }) => {
-      const about = this.get(id);
-      return id === this.#id || (about !== undefined && !about.isBefore090);
-    });
   }
 
   /** @internal The name that this member announces, or '' once the log has it. */

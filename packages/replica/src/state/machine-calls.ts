@@ -48,9 +48,9 @@ export class MachineCalls {
   }
 
   /** Returns what the entry of a definition's command is to record about it. */
-  validate(command: unknown, whoLacks: (name: string) => string | null, mayCopy: boolean): unknown {
+  validate(command: unknown, whoLacks: (name: string) => string | null): unknown {
     this.begin(command);
-    const validation = this.#definition!.validate(command, whoLacks, mayCopy);
+    const validation = this.#definition!.validate(command, whoLacks);
     this.end();
     return validation;
   }

@@ -29,10 +29,6 @@ function archiveLine(
 ): string {
   const at = archive.index > 0 ? `, at entry ${archive.index}` : '';
   const lag = `${(archive.lag / 1000).toFixed(1)} s behind`;
-  // A member before 0.7.0 does not check the store, and reports only its uploads.
-  if (member.backupSchedule === undefined)
-    return `archive: ${archive.pendingEntries === 0 ? 'up to date' : lag}${at}`;
-
   const { restorable = null } = member.backupSchedule ?? {};
   if (isUpToDate(member.appliedIndex, archive, restorable)) return `archive: up to date${at}`;
   const behind = archive.pendingEntries === 0 ? '' : `, ${lag}`;

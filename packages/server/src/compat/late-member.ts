@@ -5,7 +5,7 @@
 import type { Socket } from 'node:net';
 import type { GatewayHost } from '#api';
 import { type RunningNode, VERSION } from '#node';
-import type { ClientReply, ClientRequest } from '#replica';
+import { type ClientReply, type ClientRequest, HIGHEST_LEVEL } from '#replica';
 import type { MemberStatus } from '#wire';
 
 export class LateMember implements GatewayHost {
@@ -68,6 +68,10 @@ function unjoinedStatus(id: number, name: string): MemberStatus {
     name,
     incarnation: '',
     version: VERSION,
+    level: 1,
+    highestLevel: HIGHEST_LEVEL,
+    heldBack: null,
+    paused: [],
     role: 'follower',
     term: 0,
     leader: 0,
@@ -81,9 +85,14 @@ function unjoinedStatus(id: number, name: string): MemberStatus {
     clusterTime: 0,
     stateDigest: '0000000000000000',
     stateBytes: 0,
+    comparedIndex: 0,
     damaged: null,
     founding: null,
+    joining: null,
+    httpAddress: '',
+    problems: [],
     configuration: { members: [], outgoing: null, highestId: 0, autoLeave: false },
+    configurationIndex: 0,
     progress: [],
     isElectable: false,
     electionTimeout: 0,

@@ -149,16 +149,8 @@ function backupSource(
 ): BackupSource {
   const status: BackupSource['status'] = () => {
     const all = node.status({ digest: false });
-    const {
-      level = 1,
-      history,
-      archive,
-      term,
-      lastIndex,
-      appliedIndex,
-      incarnation,
-      configuration,
-    } = all;
+    const { level, history, archive, term, lastIndex, appliedIndex, incarnation, configuration } =
+      all;
     const members = configuration.members.map((member) => member.incarnation);
     const lineage =
       directory.copies > 0

@@ -117,7 +117,7 @@ async function answer(path: string, member: MonitoredMember): Promise<Answer> {
     case '/readyz': {
       const why = node === null ? starting : whyNotReady(node);
       const problems =
-        node?.status({ digest: false }).problems?.map((problem) => problem.sentence) ?? [];
+        node?.status({ digest: false }).problems.map((problem) => problem.sentence) ?? [];
       const lines = new Set([why ?? 'ready', ...problems]);
       return text(why === null ? 200 : 503, [...lines].join('\n'));
     }
@@ -159,7 +159,7 @@ export function whyNotReady(node: RunningNode): string | null {
   const { leader, commitIndex, appliedIndex, configuration, id, damaged, founding, rows } = status;
   if (damaged !== null) return damaged;
   if (founding !== null) return founding;
-  const problem = status.problems?.find(blocksWrites);
+  const problem = status.problems.find(blocksWrites);
   if (problem !== undefined) return problem.sentence;
   if (leader === 0) return 'no leader is known';
   if (!configuration.members.some((member) => member.id === id)) {

@@ -30,7 +30,7 @@ export async function metricsText(
   page.labelled(
     'paused',
     '1 while commands, timers or effects are paused.',
-    SWITCHES.map((name) => [{ switch: name }, Number(status?.paused?.includes(name) === true)]),
+    SWITCHES.map((name) => [{ switch: name }, Number(status?.paused.includes(name) === true)]),
   );
   raft(page, metrics.raft);
   store(page, metrics.store);
@@ -179,7 +179,7 @@ function tables(page: Page, machine: MachineInfo, rows: NonNullable<MemberStatus
     live_queries: ['Subscribers of live queries at this member.', rows.liveQueries],
     hard_stops_total: [
       'Times that running code was terminated at twice the time limit.',
-      rows.hardStops ?? 0,
+      rows.hardStops,
     ],
   });
   page.labelled(

@@ -216,7 +216,7 @@ export class MemberStore implements Store {
 
   /**
    * Call this when the state has moved from disk to memory. It deletes the records that name rows,
-   * which 0.1.0 cannot read, as soon as a snapshot covers the entries before them. Until then, no
+   * so that no recovery needs the rows, as soon as a snapshot covers the entries before them. Until then, no
    * entry that a snapshot covers is kept for followers.
    */
   forgetRows(done: () => void): void {

@@ -12,9 +12,9 @@ import {
   encodeProof,
   encodeRefusal,
   type Handshake,
-  NEWEST_PEER_VERSION,
   NONCE_BYTES,
   PEER_REFUSALS,
+  PEER_VERSION,
   proofInput,
   readAddressUpdateFrame,
   readHandshakeFrame,
@@ -31,7 +31,7 @@ export function checkHandshakeFrames(id: MemberId, incarnation: string, boots: n
   const address = `n${id}:2`;
   const isSecret = boots % 2 === 0;
   const handshake: Handshake = {
-    version: NEWEST_PEER_VERSION,
+    version: PEER_VERSION,
     clusterId: 'simulated',
     id,
     incarnation,

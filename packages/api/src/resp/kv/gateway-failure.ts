@@ -34,7 +34,10 @@ export class ClusterFailure extends Failure {
 export const notTried = (): Failure =>
   new Failure('TRYAGAIN not carried out, because the outcome of an earlier command is unknown.');
 
-export function failureOf(reply: NotOk, status: Pick<MemberStatus, 'founding'>): Failure {
+export function failureOf(
+  reply: NotOk,
+  status: Pick<MemberStatus, 'founding' | 'problems'>,
+): Failure {
   const { sentence: message } = reasonOf(reply, status);
   if (reply.type === 'Unknown') return new ClusterFailure(`UNKNOWN ${message}`, true);
   if (LEADERLESS.has(reply.code))

@@ -2,8 +2,8 @@
  * Ensures that every run of an effect gets the same input, even if the effect's schema uses
  * randomness or the clock.
  *
- * The schema's output cannot be stored in place of the input: a later version of the definition,
- * the `onResult` command and a leader of 0.4.0 all parse the input again, and would apply its
+ * The schema's output cannot be stored in place of the input: a later version of the definition
+ * and the `onResult` command both parse the input again, and would apply its
  * transforms twice. So random defaults are filled into the stored input. Other values that the
  * schema has computed are stored beside the input, and override the values of each later parse.
  */

@@ -8,7 +8,7 @@ export interface IndexDeclaration {
   readonly property: string;
   /**
    * The name in the catalog. The name of a multi-index ends in `[]`, so that code which declares an
-   * ordinary index under the same property (as 0.4.0 would) builds a separate index instead of
+   * ordinary index under the same property builds a separate index instead of
    * misreading these entries.
    */
   readonly name: string;

@@ -50,7 +50,7 @@ function setSwitches(
 ): Promise<number> {
   const switches = parseSwitches(names);
   return withClient(flags, async (client, timeout) => {
-    const { level: before = 1, rows } = await client.status();
+    const { level: before, rows } = await client.status();
     if (type === 'Pause' && before < HISTORY_LEVEL) await confirmRaise(before, flags);
     const paused = [...(await client.setSwitches({ type, switches }))];
     const level = type === 'Pause' ? Math.max(before, HISTORY_LEVEL) : before;

@@ -23,7 +23,7 @@ export function addRowsDrop(rows: CliCommand): void {
     .runs((table: string, flags: ConnectFlags) =>
       withClient(flags, async (client, timeout) => {
         const status = await client.status();
-        const kind = status.rows?.fields?.includes(table) ? 'field' : 'table';
+        const kind = status.rows?.fields.includes(table) ? 'field' : 'table';
         await assertUndeclared(client, status, table, timeout);
         return drop(client, kind, table, timeout);
       }),
@@ -49,14 +49,11 @@ async function assertUndeclared(
       `the member at ${sanitizeLine(silent.address)} does not answer, and may still declare ${sanitizeLine(table)}. Run this again once it answers, or is removed from the cluster.`,
     );
   const statuses = [first, ...answers.flatMap(({ status }) => status ?? [])];
-  const isField = statuses.some(({ rows }) => rows?.fields?.includes(table));
+  const isField = statuses.some(({ rows }) => rows?.fields.includes(table));
   for (const { id, rows } of statuses) {
-    if (rows?.differences === undefined)
-      throw new UsageError(`member ${id} cannot drop tables. Upgrade it to seedraft 0.5.0 first.`);
+    if (rows === undefined) throw new UsageError(`the machine of member ${id} has no tables.`);
     const lacked = rows.differences[isField ? 'lackedFields' : 'lackedTables'];
-    if (lacked === undefined)
-      throw new UsageError(`member ${id} cannot drop fields. Upgrade its seedraft first.`);
-    const exists = rows.fields?.includes(table) || rows.tables.some(({ name }) => name === table);
+    const exists = rows.fields.includes(table) || rows.tables.some(({ name }) => name === table);
     if (!exists || lacked.includes(table)) continue;
     throw new UsageError(
       `member ${id} still declares the ${isField ? 'field' : 'table'} ${sanitizeLine(table)}. Remove it from state(), and deploy that to every member first.`,

@@ -25,7 +25,7 @@ import {
 } from '#server/exports/status';
 import { readClusterFile } from '#server/local-cluster/cluster-file';
 import { sanitize, sanitizeLine } from '#support/escape';
-import { EXIT } from '#support/exit-codes';
+import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import { table, wrap } from '#testbed/exports/terminal';
 import type { MemberStatus } from '#wire';
@@ -76,6 +76,10 @@ async function askCluster(
 
   const first = await client.status();
   const answers = await askAround(first);
+  // If all members are too old for this version, there is no status to show.
+  const tooOld = answers.find((one) => one.status === null && one.code === 'VERSION');
+  if (tooOld?.status === null && answers.every((one) => one.status === null))
+    throw new UsageError(sanitizeLine(tooOld.why));
   const own = mostAnswering(await Promise.all(endpoints.map(askOnce)));
   // The first answer may have come from another cluster of the same name.
   const isRight = own === undefined || isSameCluster(own, first);
