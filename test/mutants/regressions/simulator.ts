@@ -65,12 +65,12 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
   'drill-after-an-unanswered-change': {
     file: 'sim/src/raft/operators.ts',
     find: 'if (world.faultEpoch !== faultEpoch) return;',
-    replace: '',
+    replace: "if (world.faultEpoch !== faultEpoch) throw violated('S23.level', msg`reached`);",
   },
   'drill-in-a-joint-configuration': {
     file: 'sim/src/raft/operators.ts',
     find: 'if (world.faultEpoch !== faultEpoch) return;',
-    replace: '',
+    replace: "if (world.faultEpoch !== faultEpoch) throw violated('S23.level', msg`reached`);",
   },
   'drill-replaces-the-only-member': {
     file: 'sim/src/raft/drill/drill.ts',
