@@ -1,38 +1,88 @@
 /**
- * Proves: with `raiseLevelAfter` the feature level rises by itself on all members, once all are
- * there, and a member that has disconnected holds it back until it returns.
+ * Proves on real members that a new cluster starts at the newest feature level, and that a cluster
+ * of 0.9.0 rises to level 5 by itself after its upgrade, and can still be rolled back.
  */
+import path from 'node:path';
 import { connect } from 'seedraft/client';
-import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { HIGHEST_LEVEL } from '#replica';
-import { DEFAULT_TIMES, NodeCluster } from '../tools/members.ts';
+import { LocalCluster } from '../../packages/server/src/local-cluster/local-cluster.ts';
+import { ROOT } from '../mutants/root.ts';
+import { releasedBuild } from '../released/build.ts';
+import { NodeCluster, temporaryFolder } from '../tools/members.ts';
+import { memberPorts } from './free-ports.ts';
 
-let cluster: NodeCluster;
-afterEach(() => cluster.stop());
+const BIN = 'packages/seedraft/bin/seedraft.js';
+const DAY = 86_400_000;
+const released = await releasedBuild('0.9.0');
 
-test('the feature level rises automatically', async () => {
-  cluster = await NodeCluster.start(3, { raiseLevelAfter: 100 });
-  const levels = () => cluster.running().map((node) => node.status().level);
-  await cluster.until('the level', () => levels().every((level) => level === HIGHEST_LEVEL));
-  await cluster.put('after', '1');
-  await cluster.converged();
-  expect(new Set(cluster.running().map((node) => node.status().stateDigest)).size).toBe(1);
-});
+test.each([{}, { raiseLevelAfter: DAY }])(
+  'a new cluster with the options %j starts at the newest level',
+  async (options) => {
+    const cluster = await NodeCluster.start(3, options);
+    onTestFinished(() => cluster.stop());
+    await cluster.until('the level', () =>
+      cluster.running().every((node) => node.status().level === HIGHEST_LEVEL),
+    );
+    await cluster.put('after', '1');
+    await cluster.converged();
+    expect(new Set(cluster.running().map((node) => node.status().stateDigest)).size).toBe(1);
+  },
+);
 
-test('the feature level does not rise while a member that announced its version is disconnected', async () => {
-  cluster = await NodeCluster.start(3, DEFAULT_TIMES);
-  const leader = await cluster.leader();
-  await cluster.until('all announcements', () => leader.status().heldBack === null);
-  const client = await connect({ endpoints: [leader.clientAddress] });
+test.skipIf(released === null).for([
+  { name: 'by itself', flags: [] },
+  { name: 'on request, before --raise-level-after', flags: ['--raise-level-after', '1d'] },
+])('a cluster of 0.9.0 rises $name, and is rolled back whole', async ({ flags }) => {
+  let program = path.join(released!, BIN);
+  const cluster = await LocalCluster.plan({
+    cluster: 'rising',
+    folder: path.join(temporaryFolder(), 'rising'),
+    size: 3,
+    ports: await memberPorts(3),
+    flags: ['--election-timeout', '300ms', '--heartbeat-interval', '60ms', ...flags],
+    program: () => program,
+    onLine: () => {},
+    onExit: () => {},
+  });
+  onTestFinished(() => cluster.stop());
+  const { members } = cluster;
+  await Promise.all(members.map((member) => cluster.start(member).ready));
+  const client = await connect({ endpoints: members.map((member) => member.client) });
   onTestFinished(() => client.close());
 
-  const { id } = cluster.running().find((node) => node !== leader)!;
-  await cluster.node(id).stop();
-  await cluster.until('the departure', () => leader.status().heldBack !== null);
-  await expect(client.raiseLevel()).rejects.toThrow(`LEVEL_HELD_BACK: n${id} is not connected`);
-  expect(leader.status().level).toBe(1);
+  const keys: string[] = [];
+  const write = async (): Promise<void> => {
+    const key = `k${keys.length}`;
+    await client.kv().put(key, key);
+    keys.push(key);
+  };
+  const statuses = () => Promise.all(members.map((one) => client.status({ address: one.client })));
+  const levels = async (): Promise<number[]> => (await statuses()).map(({ level }) => level);
+  const restartAllOn = async (build: string): Promise<void> => {
+    program = path.join(build, BIN);
+    for (const member of members) {
+      await cluster.processOf(member)!.stop(11_000);
+      await write();
+      await cluster.start(member).ready;
+      await write();
+    }
+  };
 
-  await cluster.boot(id);
-  await cluster.until('the return', () => leader.status().heldBack === null);
-  expect(await client.raiseLevel()).toBe(HIGHEST_LEVEL);
+  await write();
+  expect(await levels()).toEqual([1, 1, 1]);
+  await restartAllOn(ROOT);
+  if (flags.length > 0) {
+    await expect.poll(async () => (await statuses()).every((one) => !one.heldBack)).toBe(true);
+    await write();
+    expect(await levels()).toEqual([1, 1, 1]);
+    expect(await client.raiseLevel()).toBe(5);
+  }
+  await expect.poll(levels).toEqual([5, 5, 5]);
+
+  await restartAllOn(released!);
+  await expect.poll(levels).toEqual([5, 5, 5]);
+  for (const key of keys) expect((await client.kv().get(key))?.value).toBe(key);
+  const digests = async () => new Set((await statuses()).map(({ stateDigest }) => stateDigest));
+  await expect.poll(async () => (await digests()).size).toBe(1);
 });

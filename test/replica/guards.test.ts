@@ -13,6 +13,7 @@ import {
   reject,
   resultOf,
 } from '../../packages/machine/src/index.ts';
+import { decodeEnvelope } from '../../packages/replica/src/contract/envelope.ts';
 import { TestCluster } from './cluster.ts';
 
 const amount = z.int();
@@ -34,6 +35,7 @@ function clusterOf(code, { members = 3, ...options } = {}) {
   const cluster = new TestCluster({
     members,
     raft: { forwardProposals: true },
+    raiseLevelAfter: 0,
     ...options,
     own: (id) => {
       records[id] ??= [];
@@ -72,13 +74,18 @@ function clusterOf(code, { members = 3, ...options } = {}) {
 }
 
 describe('the feature level', () => {
-  test('of a new cluster of a definition rises by itself, and that of the store does not', () => {
-    const { cluster, call } = clusterOf({ all: wallet() });
-    call('deposit', 1);
-    expect(cluster.replica(cluster.leader()).level).toBe(4);
-    const store = clusterOf({ all: () => new KvMachine() }).cluster;
-    store.run(1000);
-    expect(store.replica(1).level).toBe(1);
+  test('of a new cluster lets even the first command record its validation', () => {
+    const cluster = new TestCluster({ machine: wallet(), raiseLevelAfter: 0 });
+    const leader = cluster.leader();
+    const session = { sessionId: 0, sequence: 0, firstIncomplete: 0 };
+    cluster.introduce();
+    const command = encodeRequest('deposit', 1);
+    const { index } = cluster.call(leader, { type: 'Command', ...session, command });
+    expect(
+      decodeEnvelope(cluster.replica(leader).raft.log.entryAt(index)).validations,
+    ).toHaveLength(1);
+    cluster.run(1000);
+    expect(cluster.replica(leader).level).toBe(5);
   });
 
   test('of a cluster with entries stays until it is raised, and old entries keep their meaning', () => {

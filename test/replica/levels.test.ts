@@ -79,6 +79,20 @@ describe('on request', () => {
   });
 });
 
+test('a leader that has not applied its log does not raise the level again', () => {
+  const cluster = new TestCluster({ raiseLevelAfter: 0 });
+  cluster.introduce();
+  cluster.run(2000);
+  expect(levels(cluster)).toEqual([HIGHEST_LEVEL, HIGHEST_LEVEL, HIGHEST_LEVEL]);
+  const { lastIndex } = cluster.replica(cluster.leader()).raft.log;
+  for (const id of [1, 2, 3]) cluster.crash(id);
+  for (const id of [1, 2, 3]) cluster.start(id);
+  cluster.introduce();
+  cluster.run(2000);
+  // The only new entry is the no-op of the new leader.
+  expect(cluster.replica(cluster.leader()).raft.log.lastIndex).toBe(lastIndex + 1);
+});
+
 test('the level rises automatically once all members have supported it for long enough', () => {
   const cluster = new TestCluster({ raiseLevelAfter: 5000 });
   const leader = cluster.leader();

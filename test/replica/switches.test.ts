@@ -119,7 +119,7 @@ test('only with tables do commands run while timers are paused', () => {
   const cluster = start(replayed);
   const refusal = { code: 'BAD_REQUEST', reason: expect.stringContaining('name both') };
   expect(cluster.call(1, pause('timers'))).toMatchObject(refusal);
-  expect(cluster.replica(1).level).toBe(4);
+  expect(cluster.replica(1).level).toBe(1);
   cluster.call(1, pause('commands', 'timers'));
   expect(cluster.call(1, resume('commands'))).toMatchObject(refusal);
   expect(cluster.call(1, resume('timers'))).toMatchObject({ value: ['commands'] });

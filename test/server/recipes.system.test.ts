@@ -193,8 +193,8 @@ describe('a cluster of three', () => {
   });
 
   test('is upgraded, and grows to five members', async () => {
-    // The leader may not have heard of all versions yet.
-    for (const line of recipe('level raise')) await until(line, () => run(line).catch(() => null));
+    for (const line of recipe('before.backup --endpoints'))
+      await until(line, () => run(line).catch(() => null));
     for (const line of recipe('member ticket')) {
       const output = await run(line);
       const host = / ticket (\w):/.exec(line)?.[1];

@@ -140,15 +140,15 @@ test('the feature level is shown with what keeps it from rising', () => {
   expect(reported({ level: 1, highestLevel: 2, heldBack })).toMatch(
     /level 1; 2 is not possible yet: n3 still/,
   );
-  expect(reported({ level: 1, highestLevel: 2, heldBack: null })).toBe(
-    'feature level 1 (member 1 supports 2); raising it is optional',
+  expect(reported({ level: 1, highestLevel: 2, heldBack: null })).toMatch(
+    /^feature level 1 \(member 1 supports 2\); to raise it now: .* level raise$/,
   );
   expect(reported({ level: 2, highestLevel: 2, heldBack: null })).toBe('feature level 2');
 });
 
 test('without a leader, the feature level names the member that reported it', () => {
   const view = combineAnswers([answers(status(2, three, { level: 1, highestLevel: 2 }))]);
-  expect(levelLine(view)).toBe('feature level 1 (member 2 supports 2); raising it is optional');
+  expect(levelLine(view)).toContain('feature level 1 (member 2 supports 2)');
 });
 
 test('a member that is too old counts as silent, and the remedy is named', async () => {

@@ -1,7 +1,7 @@
 /** Builds a member's peer connections, client connections and driver, and connects them. */
 
 import { randomBytes } from 'node:crypto';
-import { type Event, type MemberId, memberOf } from '#core';
+import { type Event, isVoterIn, type MemberId, memberOf } from '#core';
 import type { DataDirectory, ReplicaOptions } from '#replica';
 import type { MemberStatus, PeerRefusal } from '#wire';
 import { ClientConnections } from './clients/clients.ts';
@@ -245,7 +245,7 @@ function replicaOptions(
     maxHeapBytes: settings.maxHeapBytes,
     capacity: stateCapacity(),
     maxOpenRequests: settings.maxOpenRequests,
-    raiseLevelAfter: settings.raiseLevelAfter,
+    raiseLevelAfter: isNewCluster(context.storage) ? 0 : settings.raiseLevelAfter,
     facts: (configuration) => ({
       process: randomBytes(16).toString('hex'),
       version: VERSION,
@@ -256,6 +256,15 @@ function replicaOptions(
       ...announcedFacts(options, environment, memberOf(configuration, identity.id)),
     }),
   };
+}
+
+/** Whether this member founds a cluster, which has no earlier version to roll back to. */
+function isNewCluster({ identity, recovered: { core } }: WiringContext['storage']): boolean {
+  return (
+    isVoterIn(core.configuration, identity.id) &&
+    core.snapshot === null &&
+    core.entries.every(({ kind }) => kind !== 'command')
+  );
 }
 
 /** Rounds a limit to a safe integer for the wire. NaN, like Infinity, means no limit. */

@@ -119,7 +119,7 @@ export function createComponents(options: ReplicaOptions): Components {
   const archiver = createArchiver(options, member, jump);
   snapshots.compaction.archiver = archiver;
 
-  const raiseLevel = new RaiseLevel(member, peers, raiseLevelAfter, recovered, archiver);
+  const raiseLevel = new RaiseLevel(member, peers, raiseLevelAfter, archiver);
   raiseLevel.reconsider(at);
   const limit = { bytes: options.maxStateBytes, heapBytes: options.maxHeapBytes ?? Infinity };
   const limits = new StateLimits(member, peers, limit, options.isDiskNearlyFull);

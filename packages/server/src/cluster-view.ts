@@ -277,24 +277,15 @@ export function title({ clusterId, leader, rows, hasMajority }: ClusterView): st
   return `cluster ${clusterId}: ${nameOf(leads)} claims to lead in term ${term}, but no majority answers`;
 }
 
-const GUARDS_OFF =
-  'Until level 3, a member whose code lacks a committed command rejects it instead of stopping, a command that a voter lacks is proposed, and `time` can decrease in timers.';
-
 /** One line about the feature level, and what prevents a higher one. Null if no member answered. */
 export function levelLine({ leader, rows }: ClusterView): string | null {
   const known = leader ?? rows.find(({ status }) => status !== null)?.status;
   if (!known) return null;
   const { level, highestLevel, heldBack } = known;
-  const off = known.machine !== undefined && level < 3 && highestLevel >= 3 ? GUARDS_OFF : '';
   if (heldBack !== null)
-    return `feature level ${level}; ${highestLevel} is not possible yet: ${heldBack}${off && `. ${off}`}`;
+    return `feature level ${level}; ${highestLevel} is not possible yet: ${heldBack}`;
   if (level >= highestLevel) return `feature level ${level}`;
-  if (off !== '') {
-    return `feature level ${level}. ${off} Once you need no rollback of seedraft, run \`${commandLine('level', 'raise')}\`.`;
-  }
-  // The line does not advise raising the level: a new cluster of the key-value store also begins at
-  // level 1, and cannot be told from an old one.
-  return `feature level ${level} (member ${known.id} supports ${highestLevel}); raising it is optional`;
+  return `feature level ${level} (member ${known.id} supports ${highestLevel}); to raise it now: ${commandLine('level', 'raise')}`;
 }
 
 /** A machine of `defineMachine` by its name and version. */

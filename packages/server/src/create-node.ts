@@ -123,8 +123,8 @@ export interface CreateNodeOptions {
    */
   readonly maxStateBytes?: number | string;
   /**
-   * Raises the feature level automatically when every member has supported it for this long, in ms
-   * or as `10m`. Default: only `raiseLevel` does.
+   * After an upgrade, the feature level rises only once every member has supported the higher level
+   * for this long, in ms or as `10m`. Default: it rises at once.
    */
   readonly raiseLevelAfter?: number | string;
   /**

@@ -30,7 +30,7 @@ export function everySetting({ raft, mixed }: Settings): readonly RaftConfig[] {
   return mixed === undefined ? [raft] : mixed.map((own) => over(raft, own).raft);
 }
 
-/** Whether members exchange their versions. Otherwise the cluster stays at feature level 1. */
+/** Whether members exchange their versions. Otherwise the key-value store stays at level 1. */
 export function hasVersions({ mixed, archive }: Pick<Plan, 'mixed' | 'archive'>): boolean {
   return archive !== undefined || (mixed?.some(({ level }) => level !== undefined) ?? false);
 }

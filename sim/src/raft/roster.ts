@@ -296,7 +296,7 @@ export class Roster {
       tracer: member,
       ...memberLimits(this.#world.plan),
       highestLevel: member.level,
-      raiseLevelAfter: hasVersions(this.#world.plan) ? raft.electionTimeoutMax : Infinity,
+      raiseLevelAfter: this.#raiseLevelAfter(member),
       ...(hasGuards(this.#world.plan) && guardsOf(machine, member.replayRecords)),
     });
     this.#world.acting = null;
@@ -306,6 +306,21 @@ export class Roster {
     }
     member.started(replica, machine, recovered);
     return true;
+  }
+
+  /**
+   * A user's machine runs in a new cluster, which raises its level at once. The key-value store may
+   * run in an upgraded one. There each boot draws whether the member has the default, has
+   * `raise-level-after`, or runs 0.9.0, which raises the level only on request.
+   */
+  #raiseLevelAfter({ id, boots, settings, isUpgraded }: SimMember): number {
+    const { plan, randomness } = this.#world;
+    if (plan.workload.kind === 'own') return 0;
+    if (!hasVersions(plan)) return Infinity;
+    const delays = [0, settings.electionTimeoutMax];
+    // A steady run expects the raise, and so does the end of any run.
+    if (!plan.steady && !isUpgraded) delays.push(Infinity);
+    return randomness.draw('raise', id).pick(`${boots}`, delays);
   }
 
   /** Members with tables announce themselves over the network, with their date. */

@@ -187,20 +187,20 @@ function drawTimeouts(draw: Draw, tight: boolean, trip: number) {
 }
 
 /**
- * Draws a rolling restart: some members get longer timeouts, some no leases, and some the previous
- * version.
+ * Draws a rolling restart: some members get longer timeouts, some no leases, and some support only a
+ * lower feature level. The cluster stays at that level until those members are upgraded.
  */
 export function drawMixed(draw: Draw, switches: Switches, raft: RaftConfig): Plan['mixed'] {
   if (!isOn(switches, 'mixed-settings')) {
-    // Only a demotion depends on the feature level.
-    const isRaised = switches.has('demote') && draw.chance('highest level', 500_000);
+    const isRaised = draw.chance('highest level', 500_000);
     return isRaised ? [{ level: HIGHEST_LEVEL }] : undefined;
   }
   const versions = draw.chance('mixed versions', 500_000);
+  const level = draw.between('lower level', 1, HIGHEST_LEVEL - 1);
   return [0, 1, 2].map((n) => {
     const factor = n === 0 ? 1 : draw.between(`mixed timeout ${n}`, 1, 4);
     return {
-      ...(versions && draw.chance(`mixed level ${n}`, 400_000) && { level: 1 }),
+      ...(versions && draw.chance(`mixed level ${n}`, 400_000) && { level }),
       electionTimeoutMin: raft.electionTimeoutMin * factor,
       electionTimeoutMax: raft.electionTimeoutMax * factor,
       leaseReads: raft.leaseReads && !draw.chance(`mixed lease ${n}`, 150_000),

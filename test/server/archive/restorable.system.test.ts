@@ -3,7 +3,9 @@
  * and that a copy of a data directory deletes none of the original's backups.
  */
 import { cpSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { releasedBuild } from '../../released/build.ts';
+import { MemberProcess } from '../../tools/members.ts';
 import { until } from '../../tools/until.ts';
 import { deployment, PREFIX } from './deployment.ts';
 
@@ -58,19 +60,30 @@ test('failed or lost backups are reported, and --bootstrap is refused even if on
   );
 });
 
-test.each([
-  ['below feature level 5', ''],
-  ['with a history', 'level raise'],
-])(
+test.for(['below feature level 5', 'with a history'])(
   'without an archive, %s, a copied cluster deletes no backup of the original, and restore --latest is refused once both have run',
-  async (_, raise) => {
+  async (kind, { skip }) => {
     const { store, members, list, start, file, text, seedraft, refuses } = await deployment(
       1,
-      '--backup-every 1s --backup-keep 1',
+      '--backup-every 1s --backup-keep 1 --raise-level-after 1d',
     );
     const [member] = members;
-    await start(member, '--bootstrap --cluster shop --data original', NO_ARCHIVE);
-    if (raise) await text(raise);
+    const founding = '--bootstrap --cluster shop --data original';
+    if (kind === 'below feature level 5') {
+      // Only 0.9.0 founds a cluster at level 1.
+      const released = await releasedBuild('0.9.0');
+      if (released === null) return skip('the released version is not here');
+      const listen = `--peer-listen ${member.peerAddress} --client-listen ${member.clientAddress} --http-listen off`;
+      const args = [
+        `${released}/packages/seedraft/bin/seedraft.js`,
+        ...`serve ${founding} ${listen}`.split(' '),
+      ];
+      const old = new MemberProcess({ file: process.execPath, args, cwd: file('.') }).start();
+      onTestFinished(() => old.end('SIGKILL'));
+      await until('a write', () => text('kv put key value').catch(() => null));
+      await old.end('SIGTERM');
+    }
+    await start(member, founding, NO_ARCHIVE);
     await member.process.said(/deleted 1 old backup/);
     await member.process.end('SIGTERM');
     const before = backupsIn(store);

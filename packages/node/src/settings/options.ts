@@ -212,7 +212,7 @@ export interface NodeOptions {
   readonly maxOpenRequests?: number;
   /**
    * Raises the cluster's feature level when every member has supported it for this many ms.
-   * Default: only on request.
+   * A new cluster does not wait. Default: 0.
    */
   readonly raiseLevelAfter?: number;
   /**
@@ -299,7 +299,7 @@ export function resolveOptions(options: NodeOptions): Settings | readonly string
   const { stateCacheBytes = 128 * 1024 * 1024 } = options;
   const maxStateBytes = maxStateBytesOf(options, fallback);
   const { maxHeapBytes } = fallback;
-  const { maxOpenRequests = 65_536, raiseLevelAfter = Infinity } = options;
+  const { maxOpenRequests = 65_536, raiseLevelAfter = 0 } = options;
   return {
     raft,
     snapshot,

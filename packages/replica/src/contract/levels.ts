@@ -1,6 +1,6 @@
 /**
  * Feature levels: they decide what members may write to the log, to snapshots and to disks. A
- * cluster begins at level 1, and its level rises only when every member supports the next one
+ * log begins at level 1, and the leader raises the level only when every member supports the next one
  * (raise-level.ts). Anything that members of an older level cannot read must be guarded by
  * `replica.level >= N`.
  */

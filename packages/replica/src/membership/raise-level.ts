@@ -5,10 +5,9 @@
  * differ.
  */
 import { crc32c } from '#codec';
-import { isVoterIn, type MemberId, type Proposal, type Propose } from '#core';
+import type { MemberId, Proposal, Propose } from '#core';
 import { encodeRaise } from '../contract/envelope.ts';
-import { EVALUATION_LEVEL, HISTORY_LEVEL, VALIDATION_LEVEL } from '../contract/levels.ts';
-import type { RecoveredMember } from '../contract/ports.ts';
+import { HISTORY_LEVEL, VALIDATION_LEVEL } from '../contract/levels.ts';
 import type { Member } from '../member.ts';
 import type { KnownPeers } from './known-peers.ts';
 
@@ -26,8 +25,6 @@ export class RaiseLevel {
   #inFlight = 0;
   #notBefore = 0;
 
-  /** A new cluster of a definition has no earlier version to return to, and does not wait. */
-  readonly #isNewDefinition: boolean;
   #hasCaughtUp = false;
   /** The archive needs a history, and this entry is the one that begins it. */
   readonly #archiver: { readonly needsFork: boolean } | null;
@@ -38,40 +35,28 @@ export class RaiseLevel {
     member: Member,
     peers: KnownPeers,
     after: number,
-    { core }: RecoveredMember,
     archiver: { readonly needsFork: boolean } | null,
   ) {
     this.#archiver = archiver;
     this.#member = member;
     this.#peers = peers;
     this.#after = after;
-    this.#isNewDefinition =
-      member.state.definition !== undefined &&
-      isVoterIn(core.configuration, member.id) &&
-      core.snapshot === null &&
-      core.entries.every(({ kind }) => kind !== 'command');
   }
 
-  get #isFounding(): boolean {
-    return this.#isNewDefinition && this.#reachable >= VALIDATION_LEVEL;
+  /** How long to wait before the raise, in ms. The archive cannot begin below level 5. */
+  get #delay(): number {
+    return this.#archiver !== null && this.#member.state.level < HISTORY_LEVEL ? 0 : this.#after;
   }
 
   /**
-   * The level to which the cluster rises without waiting. Level 5 shuts 0.5.0 out, so it needs a
-   * reason.
-   */
-  get #immediate(): number {
-    if (this.#archiver !== null && this.#reachable >= HISTORY_LEVEL) return HISTORY_LEVEL;
-    return this.#isFounding ? Math.min(this.#reachable, EVALUATION_LEVEL) : 0;
-  }
-
-  /**
-   * Whether entries that are proposed here record the validation of a definition's commands. Null
-   * until this member has learned the cluster's level after its start.
+   * Whether entries that are proposed here record the validation of a definition's commands. Such
+   * an entry raises the level itself, so a new cluster validates even its first commands. Null until
+   * this member has learned the cluster's level after its start.
    */
   validates(): boolean | null {
     const { state, raft } = this.#member;
-    if (state.level >= VALIDATION_LEVEL || this.#isFounding) return true;
+    const level = this.#delay === 0 ? Math.max(state.level, this.#reachable) : state.level;
+    if (level >= VALIDATION_LEVEL) return true;
     this.#hasCaughtUp ||= state.index > 0 && state.term === raft.currentTerm;
     return this.#hasCaughtUp ? false : null;
   }
@@ -123,15 +108,17 @@ export class RaiseLevel {
   get dueAt(): number {
     if (this.#inFlight !== 0) return Infinity;
     if (this.#needsFork) return this.#notBefore;
-    if (!this.isPossible) return Infinity;
-    const delay = this.#immediate > this.#member.state.level ? 0 : this.#after;
-    return Math.max(this.#since + delay, this.#notBefore);
+    // A new leader knows the cluster's level only once it has applied an entry of its own term.
+    const { state, raft } = this.#member;
+    if (!this.isPossible || state.term !== raft.currentTerm) return Infinity;
+    return Math.max(this.#since + this.#delay, this.#notBefore);
   }
 
   propose(at: number, id: number): Propose {
     this.#inFlight = id;
     this.#notBefore = at + this.#member.config.heartbeatInterval;
-    const level = at >= this.#since + this.#after ? this.#reachable : this.#immediate;
+    // An entry that only begins a new history keeps the level.
+    const level = at >= this.#since + this.#delay ? this.#reachable : 0;
     return { type: 'Propose', at, proposals: [this.proposal(at, id, level)] };
   }
 

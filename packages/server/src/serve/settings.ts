@@ -173,7 +173,7 @@ const TABLE = {
   'raise-level-after': setting(
     duration,
     0,
-    'raise the feature level automatically when all members have supported it for this long (default: only `level raise` does)',
+    'after an upgrade, raise the feature level only once all members have supported the higher level for this long (default: at once)',
   ),
   'skip-entries': setting(
     entries,
@@ -194,7 +194,7 @@ const TABLE = {
   archive: setting(
     duration,
     0,
-    'with --backup: archive the log, so that any moment of this time span can be restored, such as 7d. It raises the feature level to 5, which 0.5.0 cannot read',
+    'with --backup: archive the log, so that any moment of this time span can be restored, such as 7d',
   ),
   'archive-every': setting(
     duration,

@@ -5,6 +5,7 @@ import { defineMachine, table } from 'seedraft';
 import { connect } from 'seedraft/browser';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
+import { RaiseLevel } from '../../../../packages/replica/src/membership/raise-level.ts';
 import { freeAddress, startMember } from '../../../tools/members.ts';
 import { until } from '../../../tools/until.ts';
 import { PATIENT, spyOn, terminalWithMember } from './terminal.ts';
@@ -35,14 +36,10 @@ test('all three switches show, and leave queries, imports and backups alone', as
   const { node, text, json, write, seedraft, refuses } = await terminalWithMember(options);
   expect(await text('effects list')).toBe('No effects are waiting.\n');
   await refuses('pause queries', 'there is no switch "queries"');
-  expect(await text('pause effects')).toMatch(/^Paused: effects.*\nThe feature level is now 5/);
+  expect(await text('pause effects')).toMatch(/^Paused: effects/);
   await text('call order');
   const paused = ['commands', 'timers', 'effects'];
-  expect(await json('pause timers commands --json')).toEqual({
-    paused,
-    level: 5,
-    hasRaisedLevel: false,
-  });
+  expect(await json('pause timers commands --json')).toEqual({ paused });
   expect(node.status().paused).toEqual(paused);
   expect((await seedraft('status')).stdout).toMatch(/Commands are paused.*Timers are paused/s);
   const get = (path) => fetch(`http://${httpAddress}${path}`);
@@ -110,10 +107,13 @@ test.each(['memory', 'disk'])(
 test.each(['memory', 'disk'])(
   'a copy in %s of level 4 runs no timer until it is resumed',
   async (state) => {
+    // The cluster is founded as by 0.9.0, which leaves tables at level 4.
+    const neverRaises = vi.spyOn(RaiseLevel.prototype, 'dueAt', 'get').mockReturnValue(Infinity);
     const old = await terminalWithMember({ machine: shop() });
     await old.text('call order');
     await old.text('backup saved');
     expect(old.node.status().level).toBe(4);
+    neverRaises.mockRestore();
     await old.refuses('cluster up --pause timers', '--pause requires --restore');
     const [address, clientAddress] = [await freeAddress(), await freeAddress()];
     const members = `--members 1=${address}/${clientAddress} --json`;
@@ -138,22 +138,10 @@ test.each(['memory', 'disk'])(
   },
 );
 
-test('pause asks on a terminal before raising the feature level, or else warns', async () => {
-  const typed = (...lines) => ({ stdin: Object.assign(Readable.from(lines), { isTTY: true }) });
-  const warning = expect.stringMatching(/no member can\s+return to 0.5.0/);
-  const { node, seedraft } = await terminalWithMember();
-  for (const answer of [typed('\n'), typed('no\n'), typed()]) {
-    expect(await seedraft('pause commands', answer)).toMatchObject({ code: 64, stderr: warning });
-    expect(node.status().level ?? 1).toBeLessThan(5);
-  }
-  expect(await seedraft('pause commands', typed('y\n'))).toMatchObject({ code: 0 });
-  expect(await seedraft('pause timers', typed())).toMatchObject({ code: 0, stderr: '' });
-
-  for (const [line, options] of [
-    ['pause commands', {}],
-    ['pause commands --yes', typed()],
-  ]) {
-    const other = await terminalWithMember();
-    expect(await other.seedraft(line, options)).toMatchObject({ code: 0, stderr: warning });
+test('pause asks nothing on a terminal, and accepts --yes', async () => {
+  const { seedraft } = await terminalWithMember();
+  for (const line of ['pause commands', 'pause timers --yes']) {
+    const stdin = Object.assign(Readable.from([]), { isTTY: true });
+    expect(await seedraft(line, { stdin })).toMatchObject({ code: 0, stderr: '' });
   }
 });

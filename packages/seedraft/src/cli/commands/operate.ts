@@ -210,8 +210,8 @@ export function addLevel(program: CliCommand): void {
     .command('raise')
     .summary('enable the features of the newer version')
     .description(
-      'Run this once every member is upgraded and none will be downgraded: older versions can no ' +
-        'longer run in the cluster. It is refused while any member is older or disconnected.',
+      'Raises the feature level without waiting for --raise-level-after. Versions that lack the new ' +
+        'level can no longer run in the cluster. It is refused while any member is older or disconnected.',
     )
     .use(addConnectOptions)
     .runs((flags: ConnectFlags) =>

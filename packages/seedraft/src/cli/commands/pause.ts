@@ -1,29 +1,24 @@
 /** `seedraft pause` and `seedraft resume`: the switches for an incident. */
-import { createInterface } from 'node:readline';
+import { Option } from 'commander';
 import type { Client } from '#client';
 import { resultOf, sendUntilRun } from '#machine';
-import { HISTORY_LEVEL, type SwitchRequest } from '#replica';
-import { UsageError } from '#support/exit-codes';
+import type { SwitchRequest } from '#replica';
 import type { CliCommand } from '../command.ts';
-import { remark, warn } from '../output.ts';
+import { remark } from '../output.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';
-import { describePaused, describeRaise, parseSwitches } from '../shared/switches.ts';
-
-interface SwitchFlags extends ConnectFlags {
-  readonly yes?: boolean;
-}
+import { describePaused, parseSwitches } from '../shared/switches.ts';
 
 export function addPause(program: CliCommand): void {
   program
     .command('pause')
     .description(
       'Pauses commands, timers or effects in the whole cluster until they are resumed. Queries ' +
-        `go on. It raises the feature level to ${HISTORY_LEVEL}, and on a terminal asks before that. Requires the admin role.`,
+        'go on. Requires the admin role.',
     )
     .use(addSwitches)
-    .option('--yes', 'do not ask for confirmation')
+    .addOption(new Option('--yes', 'has no effect, since a pause asks nothing').hideHelp())
     .examples(['pause commands timers effects', 'stop the damage'])
-    .runs((names: string[], flags: SwitchFlags) => setSwitches('Pause', names, flags));
+    .runs((names: string[], flags: ConnectFlags) => setSwitches('Pause', names, flags));
 }
 
 export function addResume(program: CliCommand): void {
@@ -46,48 +41,26 @@ function addSwitches(command: CliCommand): CliCommand {
 function setSwitches(
   type: SwitchRequest['type'],
   names: readonly string[],
-  flags: SwitchFlags,
+  flags: ConnectFlags,
 ): Promise<number> {
   const switches = parseSwitches(names);
   return withClient(flags, async (client, timeout) => {
-    const { level: before, rows } = await client.status();
-    if (type === 'Pause' && before < HISTORY_LEVEL) await confirmRaise(before, flags);
+    const { rows } = await client.status();
     const paused = [...(await client.setSwitches({ type, switches }))];
-    const level = type === 'Pause' ? Math.max(before, HISTORY_LEVEL) : before;
-    const hasRaisedLevel = level > before;
-    const describe = (): string =>
-      [describePaused(paused), ...(hasRaisedLevel ? [describeRaise()] : [])].join('\n');
 
     const hasEffects = switches.includes('effects');
     if (hasEffects) {
       await switchEffects(client, type, timeout).catch((error: unknown) => {
-        remark(`The change to effects was not confirmed. Apart from them:\n${describe()}`);
+        remark(
+          `The change to effects was not confirmed. Apart from them:\n${describePaused(paused)}`,
+        );
         throw error;
       });
     }
     if (hasEffects ? type === 'Pause' : rows?.effects?.isPaused) paused.push('effects');
     const resumed = type === 'Resume' ? `Resumed: ${switches.join(', ')}.\n` : '';
-    return { text: resumed + describe(), json: { paused, level, hasRaisedLevel } };
+    return { text: resumed + describePaused(paused), json: { paused } };
   });
-}
-
-/**
- * Asks for confirmation, and throws UsageError unless it is given. Without a terminal, only warns.
- */
-async function confirmRaise(level: number, { yes }: SwitchFlags): Promise<void> {
-  warn(
-    `a pause raises the feature level from ${level} to ${HISTORY_LEVEL} for good. After that, no member can return to 0.5.0.`,
-  );
-  if (yes || !process.stdin.isTTY) return;
-  const terminal = createInterface({ input: process.stdin, output: process.stderr });
-  const answer = await new Promise<string>((resolve) => {
-    // Ctrl-C and Ctrl-D close the interface without an answer.
-    terminal.once('close', () => resolve(''));
-    terminal.question('Pause, and raise the level? [y/N] ', resolve);
-  });
-  terminal.close();
-  if (!/^y(es)?$/i.test(answer.trim()))
-    throw new UsageError('nothing was paused or raised. To pause, answer y, or give --yes.');
 }
 
 async function switchEffects(

@@ -1,5 +1,5 @@
 /** The switches on the command line: their names, and `--pause` of a restore. */
-import { HISTORY_LEVEL, SWITCHES, type Switch } from '#replica';
+import { SWITCHES, type Switch } from '#replica';
 import { pausedIn } from '#server/pause-backup';
 import type { BackupFile } from '#store/level';
 import { UsageError } from '#support/exit-codes';
@@ -13,7 +13,7 @@ export interface PauseFlag {
 export function addPauseOption(command: CliCommand): CliCommand {
   return command.option(
     '--pause <switches>',
-    `start the restored cluster with timers, commands or both paused, comma-separated, at feature level ${HISTORY_LEVEL}`,
+    'start the restored cluster with timers, commands or both paused, comma-separated',
     (text: string, before: readonly string[] = []) => parseSwitches([...before, text]),
   );
 }
@@ -32,14 +32,11 @@ export function describePaused(paused: readonly Switch[]): string {
   return `Paused: ${paused.join(', ')}. To end that: ${commandLine('resume', ...paused)}`;
 }
 
-export const describeRaise = (): string =>
-  `The feature level is now ${HISTORY_LEVEL}, so no member can return to 0.5.0.`;
-
 /** Returns no lines unless the state in the backup has a switch on. */
 export function describePausedIn(backup: BackupFile): string[] {
   const paused = pausedIn(backup);
   if (paused.length === 0) return [];
   return [
-    `The cluster starts with ${paused.join(' and ')} paused, at feature level ${HISTORY_LEVEL}. To end the pause: ${commandLine('resume', ...paused)}`,
+    `The cluster starts with ${paused.join(' and ')} paused. To end the pause: ${commandLine('resume', ...paused)}`,
   ];
 }
