@@ -239,7 +239,7 @@ test('createNode refuses invalid options with a clear message', async () => {
     machine: () => new Counter(),
   };
   const cases: readonly [Partial<CreateNodeOptions>, RegExp][] = [
-    [{ address: 'here' }, /address: write host:port, not here/],
+    [{ address: 'here' }, /address: "here" is not host:port/],
     [{ address: '0.0.0.0:7101' }, /anyone who can reach it could act as a member\. Give secret/],
     [{ clientAddress: '0.0.0.0:7201' }, /anyone who can reach it could write\. Give tokens/],
     [{ peers: [{ id: 1, address: '127.0.0.1:1' }] }, /two members have the same id/],
@@ -254,8 +254,8 @@ test('createNode refuses invalid options with a clear message', async () => {
   }
   const { machine: _, ...builtIn } = base;
   const invalidOptions: readonly [Record<string, string>, RegExp][] = [
-    [{ redis: '6379' }, /apis\.redis: write host:port, not 6379/],
-    [{ memcached: '127.0.0.1:0' }, /memcached is not supported\. Use one of raftnode, distraft/],
+    [{ redis: '6379' }, /apis\.redis: "6379" is not host:port/],
+    [{ memcached: '127.0.0.1:0' }, /memcached is not an option\. Use one of raftnode, distraft/],
     [{ redis: '0.0.0.0:6379' }, /apis\.redis: anyone who can reach it could write\. Give tokens/],
   ];
   for (const [apis, sentence] of invalidOptions) {

@@ -14,6 +14,8 @@ import { until } from '../../tools/until.ts';
 import { DevProject } from './dev-project.ts';
 import machine from './project/machine.ts';
 
+const ADA = { authorization: 'Bearer ada' };
+
 /** Starts a project in which Ada has two notes. */
 async function started(line) {
   const dev = new DevProject();
@@ -41,7 +43,7 @@ test('saves reach open clients, and a bad one leaves the last good code running'
   dev.edit('hello', 'hi', 'words.ts');
   // This client has no retries, so the port must answer throughout the reload.
   for (let result = 'hello'; result !== 'hi'; ) {
-    ({ result } = await (await fetch(`${dev.api}/queries/greeting`)).json());
+    ({ result } = await (await fetch(`${dev.api}/queries/greeting`, { headers: ADA })).json());
     expect(['hello', 'hi']).toContain(result);
   }
   expect((await live.next()).value).toBe('hi');
@@ -110,7 +112,7 @@ test('rows stay, and those that do not fit the code get a choice', async () => {
   // A request that arrives during a start waits for the code.
   await dev.stop();
   const first = until('the port', () =>
-    send(`${dev.api}/queries/greeting`, {}, 'GET').catch(() => null),
+    send(`${dev.api}/queries/greeting`, ADA, 'GET').catch(() => null),
   );
   await dev.start(line);
   expect((await first).statusCode).toBe(200);
@@ -168,7 +170,6 @@ test('the ports admit no other web page', async () => {
   );
   const [home, token] = dev.page.split('#');
   const authorization = `Bearer ${token}`;
-  const ada = { authorization: 'Bearer ada' };
   const rebound = { host: 'localhost.other.test', origin: 'http://localhost.other.test' };
   const report = `${home}report`;
   for (const [status, ...asked] of [
@@ -182,11 +183,11 @@ test('the ports admit no other web page', async () => {
     [404, `${home}constructor`, { authorization }],
     [400, `${home}choose`, { authorization }],
     [401, dev.api, {}, 'GET'],
-    [403, dev.api, { ...ada, ...rebound }, 'GET'],
-    [403, dev.api, { ...ada, host: rebound.host }, 'GET'],
-    [403, dev.api, { ...ada, origin: 'http://localhost:5173' }, 'GET'],
-    [200, dev.api, { ...ada, host: 'localhost:5173' }, 'GET'],
-    [200, dev.api, { ...ada, origin: 'http://app.test' }, 'GET'],
+    [403, dev.api, { ...ADA, ...rebound }, 'GET'],
+    [403, dev.api, { ...ADA, host: rebound.host }, 'GET'],
+    [403, dev.api, { ...ADA, origin: 'http://localhost:5173' }, 'GET'],
+    [200, dev.api, { ...ADA, host: 'localhost:5173' }, 'GET'],
+    [200, dev.api, { ...ADA, origin: 'http://app.test' }, 'GET'],
   ])
     expect((await send(...asked)).statusCode, JSON.stringify(asked)).toBe(status);
   await dev.printed(/--api-origin http:\/\/localhost:5173/);
@@ -243,5 +244,7 @@ test.each([
   await dev.stop();
   await dev.start(line);
   await dev.printed(/hard stop/);
-  expect(await (await fetch(`${dev.api}/queries/greeting`)).json()).toEqual({ result: word });
+  expect(await (await fetch(`${dev.api}/queries/greeting`, { headers: ADA })).json()).toEqual({
+    result: word,
+  });
 });

@@ -198,7 +198,8 @@ test('what a member accepted comes back from its snapshot, and what it cannot st
   await member.post('commands/odd');
   expect((await member.seedraft('snapshot')).stderr).toContain('cannot be stored');
   await member.process.said(/No snapshot can be taken: state\.kept\[4\]/);
-  expect((await member.post('queries/kept')).error.message).toContain('result[4] cannot be stored');
+  const { errorId } = (await member.post('queries/kept')).error;
+  await member.process.said(new RegExp(`(?=.*${errorId}).*result\\[4\\] cannot be stored`));
   await member.post('commands/clear');
   expect((await member.seedraft('snapshot')).code).toBe(0);
   expect((await statusAt(member.http)).problems.map(({ code }) => code)).not.toContain(
