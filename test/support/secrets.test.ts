@@ -33,6 +33,7 @@ learnFile(
     SQL=Server=db;Password=CorrectHorseBattery;AccountKey=AnotherSecretValue
     MNEMONIC=abandon ability able
     SECRET_KEY_BASE=correct-horse-staple
+    LICENCE=AB12C-DE34F-GH56I-JK78L
     MODEL=model-3-5-large-20241022
     BUNDLE=${BUNDLE}`),
 );
@@ -105,6 +106,7 @@ test.for([
   ["const secret = 'change-me-in-production';", true],
   ["const secret = process.env.JWT_SECRET ?? 'change-me-in-production';", false],
   ["connect('postgres://app:Zq7pw9Xk@db/shop')", true],
+  ["activate('AB12C-DE34F-GH56I-JK78L')", true],
   ["const model = 'model-3-5-large-20241022';", false],
   ["const app = 'my-shop-4f9a2c';", false],
 ])('whether %s holds a credential is %s', ([code, holds]) =>

@@ -223,7 +223,7 @@ const OPTIONS = fields(
     skipEntries: texts(kinds.entries),
     stateCacheBytes: bytes,
     maxStateBytes: bytes,
-    raiseLevelAfter: amount(kinds.duration),
+    raiseLevelAfter: amount(kinds.duration, kinds.wholeOrZero),
     secret,
     tokens,
     security: fields(

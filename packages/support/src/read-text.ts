@@ -24,8 +24,9 @@ export function readText(file: string, options: ReadOptions = {}): string {
   const bytes = readInput(file, maxMebibytes, name);
   const decoder = new TextDecoder(encodingOf?.(bytes) ?? 'utf-8', { fatal: !isLenient });
   try {
+    const text = decoder.decode(bytes);
     // Otherwise a comment in a file with only CR line ends would hide all that follows.
-    return decoder.decode(bytes).replace(/\r(?!\n)/g, '\n');
+    return text.includes('\n') ? text : text.replaceAll('\r', '\n');
   } catch {
     throw new UsageError(
       `${name} is not ${decoder.encoding.toUpperCase()} text. Save it as UTF-8.`,

@@ -65,7 +65,7 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
   'drill-after-an-unanswered-change': {
     file: 'sim/src/raft/operators.ts',
     find: 'if (world.faultEpoch !== faultEpoch) return;',
-    replace: "if (world.faultEpoch !== faultEpoch) throw violated('S23.level', msg`reached`);",
+    replace: '',
   },
   'drill-in-a-joint-configuration': {
     file: 'sim/src/raft/operators.ts',

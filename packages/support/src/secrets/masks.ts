@@ -34,10 +34,11 @@ const CUT = /['"]? ?(?:…|\.\.\.) ?['"]?/g;
 const looksRandom = (part: string): boolean =>
   /\d/.test(part) && /[a-z]/i.test(part) && !/\s/.test(part);
 
-/** Whether a text has the form of a generated key. */
+/** Whether a text has the form of a generated key, unlike a name such as `model-3-20241022`. */
 export const isToken = (text: string): boolean =>
   /^[\w+=-][\w+/=-]{19,}$/.test(text) &&
-  text.split(/[-_]/).some((part) => part.length >= MIN_LENGTH && looksRandom(part));
+  looksRandom(text) &&
+  !text.split(/[-_]/).every((part) => /^([a-z]+|\d+)$/.test(part));
 
 /** Many secrets begin with a word, such as `test` or `secret`, that messages use too. */
 const isShortWord = (part: string): boolean => /^[A-Z]?[a-z]{1,7}$/.test(part);
