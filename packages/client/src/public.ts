@@ -41,3 +41,8 @@ export {
   type WatchEvent,
   type Watcher,
 } from '#client';
+// A project that emits declarations needs a name for the type of each result that it exports.
+export type { Configuration, Entry, Member } from '#core';
+export type { KvItem, KvResult, KvRing, KvValue } from '#kv';
+export type { BackupHeader } from '#replica';
+export type { MemberStatus, Problem } from '#wire';

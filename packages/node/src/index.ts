@@ -30,6 +30,7 @@ export { Prover } from './peers/peer-handshake.ts';
 export type { RunningNode } from './running-node.ts';
 export { HostClock } from './runtime/clock.ts';
 export type { NodeEvent } from './runtime/events.ts';
+export type { StopReason } from './runtime/fatal-error.ts';
 export { hiddenErrorLog } from './runtime/hidden-errors.ts';
 export type { HistogramSnapshot } from './runtime/histogram.ts';
 export { PROBLEMS } from './runtime/problems.ts';
@@ -51,5 +52,6 @@ export {
 } from './settings/options.ts';
 export type { Renewal } from './settings/renewal.ts';
 export { type Starting, startNode } from './start-node.ts';
+export type { LocalBackup } from './storage/local-backup.ts';
 export { describeMachine, mayContinue, tablesMismatch } from './storage/machine-match.ts';
 export type { Identity, Made, Opening, StartCode, Storage } from './storage/storage.ts';

@@ -5,6 +5,7 @@
  * @module seedraft/server
  */
 export type { Ticket } from '#client';
+export type { Configuration, Member, RaftConfig } from '#core';
 export {
   type Base,
   type Calls,
@@ -31,8 +32,9 @@ export {
   type TimerContext,
   table,
 } from '#machine';
-export type { RunningNode } from '#node';
-export type { ApplyContext, StateMachine } from '#replica';
+export type { ClientRole, LocalBackup, NodeEvent, RunningNode, Security, StopReason } from '#node';
+export type { ApplyContext, ClientReply, StateMachine } from '#replica';
+export type { MemberStatus, Problem } from '#wire';
 export {
   type CreateNodeOptions,
   createNode,
