@@ -26,6 +26,9 @@ test.each([{}, { raiseLevelAfter: DAY }])(
     );
     await cluster.put('after', '1');
     await cluster.converged();
+    expect(cluster.events.map(({ sentence }) => sentence)).toContain(
+      `the cluster is at feature level ${HIGHEST_LEVEL}`,
+    );
     expect(new Set(cluster.running().map((node) => node.status().stateDigest)).size).toBe(1);
   },
 );

@@ -130,6 +130,7 @@ export class ReplicaDriver implements Transport, Tracer {
   readonly #issued: IssuedWrite[] = [];
   /** The last write that had to wait for free space, which does not make a disk slow. */
   #failedSeq = 0;
+  #level = 1;
   #messages: Input[] = [];
   /** What the last turn has left of its messages. */
   #leftMessages: Input[] = [];
@@ -258,6 +259,7 @@ export class ReplicaDriver implements Transport, Tracer {
       this.#noteBootstrap();
       this.#noteConfiguration();
       this.#noteLeader();
+      this.#noteLevel();
       this.#clock.arm(Math.min(this.replica.deadline, this.#requests.dueAt));
       this.#record();
     } catch (thrown) {
@@ -317,6 +319,14 @@ export class ReplicaDriver implements Transport, Tracer {
     if (message === this.#bootstrap) return;
     this.#bootstrap = message;
     this.#log(message === null ? { type: 'Founded' } : { type: 'Founding', sentence: message });
+  }
+
+  /** The level rises by itself, and an operator must be able to see when. */
+  #noteLevel(): void {
+    const { level } = this.replica;
+    if (level <= this.#level) return;
+    this.#level = level;
+    this.#log({ type: 'FeatureLevel', sentence: `the cluster is at feature level ${level}` });
   }
 
   #noteLeader(): void {

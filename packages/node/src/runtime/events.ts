@@ -27,6 +27,8 @@ type EventBody =
   | { readonly type: 'ApiWarning'; readonly sentence: string }
   /** With tables: a dry run has passed, the switch, or a migration begins or ends. */
   | { readonly type: 'Migration'; readonly sentence: string; readonly isWarning?: true }
+  /** The member has applied a higher feature level, also when it replays its log. */
+  | { readonly type: 'FeatureLevel'; readonly sentence: string }
   /** The state moves between disk and memory. After `inMemory`, the rows are not needed. */
   | {
       readonly type: 'StateMove';
@@ -139,6 +141,7 @@ const LEVELS: Readonly<Record<Exclude<EventBody['type'], 'ProblemRaised'>, NodeE
   NameUnresolved: 'warn',
   StateMove: 'info',
   Migration: 'info',
+  FeatureLevel: 'info',
   ProblemCleared: 'info',
   MachineFailed: 'warn',
   HardStop: 'warn',

@@ -81,6 +81,7 @@ export function describeEvent(event: NodeEvent): string {
     case 'NameUnresolved':
     case 'StateMove':
     case 'Migration':
+    case 'FeatureLevel':
     case 'HardStop':
     case 'Delay':
     case 'MachineFailed':
