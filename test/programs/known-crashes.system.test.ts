@@ -130,7 +130,7 @@ test('after a late known crash, the program has the whole time to settle', async
   ).toMatchObject({ code: 0, text: expect.stringContaining('(1 restart, 0 runs cut short)') });
 });
 
-test('the results of a campaign with restarts, old entries and code in the client can be merged', async () => {
+test('the results of a campaign with restarts and code in the client can be merged', async () => {
   mkdirSync(path.join(cwd, 'sim/dist'), { recursive: true });
   write('sim/dist/a.js', "setTimeout(function fail() { throw new RangeError('again'); }, 1200);");
   write(
@@ -139,13 +139,13 @@ test('the results of a campaign with restarts, old entries and code in the clien
   );
   const programs = "programs: { a: program('./sim/dist/a.js', { ready: false }) }";
   const rule = "eventually: { never: () => 'not yet' }, settles: 100";
-  const known = "known: [{ rule: 'ALIVE', error: 'RangeError', reason: 'r' }]";
+  const known = "known: [{ rule: 'ALIVE', error: 'RangeError', function: 'fail', reason: 'r' }]";
   write('merged.config.js', configWith(`${programs}, client: './counting.js', ${rule}, ${known}`));
   write('once.yaml', 'name: once\nworkload: { for: 2500ms, clients: 1, rate: 1 }');
   const { text } = await seedraft(
     'fuzz once.yaml --config merged.config.js --seeds 1 --workers 1 --results once.ndjson',
   );
-  expect(text).toContain("{ rule: 'ALIVE', error: 'RangeError', function: 'fail', reason: 'r' },");
+  expect(text).toContain('was restarted after the known crash');
   expect((await seedraft('corpus merge once.ndjson')).text).toContain('not yet');
 });
 

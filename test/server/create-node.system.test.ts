@@ -37,6 +37,7 @@ test('string options have the same meaning as for serve', () => {
       snapshot: { everyEntries: '500', everyBytes: '1KiB', keep: 0 },
       config: { electionTimeoutMin: '2s', leaseReads: 'false', clockDriftBound: 0.01 },
       join: 'a:1, b:2',
+      apiOrigins: [''],
       insecure: 'false',
     }),
   ).toEqual({
@@ -48,6 +49,7 @@ test('string options have the same meaning as for serve', () => {
     snapshot: { everyEntries: 500, everyBytes: 1024, keep: 0 },
     config: { electionTimeoutMin: 2000, leaseReads: false, clockDriftBound: 0.01 },
     join: ['a:1', 'b:2'],
+    apiOrigins: [],
     insecure: false,
   });
 });
@@ -73,7 +75,7 @@ test.each([
   [{ peers: [{ id: 2, address: 'b' }] }, /^peers\[0\]\.address: "b" is not host:port/],
   [{ join: 'a:1, http://b' }, /^join\[0\]: .* is not one or more of host:port/],
   [{ apiOrigins: ['*', 'https://a.example/'] }, /^apiOrigins\[1\]: .* origins of web pages/],
-  [{ cluster: ' ' }, /^cluster: " " is not some text/],
+  [{ cluster: ' ' }, /^cluster: " " is not a name/],
   [{ secret: 'hidden', security: { peers: { kind: 'open' } } }, /^secret and security\.peers/],
   [{ cluster: 'blue', join: ['a:1'] }, /^cluster: a member that joins/],
   [{ tokens: [] }, /^tokens: give at least one/],

@@ -3,6 +3,7 @@
 /** By the name of the flag in camel case. Settings whose names are equal are not listed. */
 export const OPTION_FOR: Readonly<Record<string, string>> = {
   directory: 'data',
+  dataDir: 'data',
   members: 'peers',
   peerListen: 'address',
   clientListen: 'clientAddress',

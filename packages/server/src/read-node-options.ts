@@ -83,7 +83,8 @@ const listOf =
 const texts =
   (kind: kinds.Kind<readonly string[]>): Reader =>
   (value, name) =>
-    (listOf(parsed(kind))(typeof value === 'string' ? [value] : value, name) as string[][]).flat();
+    // An empty variable of the environment gives an empty string.
+    [value].flat().flatMap((one, at) => (one === '' ? [] : parsed(kind)(one, `${name}[${at}]`)));
 
 /** Reads an object. `others` maps names known from `serve` or the client to the option to suggest. */
 function fields(
@@ -200,7 +201,7 @@ const OPTIONS = fields(
       (value) => Array.isArray(Object(value).peers) && Object(value).peers.every(isObject),
       'the object that requestId returned',
     ),
-    cluster: written(kinds.text),
+    cluster: written({ ...kinds.text, expected: 'a name' }),
     config: fields(
       {},
       Object.fromEntries(

@@ -86,7 +86,7 @@ const isOrigin = (given: string): boolean => URL.canParse(given) && new URL(give
 export const origins = listOf(
   '<origin>',
   (one) => one === '*' || isOrigin(one),
-  'one or more origins of web pages, such as https://console.example.org:8443, or *',
+  'one or more origins of web pages, without a path or a final slash, such as https://console.example.org:8443, or *',
 );
 
 export const entries = listOf(
