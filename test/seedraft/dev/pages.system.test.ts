@@ -135,7 +135,7 @@ describe.skipIf(chromium === null)('in a browser', () => {
     await fetch(`${dev.api}/commands/write`, init);
     await profile.setOffline(false);
     for (const tab of tabs) await textOf(tab).toBe('["tea","jam"]');
-    for (const tab of loggedOut) await textOf(tab).toBe('[]');
+    for (const tab of loggedOut) await textOf(tab).toBe('UNAUTHORIZED');
   });
 
   test('useLive follows its input, recovers from a rejection, and shares equal queries', async () => {
