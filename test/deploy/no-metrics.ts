@@ -78,6 +78,7 @@ export const NO_METRICS = {
 const MEMBERS = [{ id: 1, name: 'n1', role: 'voter' }];
 
 export const NO_STATUS = {
+  paused: [],
   clusterId: 'c',
   id: 1,
   name: 'n1',

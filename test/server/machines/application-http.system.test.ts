@@ -50,30 +50,43 @@ async function follow(node, route, options, body) {
 test('a key gives its first answer again, at any member and under a new leader, to its own caller only', async () => {
   const { nodes, client } = await startMembers(notesOf(worldOf()), 3, { apis });
   const [first, second, third] = nodes;
-  const both = [first, second].map((node) => post(node, '/commands/add', '', { key: 'one' }));
+  const both = [first, second].map((node) =>
+    post(node, '/commands/add', '', { token: ADA, key: 'one' }),
+  );
   expect(await Promise.all(both)).toEqual([
     [200, 1],
     [200, 1],
   ]);
-  expect(await post(first, '/commands/take', '2', { key: 'two' })).toEqual([409, 'TOO_FEW']);
-  expect(await post(first, '/commands/take', '"2"', { key: 'three' })).toEqual([
+  expect(await post(first, '/commands/take', '2', { token: ADA, key: 'two' })).toEqual([
+    409,
+    'TOO_FEW',
+  ]);
+  expect(await post(first, '/commands/take', '"2"', { token: ADA, key: 'three' })).toEqual([
     400,
     'INVALID_INPUT',
   ]);
   await client.commands.add();
   await client.transfer();
 
-  expect(await post(third, '/commands/add', '', { key: '"one"' })).toEqual([200, 1]);
-  expect(await post(third, '/commands/take', '2', { key: 'two' })).toEqual([409, 'TOO_FEW']);
-  expect(await post(third, '/commands/take', '1', { key: 'two' })).toEqual([422, 'KEY_REUSED']);
-  expect(await post(third, '/commands/take', '1', { key: 'three' })).toEqual([200, 1]);
+  expect(await post(third, '/commands/add', '', { token: ADA, key: '"one"' })).toEqual([200, 1]);
+  expect(await post(third, '/commands/take', '2', { token: ADA, key: 'two' })).toEqual([
+    409,
+    'TOO_FEW',
+  ]);
+  expect(await post(third, '/commands/take', '1', { token: ADA, key: 'two' })).toEqual([
+    422,
+    'KEY_REUSED',
+  ]);
+  expect(await post(third, '/commands/take', '1', { token: ADA, key: 'three' })).toEqual([200, 1]);
   for (const key of ['', '""', 'a b', 'ä', 'x'.repeat(256), '"a", "b"'])
-    expect(await post(third, '/commands/add', '', { key }), key).toEqual([400, 'BAD_REQUEST']);
+    expect(await post(third, '/commands/add', '', { token: ADA, key }), key).toEqual([
+      400,
+      'BAD_REQUEST',
+    ]);
 
   for (const [token, id] of [
     [ADA, 'ada'],
     [BOB, 'bob'],
-    [undefined, undefined],
     [ADA, 'ada'],
   ])
     expect(await post(first, '/commands/whoAmI', '', { token, key: 'shared' })).toEqual([200, id]);
@@ -95,7 +108,7 @@ test('a stream shows its own caller, and ends with the token; an internal comman
   ]);
   expect((await list.next()).value).toMatchObject({ at: 0, error: { code: 'UNKNOWN_OPERATION' } });
   expect((await list.next()).value).toEqual({ at: 1, result: 0 });
-  await post(node, '/commands/add');
+  await post(node, '/commands/add', '', { token: ADA });
   expect((await list.next()).value).toMatchObject({ at: 1, error: { code: 'REACHED' } });
   expect((await list.next()).done).toBe(true);
 
@@ -200,7 +213,10 @@ test('a reader that has paused gets the latest result, and not all that it has m
   const {
     nodes: [node],
   } = await startMembers(notesOf(worldOf()), 1, { apis });
-  const [response] = await once(get(`${urlOf(node)}/live/large`), 'response');
+  const [response] = await once(
+    get(`${urlOf(node)}/live/large`, { headers: headersOf({ token: ADA }) }),
+    'response',
+  );
   const own = node.live.large();
   for (let count = 1; count <= 60; count += 1) {
     await node.commands.add();
@@ -211,6 +227,7 @@ test('a reader that has paused gets the latest result, and not all that it has m
   const counts = [];
   for await (const { result } of eventsOf(response))
     if (counts.push(result[0]) && result[0] === 60) break;
+  expect(counts.at(-1)).toBe(60);
   expect(counts).toEqual(counts.toSorted((one, other) => one - other));
   // The buffers of the kernel hold some.
   expect(counts.length).toBeLessThan(30);
@@ -223,14 +240,16 @@ test("curl and Python's standard library follow a query, and repeat a command", 
   } = await startMembers(notesOf(worldOf()), 1, { apis });
   const python = `
 import json, sys, urllib.request as u
-stream = u.urlopen(sys.argv[1] + '/live/below?input=5')
-for _ in range(2): u.urlopen(u.Request(sys.argv[1] + '/commands/add', b'', {'Idempotency-Key': 'k'}))
+ada = {'Authorization': 'Bearer ${ADA}'}
+stream = u.urlopen(u.Request(sys.argv[1] + '/live/below?input=5', None, ada))
+for _ in range(2): u.urlopen(u.Request(sys.argv[1] + '/commands/add', b'', {'Idempotency-Key': 'k', **ada}))
 for line in stream:
     if line.startswith(b'data: ') and json.loads(line[6:])['result'] == 1: print('one'); break`;
   const run = promisify(execFile);
   const env = { ...process.env, no_proxy: '*' };
   expect((await run('python3', ['-c', python, urlOf(node)], { env })).stdout).toBe('one\n');
-  const curl = (...words) => run('curl', ['-s', ...words], { env });
+  const curl = (...words) =>
+    run('curl', ['-s', '-H', `Authorization: Bearer ${ADA}`, ...words], { env });
   expect(
     (await curl('-H', 'Idempotency-Key: k', '-d', '', `${urlOf(node)}/commands/add`)).stdout,
   ).toBe('{"result":1}');

@@ -76,9 +76,8 @@ test('an effect runs again under one key, and its result is taken once', async (
 test("only a member sets the caller, and no token is stored or gives an operator's right", async () => {
   const world = worldOf();
   const { nodes, client, folder, endpoints } = await startMembers(notesOf(world), 1);
-  const [ada, bob, nobody] = [ADA, BOB, undefined].map((token) =>
-    client.live.note(undefined, { token }),
-  );
+  const [ada, bob] = [ADA, BOB].map((token) => client.live.note(undefined, { token }));
+  const nobody = client.live.note();
   await client.commands.write('secret of Ada', { token: ADA });
   await nodes[0].commands.write('secret of Bob', { token: BOB });
   expect(await until(ada, Boolean)).toBe('secret of Ada');

@@ -72,6 +72,7 @@ test('a member logs its dry run, the switch, and each migration and index build'
 });
 
 test('status says what the switch waits for', () => {
+  const differences = { lackedTables: [], lackedFields: [], lackedIndexes: [], editedIndexes: [] };
   const members = [1, 2, 3].map((id) => ({ id, name: `n${id}`, role: 'voter' }));
   const old = { role: 'leader', version: 1 };
   const awaited = (...given) => {
@@ -87,7 +88,7 @@ test('status says what the switch waits for', () => {
         appliedIndex: lastIndex,
         machine: { version },
         configuration: { members },
-        rows: { version: 1, dryRun: tried, tables: [], handlers: [], liveQueries: 0 },
+        rows: { version: 1, dryRun: tried, tables: [], handlers: [], liveQueries: 0, differences },
       };
       return { ...members[at], member: members[at], status };
     });

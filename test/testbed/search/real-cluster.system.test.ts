@@ -77,7 +77,9 @@ async function endOf(action) {
     return { result: await action() };
   } catch (error) {
     if (!machine.isRejection(error)) throw error;
-    return { code: error.code, details: error.details, index: error.index };
+    // A member hides the key from a caller, and a unit test shows it.
+    const details = error.code === 'DUPLICATE_KEY' ? undefined : error.details;
+    return { code: error.code, details, index: error.index };
   }
 }
 
