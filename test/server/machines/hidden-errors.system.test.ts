@@ -212,8 +212,7 @@ test.each([
     },
   ],
 ])('with %s, over HTTP', async (_, machine, codes) => {
-  const clients = { tokens: [{ token: OPERATOR, role: 'admin' }], anonymous: 'write' };
-  const { node, lines } = await start({ machine, security: { clients } });
+  const { node, lines } = await start({ machine, security: { clients: { anonymous: 'write' } } });
   await until('a leader', () => node.isLeader);
   for (const [path, code] of Object.entries(codes)) {
     expectHidden((await post(node, path)).error, code, lines);
