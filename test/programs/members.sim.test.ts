@@ -114,7 +114,7 @@ test('a member joins through a load balancer', () =>
   findsAndPasses('JOIN-REDIALS', 'rollout', 1, /returned false/, BRIEFLY));
 
 test('a mistyped id does not stop the cluster', () =>
-  findsAndPasses('MAJORITY-UNGUARDED', 'wrong-id', 1, /has had no answer since/, BRIEFLY));
+  findsAndPasses('MAJORITY-UNGUARDED', 'wrong-id', 2, /has had no answer since/, BRIEFLY));
 
 test('a client behind a load balancer leaves a member that is cut off', () =>
   findsAndPasses('STAYS-BEHIND-BALANCER', 'cut-off', 1, /has had no answer since/, BRIEFLY));

@@ -16,8 +16,8 @@ function ask(text: string): Promise<string> {
   });
 }
 
-export default async function buy({ client, visit }: ClientIteration): Promise<void> {
-  const order = `${client}-${visit}`;
+export default async function buy({ client, iteration }: ClientIteration): Promise<void> {
+  const order = `${client}-${iteration}`;
   for (let attempt = 0; attempt < 3; attempt += 1) {
     const answer = await operation('charge', order, () => ask(`charge ${order}`));
     if (answer !== undefined) break;

@@ -7,12 +7,12 @@ const KEYS = ['a', 'b', 'c'];
 const endpoints = MEMBERS.map((name) => `${name}:7001`);
 let connected: Client | null = null;
 
-export default async function visit({ client, visit }: ClientIteration): Promise<void> {
+export default async function visit({ client, iteration }: ClientIteration): Promise<void> {
   connected ??= await connect({ endpoints }).catch(() => null);
   if (connected === null) return;
   const store = connected.kv('default');
   const key = KEYS[Math.floor(Math.random() * KEYS.length)]!;
-  const value = `${client}-${visit}`;
+  const value = `${client}-${iteration}`;
   if (Math.random() < 0.5)
     await operation('get', { key }, async () => (await store.get(key))?.value ?? null);
   else await operation('put', { key, value }, () => store.put(key, value));

@@ -15,9 +15,12 @@ const MACHINE = `
   let breakPool;
   new Promise((resolve) => { breakPool = resolve; }).then(() => fail('pool'));
 
+  const forVisitors = (commands) => process.env.REPLAYED ? commands : Object.fromEntries(
+    Object.entries(commands).map(([name, one]) => [name, { access: 'public', ...(one.run ? one : { run: one }) }]));
+
   export default defineMachine({
     state: () => ({ rows: process.env.REPLAYED ? {} : table() }),
-    commands: {
+    commands: forVisitors({
       callback: () => [1].forEach(async () => fail('callback')),
       timeout: () => void setTimeout(fail, 0, 'timeout'),
       microtask: () => queueMicrotask(() => fail('microtask')),
@@ -30,7 +33,7 @@ const MACHINE = `
       hash: () => void pbkdf2Sync('', '', 2e9, 64, 'sha512'),
       chain: () => void (async () => { for (;;) await null; })(),
       exit: () => process.exit(3),
-    },
+    }),
     ...(!process.env.REPLAYED && {
       effects: {
         open: effect(async () => { await null; setImmediate(fail, 'open'); await never; }, 3_600_000),

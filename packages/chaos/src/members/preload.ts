@@ -82,7 +82,7 @@ async function startJobs(store: Node) {
     apis: { http: `${hostname()}:${JOBS_HTTP_PORT}` },
     ...(!isTimed(process.env.SCENARIO) && {
       config: { heartbeatInterval: 200, electionTimeoutMin: 600, electionTimeoutMax: 1200 },
-      snapshot: { everyEntries: snapshotEntries, keep: 5 },
+      snapshot: { ...(snapshotEntries > 0 && { everyEntries: snapshotEntries }), keep: 5 },
     }),
   });
 
