@@ -1,6 +1,6 @@
 /**
  * Proves, with whole members and clients in the simulator, that writes get through slow links in
- * their time. 0.8.0 exceeds each of these limits.
+ * their time.
  */
 import { expect, test } from 'vitest';
 import { ROOT } from '../../mutants/root.ts';
@@ -11,7 +11,7 @@ const run = await loadRelease(ROOT);
 const [failures] = MEASURES;
 
 test.each([
-  ['one-importer', 'import', 3, 2],
+  ['one-importer', 'import', 3, 1],
   ['many-importers', 'import', 7, 2],
   ['slow-uplink', 'write', 3, 2],
   ['shared-uplink', 'write', 3, 10],
