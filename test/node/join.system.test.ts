@@ -232,7 +232,7 @@ test('a join is refused at an unsupported feature level, and the error names the
   try {
     const refused = cluster.boot(1, joinAt([newer.address]));
     await expect(refused).rejects.toThrow(
-      /feature level 6, .* supports only 5: install version 9\.1\.0/,
+      /feature level 7, .* supports only 6: install version 9\.1\.0/,
     );
     expect(newer.requests.map(({ type }) => type)).not.toContain('ChangeMembership');
   } finally {

@@ -33,7 +33,7 @@ test('a backup of a cluster at a higher feature level', async () => {
   const members = ['--members', '1=127.0.0.1:1/127.0.0.1:2', '--id', '1'];
   expect(await runInProcess({}, 'restore', file, '--data', data, ...members)).toMatchObject({
     code: 64,
-    stderr: expect.stringMatching(/feature level 6, .* reads 5: use seedraft 9\.1\.0 or newer/),
+    stderr: expect.stringMatching(/feature level 7, .* reads 6: use seedraft 9\.1\.0 or newer/),
   });
   expect(existsSync(data)).toBe(false);
 });

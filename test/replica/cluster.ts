@@ -57,6 +57,7 @@ export interface ClusterOptions {
   readonly tracer?: (id: number) => Tracer;
   readonly seed?: number;
   readonly raiseLevelAfter?: number;
+  readonly raiseLevel?: ReplicaOptions['raiseLevel'];
   /** Options in which members differ. */
   readonly own?: (id: number, options: ReplicaOptions) => Partial<ReplicaOptions>;
   /**
@@ -174,7 +175,7 @@ export class TestCluster {
       maxHeapBytes: this.options.maxHeapBytes ?? 1e9,
       maxOpenRequests: this.options.maxOpenRequests ?? 1000,
       highestLevel: member.build,
-      raiseLevelAfter: this.options.raiseLevelAfter ?? Infinity,
+      raiseLevel: { after: this.options.raiseLevelAfter ?? Infinity, ...this.options.raiseLevel },
     };
     const { earlier = Replica } = this.options;
     member.replica = new (member.build < HIGHEST_LEVEL ? earlier : Replica)({

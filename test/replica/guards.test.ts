@@ -6,6 +6,7 @@
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { KvMachine } from '#kv';
+import { HIGHEST_LEVEL } from '#replica';
 import {
   decodeAnswer,
   defineMachine,
@@ -85,7 +86,7 @@ describe('the feature level', () => {
       decodeEnvelope(cluster.replica(leader).raft.log.entryAt(index)).validations,
     ).toHaveLength(1);
     cluster.run(1000);
-    expect(cluster.replica(leader).level).toBe(5);
+    expect(cluster.replica(leader).level).toBe(HIGHEST_LEVEL);
   });
 
   test('of a cluster with entries stays until it is raised, and old entries keep their meaning', () => {
@@ -118,7 +119,7 @@ describe('the feature level', () => {
     cluster.run(1000);
     expect(cluster.replica(1).level).toBe(1);
     expect(call('deposit', '\ud800').details).toMatch(/need feature level 3/);
-    expect(cluster.call(1, { type: 'RaiseLevel' }).value).toBe(5);
+    expect(cluster.call(1, { type: 'RaiseLevel' }).value).toBe(HIGHEST_LEVEL);
     call('deposit', 1);
     expect(times).toEqual([0, 0, cluster.replica(1).clusterTime]);
     expect(times[2]).toBeGreaterThan(1000);

@@ -6,7 +6,7 @@
  */
 import { crc32c } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
-import { HIGHEST_LEVEL } from '#replica';
+import { HIGHEST_LEVEL, ROLLBACK_LEVEL } from '#replica';
 import { encodeRequest } from '../../packages/replica/src/contract/envelope.ts';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
@@ -106,6 +106,38 @@ test('the level rises automatically once all members have supported it for long 
   cluster.run(4900);
   expect(cluster.leader()).toBe(leader);
   expect(cluster.replica(leader).level).toBe(1);
+  cluster.run(300);
+  expect(levels(cluster)).toEqual([HIGHEST_LEVEL, HIGHEST_LEVEL, HIGHEST_LEVEL]);
+});
+
+test('the levels of the previous release come at once, and only the next one waits', () => {
+  const cluster = new TestCluster({ raiseLevel: { after: 5000, atOnceUpTo: ROLLBACK_LEVEL } });
+  cluster.leader();
+  cluster.introduce();
+  cluster.run(4900);
+  expect(levels(cluster)).toEqual([ROLLBACK_LEVEL, ROLLBACK_LEVEL, ROLLBACK_LEVEL]);
+  cluster.run(300);
+  expect(levels(cluster)).toEqual([HIGHEST_LEVEL, HIGHEST_LEVEL, HIGHEST_LEVEL]);
+});
+
+test('a founder waits for a level that another founder lacked', () => {
+  let isUpgraded = false;
+  const cluster = new TestCluster({
+    raiseLevel: { after: 5000, isFounder: true },
+    own: (id) => (id === 3 && !isUpgraded ? { highestLevel: ROLLBACK_LEVEL } : {}),
+  });
+  cluster.leader();
+  cluster.introduce();
+  cluster.run(500);
+  expect(levels(cluster)).toEqual([ROLLBACK_LEVEL, ROLLBACK_LEVEL, ROLLBACK_LEVEL]);
+
+  isUpgraded = true;
+  cluster.crash(3);
+  cluster.start(3);
+  expect(cluster.leader()).not.toBe(3);
+  cluster.introduce();
+  cluster.run(4900);
+  expect(levels(cluster)).toEqual([ROLLBACK_LEVEL, ROLLBACK_LEVEL, ROLLBACK_LEVEL]);
   cluster.run(300);
   expect(levels(cluster)).toEqual([HIGHEST_LEVEL, HIGHEST_LEVEL, HIGHEST_LEVEL]);
 });

@@ -141,7 +141,7 @@ test('the feature level is shown with what keeps it from rising', () => {
     /level 1; 2 is not possible yet: n3 still/,
   );
   expect(reported({ level: 1, highestLevel: 2, heldBack: null })).toMatch(
-    /^feature level 1 \(member 1 supports 2\); to raise it now: .* level raise$/,
+    /^feature level 1 \(member 1 supports 2\); the level rises after --raise-level-after, or at once with: .* level raise$/,
   );
   expect(reported({ level: 2, highestLevel: 2, heldBack: null })).toBe('feature level 2');
 });

@@ -245,7 +245,7 @@ function replicaOptions(
     maxHeapBytes: settings.maxHeapBytes,
     capacity: stateCapacity(),
     maxOpenRequests: settings.maxOpenRequests,
-    raiseLevelAfter: isNewCluster(context.storage) ? 0 : settings.raiseLevelAfter,
+    raiseLevel: { ...settings.raiseLevel, isFounder: isNewCluster(context.storage) },
     facts: (configuration) => ({
       process: randomBytes(16).toString('hex'),
       version: VERSION,

@@ -25,7 +25,7 @@ import { Member } from './member.ts';
 import { Bootstrap } from './membership/bootstrap.ts';
 import { IndexJump } from './membership/index-jump.ts';
 import { KnownPeers } from './membership/known-peers.ts';
-import { RaiseLevel } from './membership/raise-level.ts';
+import { RaiseLevel, type RaisePolicy } from './membership/raise-level.ts';
 import { PeriodicTasks } from './periodic-tasks.ts';
 import type { Capacity } from './rows/capacity.ts';
 import { type RowsPolicy, StateOnDisk } from './rows/state-on-disk.ts';
@@ -67,11 +67,8 @@ export interface ReplicaOptions extends ClientLimits {
    * at the start.
    */
   readonly facts?: (logged: Configuration) => ProcessFacts;
-  /**
-   * Raises the feature level automatically when every member has supported it for this many ms.
-   * Default: only on request.
-   */
-  readonly raiseLevelAfter?: number;
+  /** When the feature level rises by itself. Default: only on request. */
+  readonly raiseLevel?: Partial<RaisePolicy>;
   /** The highest feature level of this build; lower values simulate an older one. */
   readonly highestLevel?: number;
   /** @internal The date in ms since 1970. A definition with tables needs it. */
@@ -105,7 +102,7 @@ export interface Components {
 
 export function createComponents(options: ReplicaOptions): Components {
   const { id, raft: config, recovered, seed, at } = options;
-  const { highestLevel = HIGHEST_LEVEL, raiseLevelAfter = Infinity } = options;
+  const { highestLevel = HIGHEST_LEVEL } = options;
 
   const raft = new Raft({ id, config, recovered: recovered.core, seed, at });
   const facts = options.facts?.(raft.configuration);
@@ -119,7 +116,8 @@ export function createComponents(options: ReplicaOptions): Components {
   const archiver = createArchiver(options, member, jump);
   snapshots.compaction.archiver = archiver;
 
-  const raiseLevel = new RaiseLevel(member, peers, raiseLevelAfter, archiver);
+  const policy = { after: Infinity, atOnceUpTo: 1, isFounder: false, ...options.raiseLevel };
+  const raiseLevel = new RaiseLevel(member, peers, policy, archiver);
   raiseLevel.reconsider(at);
   const limit = { bytes: options.maxStateBytes, heapBytes: options.maxHeapBytes ?? Infinity };
   const limits = new StateLimits(member, peers, limit, options.isDiskNearlyFull);

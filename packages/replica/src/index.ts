@@ -90,6 +90,8 @@ export {
   EVALUATION_LEVEL,
   HIGHEST_LEVEL,
   HISTORY_LEVEL,
+  ISOLATION_LEVEL,
+  ROLLBACK_LEVEL,
 } from './contract/levels.ts';
 export type { Received, Sent } from './contract/machine-types.ts';
 export type { About, Meet, ProcessFacts } from './contract/messages.ts';

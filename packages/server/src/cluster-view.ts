@@ -285,7 +285,7 @@ export function levelLine({ leader, rows }: ClusterView): string | null {
   if (heldBack !== null)
     return `feature level ${level}; ${highestLevel} is not possible yet: ${heldBack}`;
   if (level >= highestLevel) return `feature level ${level}`;
-  return `feature level ${level} (member ${known.id} supports ${highestLevel}); to raise it now: ${commandLine('level', 'raise')}`;
+  return `feature level ${level} (member ${known.id} supports ${highestLevel}); the level rises after --raise-level-after, or at once with: ${commandLine('level', 'raise')}`;
 }
 
 /** A machine of `defineMachine` by its name and version. */

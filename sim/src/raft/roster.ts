@@ -296,7 +296,7 @@ export class Roster {
       tracer: member,
       ...memberLimits(this.#world.plan),
       highestLevel: member.level,
-      raiseLevelAfter: this.#raiseLevelAfter(member),
+      raiseLevel: { after: this.#raiseLevelAfter(member) },
       ...(hasGuards(this.#world.plan) && guardsOf(machine, member.replayRecords)),
     });
     this.#world.acting = null;

@@ -1,12 +1,13 @@
 /** A node's options, their defaults and their validation. */
 
 import { defaultConfig, type MemberId, type RaftConfig, validateConfig } from '#core';
-import type {
-  BackupProblem,
-  BackupScheduleStatus,
-  BackupSource,
-  ReplicaOptions,
-  StateMachine,
+import {
+  type BackupProblem,
+  type BackupScheduleStatus,
+  type BackupSource,
+  type ReplicaOptions,
+  ROLLBACK_LEVEL,
+  type StateMachine,
 } from '#replica';
 import type { StoreThresholds } from '#store/level';
 import type { MemberStatus } from '#wire';
@@ -212,7 +213,8 @@ export interface NodeOptions {
   readonly maxOpenRequests?: number;
   /**
    * Raises the cluster's feature level when every member has supported it for this many ms.
-   * A new cluster does not wait. Default: 0.
+   * A new cluster does not wait. Default: at once as far as a rollback stays possible, and further
+   * after ten minutes.
    */
   readonly raiseLevelAfter?: number;
   /**
@@ -259,9 +261,11 @@ export interface Settings {
   readonly maxHeapBytes: number;
   readonly stateCacheBytes: number;
   readonly maxOpenRequests: number;
-  readonly raiseLevelAfter: number;
+  readonly raiseLevel: { readonly after: number; readonly atOnceUpTo: number };
 }
 
+/** The time that an operator has to roll an upgrade back, in ms. */
+export const DEFAULT_RAISE_LEVEL_AFTER = 600_000;
 const MIN_SECRET_LENGTH = 16;
 const ENTRY_ID = /^[1-9]\d*:[0-9a-f]{8}$/;
 
@@ -299,7 +303,7 @@ export function resolveOptions(options: NodeOptions): Settings | readonly string
   const { stateCacheBytes = 128 * 1024 * 1024 } = options;
   const maxStateBytes = maxStateBytesOf(options, fallback);
   const { maxHeapBytes } = fallback;
-  const { maxOpenRequests = 65_536, raiseLevelAfter = 0 } = options;
+  const { maxOpenRequests = 65_536, raiseLevelAfter } = options;
   return {
     raft,
     snapshot,
@@ -308,7 +312,10 @@ export function resolveOptions(options: NodeOptions): Settings | readonly string
     maxStateBytes,
     maxHeapBytes,
     maxOpenRequests,
-    raiseLevelAfter,
+    raiseLevel:
+      raiseLevelAfter === undefined
+        ? { after: DEFAULT_RAISE_LEVEL_AFTER, atOnceUpTo: ROLLBACK_LEVEL }
+        : { after: raiseLevelAfter, atOnceUpTo: 1 },
     stateCacheBytes,
   };
 }

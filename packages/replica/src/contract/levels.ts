@@ -28,6 +28,12 @@ export const LEVELS = [
     since: '0.6.0',
     brings: 'the id of the history, which the archive of the log needs; paused commands and timers',
   },
+  {
+    level: 6,
+    since: '0.10.0',
+    brings:
+      'transactions of the key-value store are all or nothing; Redis scripts and `WATCH` notice keys that come and go',
+  },
 ] as const;
 
 /** The highest level that this build supports. */
@@ -41,3 +47,9 @@ export const EVALUATION_LEVEL = 4;
 
 /** From this level on, the state includes a `ClusterState`. */
 export const HISTORY_LEVEL = 5;
+
+/** The highest level of the previous release. A raise beyond it ends the way back to that release. */
+export const ROLLBACK_LEVEL = 5;
+
+/** From this level on, the key-value store undoes a failed transaction, and remembers deletions. */
+export const ISOLATION_LEVEL = 6;

@@ -11,14 +11,25 @@ import { HISTORY_LEVEL, VALIDATION_LEVEL } from '../contract/levels.ts';
 import type { Member } from '../member.ts';
 import type { KnownPeers } from './known-peers.ts';
 
+/** When the level rises without a request. */
+export interface RaisePolicy {
+  /** How long all members must have supported a level, in ms. Infinity means never. */
+  readonly after: number;
+  /** Levels up to this one do not wait. */
+  readonly atOnceUpTo: number;
+  /**
+   * Whether this member founds the cluster. A new cluster has no earlier version to roll back to,
+   * so it does not wait for the level that its founders support.
+   */
+  readonly isFounder: boolean;
+}
+
 export class RaiseLevel {
   readonly #member: Member;
   readonly #peers: KnownPeers;
-  /**
-   * How long all members must have supported the level, in ms. With Infinity it rises only on
-   * request.
-   */
   readonly #after: number;
+  #atOnceUpTo: number;
+  #awaitsFounders: boolean;
   /** The highest level that all members support, and since when. */
   #reachable = 0;
   #since = 0;
@@ -34,18 +45,21 @@ export class RaiseLevel {
   constructor(
     member: Member,
     peers: KnownPeers,
-    after: number,
+    policy: RaisePolicy,
     archiver: { readonly needsFork: boolean } | null,
   ) {
     this.#archiver = archiver;
     this.#member = member;
     this.#peers = peers;
-    this.#after = after;
+    this.#after = policy.after;
+    // The archive cannot begin without a history.
+    this.#atOnceUpTo = Math.max(policy.atOnceUpTo, archiver === null ? 1 : HISTORY_LEVEL);
+    this.#awaitsFounders = policy.isFounder;
   }
 
-  /** How long to wait before the raise, in ms. The archive cannot begin below level 5. */
-  get #delay(): number {
-    return this.#archiver !== null && this.#member.state.level < HISTORY_LEVEL ? 0 : this.#after;
+  /** The highest level that needs no waiting. */
+  get #immediateLevel(): number {
+    return this.#after === 0 ? this.#reachable : Math.min(this.#reachable, this.#atOnceUpTo);
   }
 
   /**
@@ -55,8 +69,7 @@ export class RaiseLevel {
    */
   validates(): boolean | null {
     const { state, raft } = this.#member;
-    const level = this.#delay === 0 ? Math.max(state.level, this.#reachable) : state.level;
-    if (level >= VALIDATION_LEVEL) return true;
+    if (Math.max(state.level, this.#immediateLevel) >= VALIDATION_LEVEL) return true;
     this.#hasCaughtUp ||= state.index > 0 && state.term === raft.currentTerm;
     return this.#hasCaughtUp ? false : null;
   }
@@ -88,6 +101,8 @@ export class RaiseLevel {
     if (level === this.#reachable) return;
     this.#reachable = level;
     this.#since = at;
+    if (this.#awaitsFounders) this.#atOnceUpTo = Math.max(this.#atOnceUpTo, level);
+    this.#awaitsFounders = false;
   }
 
   requestFork(): void {
@@ -111,14 +126,14 @@ export class RaiseLevel {
     // A new leader knows the cluster's level only once it has applied an entry of its own term.
     const { state, raft } = this.#member;
     if (!this.isPossible || state.term !== raft.currentTerm) return Infinity;
-    return Math.max(this.#since + this.#delay, this.#notBefore);
+    const delay = this.#immediateLevel > state.level ? 0 : this.#after;
+    return Math.max(this.#since + delay, this.#notBefore);
   }
 
   propose(at: number, id: number): Propose {
     this.#inFlight = id;
     this.#notBefore = at + this.#member.config.heartbeatInterval;
-    // An entry that only begins a new history keeps the level.
-    const level = at >= this.#since + this.#delay ? this.#reachable : 0;
+    const level = at >= this.#since + this.#after ? this.#reachable : this.#immediateLevel;
     return { type: 'Propose', at, proposals: [this.proposal(at, id, level)] };
   }
 

@@ -6,7 +6,7 @@
  */
 
 import { didYouMean } from '#nearest';
-import type { Address } from '#node';
+import { type Address, DEFAULT_RAISE_LEVEL_AFTER } from '#node';
 import { UsageError } from '#support/exit-codes';
 import { ENCRYPTION_FORM } from '../s3/encryption.ts';
 import {
@@ -172,8 +172,8 @@ const TABLE = {
   ),
   'raise-level-after': setting(
     duration,
-    0,
-    'after an upgrade, raise the feature level only once all members have supported the higher level for this long (default: at once)',
+    DEFAULT_RAISE_LEVEL_AFTER,
+    'after an upgrade, raise the feature level once all members have supported the higher level for this long; the raise ends the way back to the old version',
   ),
   'skip-entries': setting(
     entries,
