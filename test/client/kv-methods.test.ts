@@ -4,6 +4,7 @@
  */
 import { type Client, connect, type Kv } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { HIGHEST_LEVEL } from '#replica';
 import { NodeCluster } from '../tools/members.ts';
 
 let cluster: NodeCluster;
@@ -15,6 +16,7 @@ beforeAll(async () => {
   const leader = await cluster.leader();
   client = await connect({ endpoints: [leader.clientAddress] });
   kv = client.kv('methods');
+  await cluster.until('the feature level', () => leader.status().level === HIGHEST_LEVEL);
 });
 afterAll(async () => {
   await client.close();
@@ -93,6 +95,28 @@ test('a transaction is applied atomically if its guards hold, and otherwise not 
     ['increment', 'account', 1],
   ]);
   expect(results.map(({ status }) => status)).toEqual(['sketched', 'incremented']);
+});
+
+test('a step that fails undoes its transaction, also under a lock, and not its batch', async () => {
+  await kv.put('from', 100);
+  await kv.put('to', 0.5);
+  const lock = await client.lock('transfer');
+  const withdrawal = ['increment', 'from', -30] as const;
+  for (const [step, code] of [
+    [['increment', 'to', 30], 'NOT_AN_INTEGER'],
+    [['put', 'to', 30, { ifAbsent: true }], 'STEP_CONFLICT'],
+  ] as const) {
+    const failure = { code, outcome: 'not applied', message: expect.stringContaining('step 1') };
+    await expect(kv.transact([], [withdrawal, step])).rejects.toMatchObject(failure);
+    const written = lock.write([withdrawal, step], { namespace: kv.namespace });
+    await expect(written).rejects.toMatchObject(failure);
+  }
+  expect(await lock.write([withdrawal], { namespace: kv.namespace })).toMatchObject([
+    { value: '70' },
+  ]);
+  await lock.release();
+  const results = await kv.batch([withdrawal, ['increment', 'to', 30]]);
+  expect(results).toMatchObject([{ value: '40' }, { status: 'refused' }]);
 });
 
 test('the sketch methods reach the machine', async () => {

@@ -73,7 +73,7 @@ const putOptions = fc
   .filter((o) => !(o.ttl && o.keepTtl) && !(o.ifAbsent && o.ifPresent));
 const some = <T>(of: fc.Arbitrary<T>) => fc.array(of, { maxLength: 4 });
 const spot = fc.tuple(space, key);
-const single = fc.oneof(
+export const single = fc.oneof(
   { weight: 4, arbitrary: fc.tuple(space, key, value).map(([n, k, v]) => put(n, k, v)) },
   {
     weight: 4,

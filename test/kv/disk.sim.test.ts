@@ -9,6 +9,7 @@ import fc from 'fast-check';
 import { decodeOrThrow, encode, hash64 } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
 import {
+  atomic,
   bloomAdd,
   bloomHas,
   bloomInfo,
@@ -76,6 +77,13 @@ const step = fc.oneof(
       command: transact([], steps as never),
     })),
   },
+  {
+    weight: 6,
+    arbitrary: inOne.map((steps) => ({
+      do: 'apply' as const,
+      command: atomic([], steps as never),
+    })),
+  },
   { weight: 3, arbitrary: fc.record({ do: fc.constant('wait' as const), ms: fc.nat(20) }) },
   { weight: 2, arbitrary: fc.constant({ do: 'reopen' as const }) },
   { weight: 2, arbitrary: fc.constant({ do: 'save' as const }) },
@@ -92,7 +100,8 @@ const step = fc.oneof(
 function contentsOf(chunks: readonly unknown[]): string[] {
   const rows: unknown[][] = [];
   for (const row of chunks.slice(1).flat() as unknown[][]) {
-    if (row.length > 1)
+    if (row.length === 2) rows.push([row[0], (row[1] as number[][]).toSorted()]);
+    else if (row.length > 1)
       rows.push(row.length === 8 ? [...row.slice(0, 7), [...(row[7] as [])]] : row);
     else (rows.at(-1)![7] as unknown[]).push(...(row[0] as unknown[]));
   }
@@ -106,12 +115,13 @@ const chunksOf = (machine: KvMachine) => [...{ [Symbol.iterator]: () => machine.
 /** One machine in memory and one on disk, which must not differ. */
 class Both {
   readonly memory = new KvMachine({ chunkBytes: 1 });
-  readonly disk = new MachineOnRows();
+  readonly disk = new MachineOnRows(true);
   index = 0;
   time = 0;
   #told: [memory: string[], disk: string[]] = [[], []];
 
   constructor() {
+    this.memory.setKeyIsolation(true);
     this.#watch(this.memory, 0);
     this.#watch(this.disk.machine, 1);
   }
@@ -351,8 +361,8 @@ describe('a large state', () => {
     both.compare();
     expect(both.disk.machine.size()).toBe(0);
     expect(both.disk.machine.nextDeadline()).toBe(Infinity);
-    // Nothing is left but the totals.
-    expect(both.disk.all()).toHaveLength(1);
+    // Nothing is left but the totals and the slots of deleted keys.
+    expect(both.disk.all().map(({ key }) => key)).toEqual(['t', 'w']);
   });
 
   test('more namespaces than fit in memory', () => {
@@ -420,7 +430,7 @@ describe.each([
     expect(both.disk.machine.digest()).toEqual(both.memory.digest());
     both.apply(removeMany('', ['plain', 'fresh']));
     expect(both.disk.machine.size()).toBe(0);
-    // Nothing is left but the totals.
-    expect(both.disk.all()).toHaveLength(1);
+    // Nothing is left but the totals and the slots of deleted keys.
+    expect(both.disk.all().map(({ key }) => key)).toEqual(['t', 'w']);
   });
 });

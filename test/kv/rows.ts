@@ -56,8 +56,14 @@ export class MachineOnRows {
   database = new Database();
   /** Number of rows that were read for the last snapshot. */
   encodedRows = 0;
+  readonly #isIsolated: boolean;
   #rows = this.#tableOf([]);
-  machine = this.#opened();
+  machine: KvMachine;
+
+  constructor(isIsolated = false) {
+    this.#isIsolated = isIsolated;
+    this.machine = this.#opened();
+  }
 
   apply(command: unknown, index: number, time: number): KvResult {
     return this.#with(command, time, () =>
@@ -149,6 +155,7 @@ export class MachineOnRows {
 
   #opened(): KvMachine {
     const machine = new KvMachine();
+    machine.setKeyIsolation(this.#isIsolated);
     machine.disk.open(this.#rows);
     return machine;
   }

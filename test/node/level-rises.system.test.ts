@@ -1,6 +1,7 @@
 /**
  * Proves on real members that a new cluster starts at the newest feature level, and that a cluster
- * of 0.9.0 rises to level 5 by itself after its upgrade, and can still be rolled back.
+ * of 0.9.0 is upgraded under transfers that fail halfway: it can be rolled back below level 6, where
+ * such a transfer is an error, and at level 6 the transfer is undone.
  */
 import path from 'node:path';
 import { connect } from 'seedraft/client';
@@ -33,11 +34,10 @@ test.each([{}, { raiseLevelAfter: DAY }])(
   },
 );
 
-test.skipIf(released === null).for([
-  { name: 'by itself', flags: [] },
-  { name: 'on request, before --raise-level-after', flags: ['--raise-level-after', '1d'] },
-])('a cluster of 0.9.0 rises $name, and is rolled back whole', async ({ flags }) => {
+/** A cluster of 0.9.0, in which a client of this version transfers between two accounts. */
+async function releasedBank(flags: readonly string[]) {
   let program = path.join(released!, BIN);
+  const lines: string[] = [];
   const cluster = await LocalCluster.plan({
     cluster: 'rising',
     folder: path.join(temporaryFolder(), 'rising'),
@@ -45,7 +45,7 @@ test.skipIf(released === null).for([
     ports: await memberPorts(3),
     flags: ['--election-timeout', '300ms', '--heartbeat-interval', '60ms', ...flags],
     program: () => program,
-    onLine: () => {},
+    onLine: (_, line) => void lines.push(line),
     onExit: () => {},
   });
   onTestFinished(() => cluster.stop());
@@ -53,39 +53,94 @@ test.skipIf(released === null).for([
   await Promise.all(members.map((member) => cluster.start(member).ready));
   const client = await connect({ endpoints: members.map((member) => member.client) });
   onTestFinished(() => client.close());
+  const kv = client.kv();
+  await kv.put('closed', 'no number');
 
-  const keys: string[] = [];
-  const write = async (): Promise<void> => {
-    const key = `k${keys.length}`;
-    await client.kv().put(key, key);
-    keys.push(key);
+  /** The outcomes of the transfers to the closed account, without repetitions. */
+  const outcomes: string[] = [];
+  let lost = 0;
+  let transfers = 0;
+  let isOpen = true;
+  const transferTo = (account: string) =>
+    kv.transact(
+      [],
+      [
+        ['increment', 'a', -1],
+        ['put', 'receipt', 1],
+        ['delete', 'receipt'],
+        ['increment', account, 1],
+      ],
+    );
+  const load = (async () => {
+    for (; isOpen; transfers += 1) {
+      expect(await transferTo('b')).toMatchObject({ status: 'done' });
+      const outcome = await transferTo('closed').then(
+        ({ status }) => status,
+        ({ code }) => code,
+      );
+      if (outcome === 'PARTLY_APPLIED') lost += 1;
+      if (outcome !== outcomes.at(-1)) outcomes.push(outcome);
+    }
+  })();
+  const moreTransfers = async (): Promise<void> => {
+    const wanted = transfers + 5;
+    await Promise.race([load, expect.poll(() => transfers).toBeGreaterThan(wanted)]);
   };
+
   const statuses = () => Promise.all(members.map((one) => client.status({ address: one.client })));
   const levels = async (): Promise<number[]> => (await statuses()).map(({ level }) => level);
-  const restartAllOn = async (build: string): Promise<void> => {
-    program = path.join(build, BIN);
-    for (const member of members) {
-      await cluster.processOf(member)!.stop(11_000);
-      await write();
-      await cluster.start(member).ready;
-      await write();
-    }
+  return {
+    client,
+    levels,
+    moreTransfers,
+    statuses,
+    async restartOn(build: string, count = members.length): Promise<void> {
+      program = path.join(build, BIN);
+      for (const member of members.slice(0, count)) {
+        await cluster.processOf(member)!.stop(11_000);
+        await moreTransfers();
+        await cluster.start(member).ready;
+        await moreTransfers();
+      }
+    },
+    /** Checks the sum and the digests, and returns `outcomes`. */
+    async close(): Promise<string[]> {
+      isOpen = false;
+      await load;
+      const [a, b] = await kv.getMany(['a', 'b']);
+      expect([a!.value, b!.value]).toEqual([-transfers - lost, transfers]);
+      const digests = async () => new Set((await statuses()).map(({ stateDigest }) => stateDigest));
+      await expect.poll(async () => (await digests()).size).toBe(1);
+      expect(lines.filter((line) => /DIVERGED|STATES_DIFFER/.test(line))).toEqual([]);
+      return outcomes;
+    },
   };
+}
 
-  await write();
-  expect(await levels()).toEqual([1, 1, 1]);
-  await restartAllOn(ROOT);
-  if (flags.length > 0) {
-    await expect.poll(async () => (await statuses()).every((one) => !one.heldBack)).toBe(true);
-    await write();
-    expect(await levels()).toEqual([1, 1, 1]);
-    expect(await client.raiseLevel()).toBe(5);
-  }
-  await expect.poll(levels).toEqual([5, 5, 5]);
+test.skipIf(released === null)(
+  'a cluster of 0.9.0 rises to level 5 at once, and can be rolled back',
+  async () => {
+    const bank = await releasedBank([]);
+    expect(await bank.levels()).toEqual([1, 1, 1]);
+    await bank.restartOn(ROOT);
+    await expect.poll(bank.levels).toEqual([5, 5, 5]);
+    // The third member stays upgraded, so that the digests of both versions are compared.
+    await bank.restartOn(released!, 2);
+    await expect.poll(bank.levels).toEqual([5, 5, 5]);
+    expect(await bank.close()).toEqual(['PARTLY_APPLIED']);
+  },
+);
 
-  await restartAllOn(released!);
-  await expect.poll(levels).toEqual([5, 5, 5]);
-  for (const key of keys) expect((await client.kv().get(key))?.value).toBe(key);
-  const digests = async () => new Set((await statuses()).map(({ stateDigest }) => stateDigest));
-  await expect.poll(async () => (await digests()).size).toBe(1);
-});
+test.skipIf(released === null)(
+  'the raise to level 6 makes the transfers of a running client atomic',
+  async () => {
+    const bank = await releasedBank(['--raise-level-after', '1d']);
+    await bank.restartOn(ROOT);
+    await expect.poll(async () => (await bank.statuses()).every((one) => !one.heldBack)).toBe(true);
+    await bank.moreTransfers();
+    expect(await bank.levels()).toEqual([1, 1, 1]);
+    expect(await bank.client.raiseLevel()).toBe(6);
+    await bank.moreTransfers();
+    expect(await bank.close()).toEqual(['PARTLY_APPLIED', 'NOT_AN_INTEGER']);
+  },
+);

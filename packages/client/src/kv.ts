@@ -33,6 +33,7 @@ import {
   resultsOf,
   unlessMissing,
 } from './kv-answers.ts';
+import { commandsOf, doneOrUnmet, transactionOf } from './transaction.ts';
 import { keepWatching, type Watcher } from './watch.ts';
 
 export interface ReadOptions extends CallOptions {
@@ -327,16 +328,16 @@ export class Kv {
 
   /**
    * Executes all steps in order, with no other command in between, if all guards are true (`[key,
-   * expected]`, as in `cas`); otherwise none. A refusal or conflict of a step is a result, and does
-   * not undo the others.
+   * expected]`, as in `cas`); otherwise none. If a step is refused or conflicts, no step is applied,
+   * and the call throws.
    */
   transact(
     guards: readonly (readonly [key: string, expected: KvExpectation])[],
     steps: readonly KvStep[],
     options?: CallOptions,
   ): Promise<KvDone | KvUnmet> {
-    const held = guards.map(([key, expected]) => [this.namespace, key, expected]);
-    return this.#write(null, ['transact', held, this.#commands(steps)], options, TRANSACTED);
+    const held = guards.map(([key, expected]) => [this.namespace, key, expected] as const);
+    return this.#write(null, transactionOf(held, this.namespace, steps), options, doneOrUnmet);
   }
 
   /**
@@ -344,12 +345,8 @@ export class Kv {
    * refused or conflicts does not undo the others.
    */
   batch(steps: readonly KvStep[], options?: CallOptions): Promise<KvResult[]> {
-    const commands = this.#commands(steps);
+    const commands = commandsOf(this.namespace, steps);
     return this.#driver.ask({ type: 'batch', commands }, options, resultsOf);
-  }
-
-  #commands(steps: readonly KvStep[]): readonly (readonly unknown[])[] {
-    return steps.map(([name, ...rest]) => [name, this.namespace, ...rest]);
   }
 
   /**
@@ -447,7 +444,6 @@ const LIVES_OR_NOT = unlessMissing('lives', 'conflict');
 const BLOOM = unlessMissing('bloom');
 const RING = unlessMissing('ring');
 const RING_OR_NOT = answeredAs('ring', 'conflict');
-const TRANSACTED = answeredAs('done', 'unmet');
 const DELETED = unlessMissing('deleted');
 const FOUND = unlessMissing('found');
 const SCANNED = answeredAs('scanned');

@@ -7,10 +7,11 @@
 
 import { timerDelay } from '#codec';
 import type { KvResult } from '#kv';
-import { keepLock, type LockClaim, releaseLock, whileHeld } from '#kv/lock';
+import { heldGuard, keepLock, type LockClaim, releaseLock } from '#kv/lock';
 import type { CallOptions, Driver } from './driver.ts';
 import { failure, type SeedraftError } from './error.ts';
-import { answeredAs, type KvDone, type KvStep, type KvUnmet } from './kv-answers.ts';
+import type { KvDone, KvStep, KvUnmet } from './kv-answers.ts';
+import { doneOrUnmet, transactionOf } from './transaction.ts';
 
 /**
  * The holder gives up this fraction of the ttl, since its clock may be slower than the cluster's.
@@ -57,16 +58,16 @@ export class Lock {
 
   /**
    * Writes to keys of the built-in store in one entry, and only if the lock is held at that moment;
-   * otherwise throws LOCK_LOST. Returns a result for each step. A step that is refused or conflicts
-   * does not undo the others.
+   * otherwise throws LOCK_LOST. Returns a result for each step. If a step is refused or conflicts,
+   * no step is applied, and the call throws.
    */
   async write(
     steps: readonly KvStep[],
     options: CallOptions & { readonly namespace?: string } = {},
   ): Promise<readonly KvResult[]> {
     const { namespace = 'default' } = options;
-    const commands = steps.map(([name, ...rest]) => [name, namespace, ...rest]);
-    const answer = await transact(this.#driver, whileHeld(this.#claim, commands as never), options);
+    const command = transactionOf([heldGuard(this.#claim)], namespace, steps);
+    const answer = await transact(this.#driver, command, options);
     if (answer.status === 'done') return answer.results;
     throw this.#lose();
   }
@@ -121,7 +122,7 @@ export class Lock {
         {
           timeout: this.#heldUntil - askedAt,
         },
-        TRANSACTED,
+        doneOrUnmet,
       );
       if (status === 'done') this.#confirm(askedAt, date);
       else this.#lose();
@@ -148,12 +149,10 @@ export function isFresh(askedAt: number, ttl: number): boolean {
   return performance.now() < askedAt + ttl * (1 - CLOCK_MARGIN - RENEW_AFTER);
 }
 
-const TRANSACTED = answeredAs('done', 'unmet');
-
 export function transact(
   driver: Driver,
   command: readonly unknown[],
   options?: CallOptions,
 ): Promise<KvDone | KvUnmet> {
-  return driver.ask({ type: 'command', command, apart: null }, options, TRANSACTED);
+  return driver.ask({ type: 'command', command, apart: null }, options, doneOrUnmet);
 }

@@ -3,11 +3,11 @@
  * will read, and converts between rows and snapshots.
  */
 import type { Digester, MachineOnDisk, Row, RowRange, Rows } from '#replica';
-import { validateCommand } from './commands/validate.ts';
-import type { KvCommand, KvTransact } from './contract/command.ts';
+import { validateCommand, validateQuery } from './commands/validate.ts';
+import type { KvCommand, KvGuard, KvMeets, KvTransact } from './contract/command.ts';
 import type { Keyspace } from './keyspace/keyspace.ts';
 import { DiskEncoder, encodedAfter } from './storage/disk-encoder.ts';
-import { DiskTable, type DiskTablePolicy } from './storage/disk-table.ts';
+import { DiskTable, type DiskTablePolicy, widened } from './storage/disk-table.ts';
 import { IndexChecker } from './storage/index-checker.ts';
 import { digester, Restorer } from './storage/snapshot.ts';
 
@@ -39,13 +39,19 @@ export class KvOnDisk implements MachineOnDisk {
   ranges(operation: unknown, time: number): readonly RowRange[] {
     if (operation === undefined) return this.#table.rangesDue(time);
     if (!Array.isArray(operation) || !RANGE_READERS.has(operation[0])) return [];
-    if (validateCommand(operation) !== null) return [];
-    const command = operation as unknown as KvCommand;
-    return command[0] === 'transact' ? this.#rangesOfSteps(command[2]) : this.#rangesOf(command);
+    const refusal =
+      operation[0] === 'meets'
+        ? validateQuery(operation)
+        : validateCommand(operation, this.#keys.isIsolated);
+    if (refusal !== null) return [];
+    const valid = operation as unknown as KvCommand | KvMeets;
+    if (valid[0] === 'meets') return this.#rangesOfGuards(valid[1]);
+    if (valid[0] !== 'transact') return this.#rangesOf(valid);
+    return [...this.#rangesOfGuards(valid[1]), ...this.#rangesOfSteps(valid[2])];
   }
 
   keys(operation: unknown): readonly string[] {
-    if (validateCommand(operation) !== null) return [];
+    if (validateCommand(operation, this.#keys.isIsolated) !== null) return [];
     const command = operation as KvCommand;
     if (command[0] !== 'transact') return this.#rowsOf(command);
     const guarded = command[1].flatMap(([name, key]) => this.#table.rowsOfKey(name, key));
@@ -91,8 +97,14 @@ export class KvOnDisk implements MachineOnDisk {
     return this.#table.rangesByHash(namespace, cursor, limit);
   }
 
+  #rangesOfGuards(guards: readonly KvGuard[]): readonly RowRange[] {
+    return guards.flatMap(([namespace, , expected]) =>
+      expected[0] === 'keys' ? this.#table.rangesByHash(namespace, expected[1], expected[3]) : [],
+    );
+  }
+
   /**
-   * The ranges that a transaction may read. A step may delete or shorten entries that a later step
+   * The ranges that the steps of a transaction may read. A step may delete or shorten entries that a later step
    * scans, so each range is extended by the rows and bytes that earlier steps touch.
    */
   #rangesOfSteps(steps: readonly TransactionCommand[]): readonly RowRange[] {
@@ -101,20 +113,15 @@ export class KvOnDisk implements MachineOnDisk {
     const ranges = [this.#table.rangeOfNew];
     let [rows, bytes] = [0, 0];
     for (const step of steps) {
-      for (const range of this.#rangesOf(step)) {
-        const more = range.bytes === undefined ? {} : { bytes: range.bytes + bytes };
-        ranges.push({ ...range, limit: range.limit + rows, ...more });
-      }
-      for (const key of keysOf(step)) {
-        rows += 1;
-        bytes += this.#table.get(step[1], key)?.metadata.size ?? 0;
-      }
+      for (const range of this.#rangesOf(step)) ranges.push(widened(range, rows, bytes));
+      rows += keysOf(step).length;
+      bytes += this.#table.bytesOf(step[1], keysOf(step));
     }
     return ranges;
   }
 }
 
-const RANGE_READERS: ReadonlySet<unknown> = new Set<KvCommand[0]>(['scan', 'keys', 'transact']);
+const RANGE_READERS: ReadonlySet<unknown> = new Set(['scan', 'keys', 'transact', 'meets']);
 
 function keysOf([, , named]: TransactionCommand): readonly string[] {
   if (typeof named === 'string') return [named];

@@ -2,6 +2,7 @@
  * The built-in key-value state machine, with builders for its commands and queries.
  */
 
+export { keysGuard } from './commands/guards.ts';
 export { smallWriteBytes } from './commands/small-write.ts';
 export * from './contract/builders.ts';
 export * from './contract/command.ts';

@@ -8,6 +8,8 @@ import { expire, put, remove, transact } from './contract/builders.ts';
 import type { KvCommand, KvGuard, KvPut, KvTransact, KvValue } from './contract/command.ts';
 import type { KvItem, KvResult } from './contract/result.ts';
 
+export { atomic, isAtomic, isStepFailure } from './contract/atomic.ts';
+
 /** An attempt to hold a lock. */
 export interface LockClaim {
   readonly namespace: string;
@@ -49,8 +51,11 @@ export function whileHeld(
   claim: LockClaim,
   commands: readonly Exclude<KvCommand, KvTransact>[],
 ): KvTransact {
-  const guard: KvGuard = [claim.namespace, claim.name, ['value', lockValue(claim)]];
-  return transact([guard], commands);
+  return transact([heldGuard(claim)], commands);
+}
+
+export function heldGuard(claim: LockClaim): KvGuard {
+  return [claim.namespace, claim.name, ['value', lockValue(claim)]];
 }
 
 /** Reads the holder from a lock's item. Returns null if the item is not a lock. */

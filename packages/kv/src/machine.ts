@@ -10,21 +10,23 @@
 import type { ApplyContext, MachineOnDisk, Row, StateMachine } from '#replica';
 import { Answers, MAX_ANSWER_BYTES } from './commands/answers.ts';
 import { neverGrows } from './commands/growth.ts';
+import { firstUnmet } from './commands/guards.ts';
 import { answer } from './commands/reads.ts';
 import { changeRing, sizeRing } from './commands/rings.ts';
 import * as sketches from './commands/sketches.ts';
 import { isWatch, validateCommand, validateQuery } from './commands/validate.ts';
 import * as writes from './commands/writes.ts';
-import type { KvCommand, KvQuery, KvTransact } from './contract/command.ts';
+import { isAtomic, isStepFailure } from './contract/atomic.ts';
+import type { KvCommand, KvMeets, KvQuery, KvTransact } from './contract/command.ts';
 import type { KvResult } from './contract/result.ts';
 import { KvOnDisk } from './disk.ts';
+import { Draft } from './keyspace/draft.ts';
 import { Keyspace } from './keyspace/keyspace.ts';
 import type { Notify } from './keyspace/watchers.ts';
 import type { DiskTablePolicy } from './storage/disk-table.ts';
 import { MemoryTable } from './storage/memory-table.ts';
 import { CHUNK_BYTES, ChunkIterator, heapBytesOfChunk, Restorer } from './storage/snapshot.ts';
 import { Refusal } from './values/refusal.ts';
-import { meets } from './values/value.ts';
 
 export interface KvOptions {
   /** Size of keys and values at which a chunk of a snapshot is closed, in bytes. Default 64 KiB. */
@@ -53,9 +55,14 @@ export class KvMachine implements StateMachine {
     this.disk = new KvOnDisk(this.#keys, answerBytes, disk);
   }
 
+  /** @internal */
+  setKeyIsolation(isIsolated: boolean): void {
+    this.#keys.isIsolated = isIsolated;
+  }
+
   /** Applies a KvCommand, and returns a KvResult for any input, also a malformed one. */
   apply(command: unknown, context: ApplyContext): KvResult {
-    const refusal = validateCommand(command);
+    const refusal = validateCommand(command, this.#keys.isIsolated);
     if (refusal !== null) return refusal;
     const answers = this.#answers.forEntry(context.index);
     return this.#execute(command as KvCommand, { keys: this.#keys, answers, context });
@@ -69,7 +76,12 @@ export class KvMachine implements StateMachine {
     const refusal = validateQuery(query);
     if (refusal !== null) return refusal;
     const env = { keys: this.#keys, answers: this.#answers.forQuery(), time };
-    return orRefused(() => answer(query as KvQuery, env));
+    const valid = query as KvQuery | KvMeets;
+    return orRefused(() =>
+      valid[0] === 'meets'
+        ? (firstUnmet(valid[1], env.keys, env.answers) ?? { status: 'done', results: [] })
+        : answer(valid, env),
+    );
   }
 
   /**
@@ -79,7 +91,7 @@ export class KvMachine implements StateMachine {
   snapshot(): Iterator<unknown> {
     const { table } = this.#keys;
     if (!(table instanceof MemoryTable)) throw new Error('a state on disk has no snapshot');
-    return new ChunkIterator(table.freeze(), this.#chunkBytes);
+    return new ChunkIterator(table.freeze(), table.deletions.slots(), this.#chunkBytes);
   }
 
   /** A snapshot that is still being read continues over the state that it froze. */
@@ -144,17 +156,28 @@ export class KvMachine implements StateMachine {
     );
   }
 
-  /**
-   * Checks all guards before it changes anything, so nothing is ever undone. A transaction is one
-   * log entry, so nothing can come between its guards and its commands.
-   */
-  #transact([, guards, commands]: KvTransact, env: writes.CommandEnv): KvResult {
-    for (const [guard, [namespace, key, expected]] of guards.entries()) {
-      const current = this.#keys.find(namespace, key);
-      if (meets(current, expected)) continue;
-      return { status: 'unmet', guard, current: env.answers.itemOrNull(current) };
+  /** A transaction is one log entry, so nothing can come between its guards and its steps. */
+  #transact(command: KvTransact, env: writes.CommandEnv): KvResult {
+    const [, guards, steps] = command;
+    if (this.#keys.isIsolated && isAtomic(command)) {
+      const unmet = firstUnmet(guards.slice(0, -1), this.#keys, env.answers);
+      return unmet ?? this.#allOrNothing(steps, env);
     }
-    return { status: 'done', results: commands.map((command) => this.#execute(command, env)) };
+    const unmet = firstUnmet(guards, this.#keys, env.answers);
+    return unmet ?? { status: 'done', results: steps.map((step) => this.#execute(step, env)) };
+  }
+
+  #allOrNothing(steps: KvTransact[2], { answers, context }: writes.CommandEnv): KvResult {
+    const draft = new Draft(this.#keys);
+    const env = { keys: draft, answers, context };
+    const results: KvResult[] = [];
+    for (const step of steps) {
+      const result = this.#execute(step, env);
+      if (isStepFailure(result)) return { status: 'undone', step: results.length, result };
+      results.push(result);
+    }
+    draft.commit();
+    return { status: 'done', results };
   }
 }
 

@@ -4,15 +4,18 @@
  * that depends on them. Sketches have a workload with their own model.
  */
 import { utf8Encode } from '#codec';
-import type {
-  KvChangeKind,
-  KvCommand,
-  KvExpectation,
-  KvItem,
-  KvResult,
-  KvRing,
-  KvType,
-  KvValue,
+import {
+  isAtomic,
+  type KvChangeKind,
+  type KvCommand,
+  type KvExpectation,
+  type KvGuard,
+  type KvItem,
+  type KvResult,
+  type KvRing,
+  type KvType,
+  type KvValue,
+  keysGuard,
 } from '#kv';
 import { ringAfter } from './ring-model.ts';
 import type { Change } from './watch-oracle.ts';
@@ -56,6 +59,8 @@ export function show(value: unknown): string {
 /** Removes the messages of refusals, which the model does not produce. */
 export function withoutReasons(answer: KvResult): KvResult {
   if (answer.status === 'refused') return { ...answer, reason: '' };
+  if (answer.status === 'undone' && answer.result.status === 'refused')
+    return { ...answer, result: { ...answer.result, reason: '' } };
   if (answer.status !== 'done') return answer;
   return { ...answer, results: answer.results.map(withoutReasons) };
 }
@@ -92,6 +97,10 @@ export class KvModel {
   readonly cells = new Map<string, Cell>();
   /** The changes that watchers must receive. The reader empties the list. */
   readonly changes: Change[] = [];
+  /** Whether the cluster has reached the feature level `ISOLATION_LEVEL`. */
+  isIsolated = false;
+  /** The last revision of each key that was deleted since then. */
+  #deleted = new Map<string, number>();
 
   /** Returns the expected answer. `actual` is the machine's answer, without messages. */
   apply(command: KvCommand, index: number, time: number, actual: KvResult = MISSING): KvResult {
@@ -152,16 +161,71 @@ export class KvModel {
   }
 
   #transact(command: Named<'transact'>, index: number, time: number, actual: KvResult): KvResult {
-    for (const [guard, [namespace, key, expected]] of command[1].entries()) {
-      const cell = this.#at({ namespace, key });
-      if (!holds(cell, expected)) {
+    for (const [guard, condition] of command[1].entries()) {
+      const cell = this.#at({ namespace: condition[0], key: condition[1] });
+      if (!this.#holds(condition, cell, actual.status === 'unmet' && actual.guard === guard)) {
         return { status: 'unmet', guard, current: cell ? item(cell) : null };
       }
     }
+    if (this.isIsolated && isAtomic(command))
+      return this.#allOrNothing(command[2], index, time, actual);
     const each = actual.status === 'done' ? actual.results : [];
     const results = command[2].map((step, position) =>
       this.apply(step, index, time, each[position]),
     );
+    return { status: 'done', results };
+  }
+
+  /** `hasFailed` tells whether the machine has found the guard unmet. */
+  #holds([namespace, key, expected]: KvGuard, cell: Cell | undefined, hasFailed: boolean): boolean {
+    const cells = this.#in({ namespace, key });
+    switch (expected[0]) {
+      case 'absentSince': {
+        const isHidden = (this.#deleted.get(cellName({ namespace, key })) ?? 0) > expected[1];
+        // The machine may also blame the key for the deletion of another.
+        const mayFail = this.#deleted.size > 0;
+        return cell === undefined && !isHidden && !(hasFailed && mayFail);
+      }
+      case 'count':
+        return cells.length === expected[1];
+      case 'keys': {
+        // Workloads guard the whole namespace, and expect at most one key, so no order is needed.
+        const found = cells.map((one) => one.key);
+        return keysGuard(namespace, key, 0, 0, found)[2][4] === expected[4];
+      }
+      default:
+        return holds(cell, expected);
+    }
+  }
+
+  #allOrNothing(
+    steps: Named<'transact'>[2],
+    index: number,
+    time: number,
+    actual: KvResult,
+  ): KvResult {
+    const each: KvResult[] = actual.status === 'done' ? [...actual.results] : [];
+    if (actual.status === 'undone') {
+      // The answer lacks the results of earlier steps, which the model needs for sketches.
+      if (steps.slice(0, actual.step).some(([name]) => /^(hll|bloom)/.test(name))) return actual;
+      each[actual.step] = actual.result;
+    }
+    const [cells, deleted, changes] = [
+      [...this.cells],
+      new Map(this.#deleted),
+      this.changes.length,
+    ];
+    const results: KvResult[] = [];
+    for (const [step, command] of steps.entries()) {
+      const result = this.apply(command, index, time, each[step]);
+      results.push(result);
+      if (result.status !== 'refused' && result.status !== 'conflict') continue;
+      this.cells.clear();
+      for (const [name, cell] of cells) this.cells.set(name, cell);
+      this.#deleted = deleted;
+      this.changes.length = changes;
+      return { status: 'undone', step, result };
+    }
     return { status: 'done', results };
   }
 
@@ -196,7 +260,7 @@ export class KvModel {
 
   #delete(command: Named<'delete' | 'deleteMany' | 'flush'>, { keyRef, cell }: Context): KvResult {
     if (command[0] === 'flush') {
-      const count = this.#in(keyRef).filter((c) => this.cells.delete(cellName(c))).length;
+      const count = this.#in(keyRef).map((one) => this.#forget(one)).length;
       if (count > 0) this.changes.push({ kind: 'flush', ...keyRef, item: null });
       return counted(count);
     }
@@ -367,9 +431,14 @@ export class KvModel {
   #remove({ namespace, key }: KeyRef, kind: KvChangeKind): boolean {
     const old = this.#at({ namespace, key });
     if (old === undefined) return false;
-    this.cells.delete(cellName(old));
+    this.#forget(old);
     this.changes.push({ kind, namespace, key, item: null, previous: item(old) });
     return true;
+  }
+
+  #forget(cell: Cell): void {
+    this.cells.delete(cellName(cell));
+    if (this.isIsolated) this.#deleted.set(cellName(cell), cell.revision);
   }
 }
 

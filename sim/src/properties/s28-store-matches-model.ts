@@ -7,7 +7,7 @@
 
 import type { Entry, Index } from '#core';
 import { type KvCommand, KvMachine, type KvResult } from '#kv';
-import { BATCH, COMMAND, decodeEnvelope } from '#replica';
+import { BATCH, COMMAND, decodeEnvelope, ISOLATION_LEVEL } from '#replica';
 import { Randomness } from '../time/random.ts';
 import { isEqual } from '../values/equality.ts';
 import { msg, ref } from '../violations/text.ts';
@@ -25,7 +25,15 @@ export class StoreMatchesModel extends Rule implements Hooks {
     definition:
       'The key-value store answers every command as a simple reference model does, and a watch receives every change after its index.',
     antecedent: 'commands compared with the model, in workloads with arbitrary commands',
-    catches: ['RING-REVISION', 'TORN-WATCH', 'FIRST-GUARD', 'WATCH-LENGTH', 'WATCH-RESTORED'],
+    catches: [
+      'RING-REVISION',
+      'TORN-WATCH',
+      'FIRST-GUARD',
+      'HALF-A-TRANSFER',
+      'HIDDEN-DELETION',
+      'WATCH-LENGTH',
+      'WATCH-RESTORED',
+    ],
   };
   readonly steps = ['Applied'] as const;
   readonly #model = new KvModel();
@@ -81,6 +89,7 @@ export class StoreMatchesModel extends Rule implements Hooks {
     const { index } = entry;
     const time = view.replica!.clusterTime;
     this.#model.onTime(time);
+    this.#model.isIsolated = view.replica!.level >= ISOLATION_LEVEL;
     const { kind, sessionId, body } = decodeEnvelope(entry);
     if (kind !== COMMAND && kind !== BATCH) return;
 

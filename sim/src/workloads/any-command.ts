@@ -325,7 +325,23 @@ export function anyCommand(stream: Stream, bytes: number, last?: Written): KvCom
   if (stream.chance(500_000)) return step();
   const clear = some.list(1, () => kv.removeMany(some.namespace, [some.key, some.key]));
   const guards = stream.chance(400_000) ? some.list(3, () => some.guard) : [];
-  return ['transact', guards, [...clear, ...some.list(10, step)]];
+  const steps = [...clear, ...some.list(10, step)];
+  return stream.chance(500_000) ? kv.atomic(guards, steps) : kv.transact(guards, steps);
+}
+
+/**
+ * Draws a write with a guard of a Redis script or of `WATCH`. Below feature level 6, the store
+ * refuses it as malformed.
+ */
+export function isolatedCommand(stream: Stream, bytes: number, last?: Written): KvCommand {
+  const some = new Operands(stream, bytes, last);
+  const { namespace, key } = some;
+  const guard = some.of<KvGuard>([
+    [namespace, key, ['absentSince', some.of([0, last?.revision ?? 0])]],
+    [namespace, '', ['count', stream.below(3)]],
+    kv.keysGuard(namespace, key, 0, 0, some.of([[], [key]])),
+  ]);
+  return kv.transact([guard], [some.of(VALUES.writes)(some)]);
 }
 
 /**

@@ -8,6 +8,7 @@ import type { Operation } from '#check';
 import type { Ask } from '#client/engine';
 import type { Entry } from '#core';
 import {
+  atomic,
   cas,
   get,
   increment,
@@ -17,7 +18,6 @@ import {
   type KvResult,
   put,
   remove,
-  transact,
 } from '#kv';
 import type { ReadMode, StateMachine } from '#replica';
 import type { CheckedRun, WithTime } from '../machine/system.ts';
@@ -33,6 +33,7 @@ import {
   anyCommand,
   anyQuery,
   bytesOfItem,
+  isolatedCommand,
   malformedCommand,
   malformedQuery,
   type Written,
@@ -305,6 +306,10 @@ class KvWorkload implements ClientWorkload {
       return unchecked('malformed', { command });
     }
 
+    if (this.#other.chance(100_000)) {
+      const command = isolatedCommand(this.#other, valueBytes, this.#written);
+      return unchecked('any isolated', { command });
+    }
     if (this.#other.chance(150_000)) {
       const commands = anyBatch(this.#other, valueBytes);
       return unchecked('any batch', { commands });
@@ -422,7 +427,7 @@ function commandFor(f: string, input: Input): KvCommand {
     case 'increment':
       return increment(NAMESPACE, key, by);
     case 'transact':
-      return transact([[NAMESPACE, key, condition]], [put(NAMESPACE, key, value)]);
+      return atomic([[NAMESPACE, key, condition]], [put(NAMESPACE, key, value)]);
     case 'delete':
       return remove(NAMESPACE, key);
     case 'expire':
@@ -440,7 +445,7 @@ function commandFor(f: string, input: Input): KvCommand {
  */
 function outputOf(f: string, answer: unknown): unknown {
   if (f === 'any' || f === 'malformed') return checkAnswerShape(f, answer as KvResult);
-  if (f === 'status') return null;
+  if (f === 'status' || f === 'any isolated') return null;
   if (f === 'batch' || f === 'any batch') {
     if (!Array.isArray(answer)) throw unexpectedAnswer(f, answer);
     for (const one of answer) outputOf(f === 'batch' ? 'put' : 'any', one);

@@ -3,9 +3,9 @@
  * limits their size.
  */
 
-import type { KvDescribe, KvGetMany, KvKeys, KvQuery, KvScan } from '../contract/command.ts';
+import type { KvDescribe, KvGetMany, KvQuery, KvScan } from '../contract/command.ts';
 import type { KvItem, KvResult } from '../contract/result.ts';
-import type { Keyspace } from '../keyspace/keyspace.ts';
+import type { Keys } from '../keyspace/keyspace.ts';
 import { type Entry, NEVER } from '../storage/table.ts';
 import { bloomFacts, bloomHas } from '../values/bloom.ts';
 import { countHlls } from '../values/hyperloglog.ts';
@@ -17,7 +17,7 @@ import { MISSING } from './writes.ts';
 
 /** Everything that a query needs. */
 export interface QueryEnv {
-  readonly keys: Keyspace;
+  readonly keys: Keys;
   readonly answers: Answers;
   readonly time: number;
 }
@@ -43,9 +43,9 @@ export function answer(query: KvQuery, env: QueryEnv): KvResult {
     case 'scan':
       return scan(query, env);
     case 'keys':
-      return pageOfKeys(query, env);
+      return pageOfKeys(keys, namespace, query[2], query[3]);
     case 'count':
-      return { status: 'counted', count: keys.table.count(namespace) };
+      return { status: 'counted', count: keys.count(namespace) };
     default:
       return answerTyped(query, env);
   }
@@ -112,7 +112,7 @@ function describe([, namespace, key]: KvDescribe, { keys, time }: QueryEnv): KvR
 function scan(query: KvScan, { keys, answers }: QueryEnv): KvResult {
   const [, namespace, prefix, limit, after] = query;
   const items: KvItem[] = [];
-  for (const entry of keys.table.inOrder(namespace, prefix, after, limit)) {
+  for (const entry of keys.inOrder(namespace, prefix, after, limit)) {
     // A page ends when it has `limit` items or enough bytes.
     if (items.length === limit || (items.length > 0 && !answers.hasRoomFor(entry))) {
       return { status: 'scanned', items, more: true };
@@ -123,10 +123,15 @@ function scan(query: KvScan, { keys, answers }: QueryEnv): KvResult {
 }
 
 /** A cursor is a hash, and a page never ends between two keys with the same hash. */
-function pageOfKeys([, namespace, cursor, limit]: KvKeys, { keys }: QueryEnv): KvResult {
+export function pageOfKeys(
+  keys: Keys,
+  namespace: string,
+  cursor: number,
+  limit: number,
+): Extract<KvResult, { status: 'keys' }> {
   const page: string[] = [];
   let last = cursor;
-  for (const { key, hash } of keys.table.byHash(namespace, cursor, limit)) {
+  for (const { key, hash } of keys.byHash(namespace, cursor, limit)) {
     if (page.length >= limit && hash !== last) return { status: 'keys', keys: page, cursor: hash };
     page.push(key);
     last = hash;

@@ -50,7 +50,9 @@ export function mergeFilters([, namespace, key, names]: KvBloomMerge, env: Comma
   const present = all.filter((source) => source !== undefined);
   if (present.length === 0) return MISSING;
   const expires = all[0]?.expires ?? NEVER;
-  const content = mergeBlooms(present);
+  const { type, bytes, pages } = mergeBlooms(present);
+  // A new key must not read its pages from the rows of a source, which a later step may change.
+  const content = { type, bytes, pages: all[0] === undefined ? pages!.inMemory() : pages };
   return stored(keys.write('put', namespace, key, content, expires, context.index), null);
 }
 

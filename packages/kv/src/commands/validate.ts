@@ -9,6 +9,7 @@
  */
 import { isBytes, isWellFormed } from '#codec';
 import {
+  END_OF_HASHES,
   type KvWatch,
   MAX_BLOOM_CAPACITY,
   MAX_KEY_LENGTH,
@@ -18,6 +19,7 @@ import {
 } from '../contract/command.ts';
 import type { KvRefused } from '../contract/result.ts';
 import { isInteger64 } from '../values/integer.ts';
+import { MAX_GUARDED_KEYS } from './guards.ts';
 
 type Field = (value: unknown) => string | null;
 interface Shape {
@@ -28,15 +30,15 @@ interface Shape {
 
 /**
  * Validates a command and returns its refusal, or null if it is a KvCommand. Values are checked
- * later, when they are encoded.
+ * later, when they are encoded. `isIsolated` admits the guards of feature level 6.
  */
-export function validateCommand(command: unknown): KvRefused | null {
-  return refusalOf(validateTuple(command, [COMMANDS, QUERIES]));
+export function validateCommand(command: unknown, isIsolated: boolean): KvRefused | null {
+  return refusalOf(validateTuple(command, [isIsolated ? ISOLATED_COMMANDS : COMMANDS, QUERIES]));
 }
 
 /** Like `validateCommand`, for queries. */
 export function validateQuery(query: unknown): KvRefused | null {
-  return refusalOf(validateTuple(query, [QUERIES]));
+  return refusalOf(validateTuple(query, [QUERIES, ONLY_QUERIES]));
 }
 
 export function isWatch(query: unknown): query is KvWatch {
@@ -95,10 +97,10 @@ function integer(error: string, min: number, max: number): Field {
   return field(error, isInRange);
 }
 
-function listOf(what: string, is: (value: unknown) => boolean): Field {
+function listOf(what: string, is: (value: unknown) => boolean, maxLength = MAX_LIST_LENGTH): Field {
   return field(
     `a list of at most ${MAX_LIST_LENGTH} ${what} belongs here`,
-    (value) => Array.isArray(value) && value.length <= MAX_LIST_LENGTH && value.every(is),
+    (value) => Array.isArray(value) && value.length <= maxLength && value.every(is),
   );
 }
 
@@ -116,7 +118,7 @@ const VALUE: Field = () => null;
 const TTL = integer('ttl is an integer number of milliseconds > 0', 1, Number.MAX_SAFE_INTEGER);
 const FLAG = field('this option is a boolean', (value) => typeof value === 'boolean');
 const LIMIT = integer(`a limit is an integer in 1..${MAX_SCAN_LIMIT}`, 1, MAX_SCAN_LIMIT);
-const CURSOR = integer('a cursor is 0, or what the page before gave', 0, 0x1_0000_0000);
+const CURSOR = integer('a cursor is 0, or what the page before gave', 0, END_OF_HASHES);
 const AFTER = field('after is a key or null', (value) => value === null || isKey(value));
 const RING_SIZE = integer(`a ring has 1 to ${MAX_RING_SIZE} vnodes`, 1, MAX_RING_SIZE);
 const BY = field('by is a safe integer, or the decimal text of 64 bits', isInteger64);
@@ -175,9 +177,32 @@ const BLOOM_OPTIONS = options(
     capacity === undefined || error === undefined ? 'capacity and error must be given' : null,
 );
 
-const GUARDS = listOf('guards [namespace, key, expected]', (guard) => {
-  if (!Array.isArray(guard) || guard.length !== 3) return false;
-  return isKey(guard[0]) && isKey(guard[1]) && EXPECTED(guard[2]) === null;
+function guards(maxLength: number, isExpected: (expected: unknown) => boolean): Field {
+  const isGuard = (guard: unknown): boolean =>
+    Array.isArray(guard) &&
+    guard.length === 3 &&
+    isKey(guard[0]) &&
+    isKey(guard[1]) &&
+    (EXPECTED(guard[2]) === null || isExpected(guard[2]));
+  return listOf('guards [namespace, key, expected]', isGuard, maxLength);
+}
+
+/** The largest operands of the guards that feature level 6 adds. */
+const GUARD_OPERANDS: ReadonlyMap<unknown, readonly number[]> = new Map([
+  ['absentSince', [Infinity]],
+  ['count', [Infinity]],
+  ['keys', [END_OF_HASHES, END_OF_HASHES, MAX_GUARDED_KEYS, Infinity]],
+]);
+
+const GUARDS = guards(MAX_LIST_LENGTH, () => false);
+/** One more guard is allowed, so that the mark of an atomic transaction does not count. */
+const ISOLATED_GUARDS = guards(MAX_LIST_LENGTH + 1, (expected) => {
+  if (!Array.isArray(expected)) return false;
+  const [kind, ...operands] = expected as number[];
+  const largest = GUARD_OPERANDS.get(kind);
+  const isInRange = (operand: number, at: number): boolean =>
+    Number.isSafeInteger(operand) && operand >= 0 && operand <= largest![at]!;
+  return operands.length === largest?.length && operands.every(isInRange);
 });
 /** Transactions cannot be nested. */
 const STEPS: Field = (steps) => {
@@ -219,6 +244,11 @@ const COMMANDS: ReadonlyMap<unknown, Shape> = new Map([
   ['bloomMerge', shape([KEY, KEY, KEYS])],
 ]);
 
+const ISOLATED_COMMANDS: ReadonlyMap<unknown, Shape> = new Map([
+  ...COMMANDS,
+  ['transact', shape([ISOLATED_GUARDS, STEPS])],
+]);
+
 const QUERIES: ReadonlyMap<unknown, Shape> = new Map([
   ['get', shape([KEY, KEY])],
   ['getMany', shape([KEY, KEYS])],
@@ -232,6 +262,9 @@ const QUERIES: ReadonlyMap<unknown, Shape> = new Map([
   ['bloomHas', shape([KEY, KEY, ELEMENTS])],
   ['bloomInfo', shape([KEY, KEY])],
 ]);
+
+/** Queries that cannot be sent as commands. */
+const ONLY_QUERIES: ReadonlyMap<unknown, Shape> = new Map([['meets', shape([ISOLATED_GUARDS])]]);
 
 const WATCHES: ReadonlyMap<unknown, Shape> = new Map([
   ['watch', shape([KEY, KEY], [options({ previous: FLAG, conflicts: FLAG })])],

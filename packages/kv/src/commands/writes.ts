@@ -19,7 +19,7 @@ import {
   type PutOptions,
 } from '../contract/command.ts';
 import type { KvResult } from '../contract/result.ts';
-import type { Keyspace } from '../keyspace/keyspace.ts';
+import type { Keys } from '../keyspace/keyspace.ts';
 import { type Content, type Entry, NEVER } from '../storage/table.ts';
 import { integerOf, storedAs, sumOf } from '../values/integer.ts';
 import { assertType, Refusal } from '../values/refusal.ts';
@@ -28,7 +28,7 @@ import type { Answers } from './answers.ts';
 
 /** Everything that a command needs. */
 export interface CommandEnv {
-  readonly keys: Keyspace;
+  readonly keys: Keys;
   readonly answers: Answers;
   readonly context: ApplyContext;
 }

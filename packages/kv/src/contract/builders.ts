@@ -24,6 +24,7 @@ export const append = tupleOf('append');
 export const expire = tupleOf('expire');
 export const persist = tupleOf('persist');
 export const transact = tupleOf('transact');
+export const meets = tupleOf('meets');
 export const ringSize = tupleOf('ringSize');
 export const ringAdd = tupleOf('ringAdd');
 export const ringRemove = tupleOf('ringRemove');

@@ -55,7 +55,24 @@ export interface DeleteOptions {
 
 export type KvExpireWhen = 'unset' | 'set' | 'later' | 'earlier';
 
-export type KvGuard = readonly [namespace: string, key: string, expected: KvExpectation];
+/** A condition of a transaction. All but the first kind need feature level 6. */
+export type KvGuard =
+  | readonly [namespace: string, key: string, expected: KvExpectation]
+  /** The key is absent, and was not written after this log index. */
+  | readonly [namespace: string, key: string, expected: readonly ['absentSince', index: number]]
+  /** The namespace has this many keys. */
+  | readonly [namespace: string, key: '', expected: readonly ['count', count: number]]
+  | KvKeysGuard;
+
+/**
+ * The keys that begin with `prefix`, and whose hashes are from `from` to below `before`, have this
+ * digest. The guard fails too if that range has over `limit` keys of any prefix.
+ */
+export type KvKeysGuard = readonly [
+  namespace: string,
+  prefix: string,
+  expected: readonly ['keys', from: number, before: number, limit: number, digest: number],
+];
 
 /**
  * Placement of vnodes: `continuous` in blocks, in the order of the nodes; `minimal` moves as few
@@ -177,9 +194,12 @@ export interface KvOperands extends Writes, Queries {
   /**
    * Runs the commands if all guards hold, and otherwise none: optimistic transactions (WATCH
    * ... EXEC) as one command. Commands run in order, and each sees the changes of those before it.
-   * One that is refused or conflicts changes nothing, and does not undo the others.
+   * One that is refused or conflicts changes nothing, and does not undo the others unless the
+   * transaction is atomic (atomic.ts).
    */
   transact: [guards: readonly KvGuard[], commands: readonly KvStep[]];
+  /** Answers as a `transact` without commands would. It is only a query, and needs no level. */
+  meets: [guards: readonly KvGuard[]];
   /** Watches every key of a namespace that begins with `prefix`. */
   watch: [namespace: string, prefix: string, options?: WatchOptions];
 }
@@ -216,6 +236,7 @@ export type KvRingGet = KvTuple<'ring'>;
 export type KvHllCount = KvTuple<'hllCount'>;
 export type KvBloomHas = KvTuple<'bloomHas'>;
 export type KvBloomInfo = KvTuple<'bloomInfo'>;
+export type KvMeets = KvTuple<'meets'>;
 export type KvWatch = KvTuple<'watch'>;
 
 export type KvQuery = { [Name in keyof Queries]: KvTuple<Name> }[keyof Queries];
@@ -230,6 +251,8 @@ export type KvCommand = KvStep | KvTransact;
 export const MAX_KEY_LENGTH = 4096;
 /** Limit of one scan; continue with `after`. */
 export const MAX_SCAN_LIMIT = 10_000;
+/** Above every cursor of `keys`, which is a hash of 32 bits. */
+export const END_OF_HASHES = 0x1_0000_0000;
 /** Limit for the keys, elements, guards or commands in one command. */
 export const MAX_LIST_LENGTH = 10_000;
 /** Limit for the result of `append`, in bytes. */

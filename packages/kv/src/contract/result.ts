@@ -78,6 +78,8 @@ export type KvResult =
   | KvDescribed
   /** transact: all guards held; one result for each command. */
   | { readonly status: 'done'; readonly results: readonly KvResult[] }
+  /** An atomic transact: nothing was done, because command number `step` had this result. */
+  | { readonly status: 'undone'; readonly step: number; readonly result: KvStepFailure }
   /** transact: nothing was done, because guard number `guard` found `current`. */
   | { readonly status: 'unmet'; readonly guard: number; readonly current: KvItem | null }
   /**
@@ -97,6 +99,10 @@ export type KvResult =
   /** bloomHas. */
   | { readonly status: 'contained'; readonly contained: readonly boolean[] }
   | KvBloomFacts
+  | KvRefused;
+
+export type KvStepFailure =
+  | { readonly status: 'conflict'; readonly current: KvItem | null }
   | KvRefused;
 
 export interface KvDescribed {

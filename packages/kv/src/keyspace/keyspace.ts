@@ -8,13 +8,21 @@
 import type { KvValue } from '../contract/command.ts';
 import type { KvChangeKind, KvRingChange } from '../contract/result.ts';
 import { MemoryTable } from '../storage/memory-table.ts';
-import type { Content, Entry, Table } from '../storage/table.ts';
+import type { Content, Entry, HashedKey, Table } from '../storage/table.ts';
 import { Watchers } from './watchers.ts';
 
 const NONE: readonly Entry[] = [];
 
+/** What commands read and change: the keyspace itself, or the draft of a transaction. */
+export type Keys = Pick<
+  Keyspace,
+  'find' | 'count' | 'inOrder' | 'byHash' | 'write' | 'remove' | 'flush' | 'notifyConflict'
+>;
+
 export class Keyspace {
   readonly watchers = new Watchers();
+  /** Whether the cluster has reached the feature level `ISOLATION_LEVEL`. */
+  isIsolated = false;
   #table: Table = new MemoryTable();
 
   get table(): Table {
@@ -29,6 +37,18 @@ export class Keyspace {
 
   find(namespace: string, key: string): Entry | undefined {
     return this.#table.get(namespace, key);
+  }
+
+  count(namespace: string): number {
+    return this.#table.count(namespace);
+  }
+
+  inOrder(namespace: string, prefix: string, after: string | null, limit: number): Iterable<Entry> {
+    return this.#table.inOrder(namespace, prefix, after, limit);
+  }
+
+  byHash(namespace: string, cursor: number, limit: number): Iterable<HashedKey> {
+    return this.#table.byHash(namespace, cursor, limit);
   }
 
   /** Sets the content of a key until `expires` (cluster time, ms) or NEVER. */
@@ -52,8 +72,9 @@ export class Keyspace {
   remove(entry: Entry, index: number, kind: 'delete' | 'expire' = 'delete'): void {
     if (!this.watchers.isEmpty) preload(entry);
     this.#table.remove(entry);
+    const { namespace, key, revision } = entry;
+    if (this.isIsolated) this.#table.deletions.record(namespace.name, key, revision);
     if (this.watchers.isEmpty) return;
-    const { namespace, key } = entry;
     this.watchers.notify(index, { kind, namespace: namespace.name, key, previous: entry });
   }
 
@@ -64,6 +85,7 @@ export class Keyspace {
     const entries = isListed ? [...this.#table.inOrder(namespace, '', null, Infinity)] : NONE;
     const count = this.#table.drop(namespace);
     if (count === 0) return 0;
+    if (this.isIsolated) this.#table.deletions.record(namespace, null, index);
     this.watchers.notifyFlush(index, namespace, entries);
     return count;
   }

@@ -5,8 +5,8 @@
 import { decodeOrThrow } from '#codec';
 import type { Row } from '#replica';
 import { decodeEntry } from './disk-entry.ts';
-import { AFTER_TEXT, endOfNumber, numberAt, textAt } from './row-keys.ts';
-import { FIRST_CHUNK, rowOf } from './snapshot.ts';
+import { AFTER_TEXT, DELETIONS_ROW, endOfNumber, numberAt, textAt } from './row-keys.ts';
+import { DELETIONS, FIRST_CHUNK, rowOf } from './snapshot.ts';
 
 export class DiskEncoder {
   #hasStarted = false;
@@ -41,6 +41,7 @@ export class DiskEncoder {
       this.#sketch = null;
     }
 
+    if (row === DELETIONS_ROW) rows.push([DELETIONS, decodeOrThrow(value)]);
     if (!row.startsWith('s')) return;
     const at = endOfNumber(row, 1);
     if (at === row.length) {

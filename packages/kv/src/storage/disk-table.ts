@@ -11,6 +11,7 @@
  * | `s`, number, `p`, key | a sketch: the entry again, so that it is next to its pages |
  * | `s`, number, `p`, key, index | a page of a sketch, unless it is all zeros |
  * | `t` | totals |
+ * | `w` | the slots of deleted keys, which `WATCH` needs (deletions.ts) |
  *
  * Rows are in the order that scans, cursors and expiry need, so only snapshots read all keys. All
  * rows of a namespace but the first two kinds begin with its number, which is never reused, so a
@@ -21,11 +22,20 @@ import { type Digest, decodeOrThrow, encode, Recent, SizedMap, sameBytes } from 
 import type { Row, RowRange, Rows } from '#replica';
 import type { KvType } from '../contract/command.ts';
 import { type Deadline, Deadlines } from './deadlines.ts';
+import { type DeletionSlot, Deletions } from './deletions.ts';
 import { namespacesIn } from './disk-audit.ts';
 import { decodeEntry, encodeMetadata, type Metadata, type StoredEntry } from './disk-entry.ts';
 import { HashFilter } from './hash-filter.ts';
 import { Pages } from './pages.ts';
-import { AFTER_TEXT, LAST, numberAt, numberPart, textAt, textPart } from './row-keys.ts';
+import {
+  AFTER_TEXT,
+  DELETIONS_ROW,
+  LAST,
+  numberAt,
+  numberPart,
+  textAt,
+  textPart,
+} from './row-keys.ts';
 import {
   addsUp,
   type Content,
@@ -140,6 +150,7 @@ class DiskEntry implements Entry {
 }
 
 export class DiskTable implements Table {
+  readonly deletions = new Deletions();
   readonly #rows: Rows;
   readonly #policy: DiskTablePolicy;
   /**
@@ -183,12 +194,16 @@ export class DiskTable implements Table {
       [this.#newest, this.#hi, this.#lo, this.#size, first] = decodeOrThrow(totals) as Totals;
     }
     this.#deadlines = new Deadlines(rows, this.#policy.deadlines, first);
+    const deletions = rows.get(DELETIONS_ROW);
+    if (deletions !== undefined) this.deletions.restore(decodeOrThrow(deletions) as DeletionSlot[]);
   }
 
   save(): void {
     for (const namespace of this.#namespaces.values()) this.#save(namespace);
     const totals: Totals = [this.#newest, this.#hi, this.#lo, this.#size, this.#deadlines.first];
     this.#rows.put('t', encode(totals));
+    if (!this.deletions.isSaved) this.#rows.put(DELETIONS_ROW, encode(this.deletions.slots()));
+    this.deletions.isSaved = true;
   }
 
   get size(): number {
@@ -204,7 +219,7 @@ export class DiskTable implements Table {
   }
 
   digest(): Digest {
-    return { hi: this.#hi >>> 0, lo: this.#lo >>> 0 };
+    return this.deletions.digestWith(this.#hi, this.#lo);
   }
 
   get(name: string, key: string): DiskEntry | undefined {
@@ -297,8 +312,15 @@ export class DiskTable implements Table {
     return this.#namespace(name)?.count ?? 0;
   }
 
-  *inOrder(name: string, prefix: string, after: string | null, limit: number): Iterable<Entry> {
-    for (const range of this.rangesInOrder(name, prefix, after, limit)) {
+  *inOrder(
+    name: string,
+    prefix: string,
+    after: string | null,
+    limit: number,
+    skipped: readonly string[] = [],
+  ): Iterable<Entry> {
+    for (const narrow of this.rangesInOrder(name, prefix, after, limit)) {
+      const range = widened(narrow, skipped.length, this.bytesOf(name, skipped));
       const namespace = this.#namespace(name)!;
       const start = entryRow(namespace, '').length;
       for (const { key, value, content } of this.#rows.range(range)) {
@@ -313,6 +335,11 @@ export class DiskTable implements Table {
         );
       }
     }
+  }
+
+  /** At least the bytes that these keys take in a range. */
+  bytesOf(name: string, keys: readonly string[]): number {
+    return keys.reduce((sum, key) => sum + (this.get(name, key)?.metadata.size ?? 0), 0);
   }
 
   /** What `inOrder` reads: one range, or none. */
@@ -493,6 +520,12 @@ export class DiskTable implements Table {
     this.#namespaces.delete(name);
     this.#rows.delete(namespaceRow(name));
   }
+}
+
+/** Returns a range that reaches as far when so many of its rows and bytes do not count. */
+export function widened(range: RowRange, rows: number, bytes: number): RowRange {
+  const moreBytes = range.bytes === undefined ? {} : { bytes: range.bytes + bytes };
+  return { ...range, limit: range.limit + rows, ...moreBytes };
 }
 
 type Totals = [newest: number, hi: number, lo: number, size: number, firstDeadline: string];

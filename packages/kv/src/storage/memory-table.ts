@@ -13,6 +13,7 @@
  * contents have equal digests whatever their history.
  */
 import { firstFrom } from '#codec';
+import { Deletions } from './deletions.ts';
 import { ExpiryQueue } from './expiry.ts';
 import {
   bytesBesideHeapOf,
@@ -33,6 +34,7 @@ import {
 } from './table.ts';
 
 export class MemoryTable implements Table {
+  readonly deletions = new Deletions();
   readonly #namespaces = new Map<string, Namespace>();
   readonly #versions = new Set<FrozenVersion>();
   readonly #expiry = new ExpiryQueue();
@@ -48,7 +50,7 @@ export class MemoryTable implements Table {
    * subtraction when an entry is removed.
    */
   digest(): { readonly hi: number; readonly lo: number } {
-    return { hi: this.#hi >>> 0, lo: this.#lo >>> 0 };
+    return this.deletions.digestWith(this.#hi, this.#lo);
   }
 
   /** Approximate bytes in memory. */

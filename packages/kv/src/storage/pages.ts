@@ -101,6 +101,16 @@ export class Pages {
     return this.#at(Math.floor(at / PAGE_BYTES))?.bytes[at % PAGE_BYTES] ?? 0;
   }
 
+  /** Returns the same bytes, without a reference to the disk. */
+  inMemory(): Pages {
+    if (this.stored === null) return this;
+    return new Pages(
+      this.length,
+      Array.from(this.#pages, (_, index) => this.#at(index)),
+      this.sums,
+    );
+  }
+
   edit(length = this.length): PagesDraft {
     return new PagesDraft(this, length);
   }

@@ -27,6 +27,7 @@ export function numberAt(row: string, from: number): number {
 
 /** Terminates a text. No text contains these bytes, and they sort before any continuation of it. */
 export const AFTER_TEXT = '\0\0';
+export const DELETIONS_ROW = 'w';
 /** Comes after all texts. */
 export const LAST = '\xff';
 

@@ -3,7 +3,8 @@
  * format]. Each other one is a list of rows [namespace, key, bytes, revision, expires or 0, type?,
  * length?, pages?]: the last three only if the key does not hold a plain value, the last two only
  * if it has pages (null: zeros). Pages that do not fit into the chunk of their row follow as rows
- * [pages]. Format 1 had only plain values, and is a subset of format 2.
+ * [pages]. From feature level 6 on, one row may be ['deletions', slots] (deletions.ts). Format 1 had
+ * only plain values, and is a subset of format 2.
  *
  * Checksums around the chunks detect damage before they reach this code. A chunk that is malformed
  * nevertheless is a broken invariant: it throws, so that the member does not continue with part of
@@ -11,6 +12,7 @@
  */
 import type { Digester } from '#replica';
 import type { KvType } from '../contract/command.ts';
+import { type DeletionSlot, Deletions } from './deletions.ts';
 import type { StoredEntry } from './disk-entry.ts';
 import { heapBytesOfItem, heapBytesOfPages } from './memory-entry.ts';
 import { PAGE_BYTES, Pages } from './pages.ts';
@@ -18,6 +20,7 @@ import { type Entry, hashOfEntry, NEVER, seedOf, type Table, TYPES } from './tab
 
 const FORMAT = 2;
 export const FIRST_CHUNK: readonly unknown[] = ['seedraft-kv', FORMAT];
+export const DELETIONS = 'deletions';
 /**
  * Bytes of keys and values, or number of rows, at which a chunk is closed: well under a millisecond
  * of work.
@@ -32,12 +35,15 @@ const CHUNK_ROWS = 512;
 export class ChunkIterator implements Iterator<unknown> {
   readonly #version: Iterator<Entry>;
   readonly #chunkBytes: number;
+  /** The slots that the next chunk is to hold. */
+  #deletions: readonly DeletionSlot[];
   #hasStarted = false;
   /** Pages that did not fit into the previous chunk. */
   #pages: Pages | null = null;
   #nextPage = 0;
 
-  constructor(version: Iterator<Entry>, chunkBytes: number) {
+  constructor(version: Iterator<Entry>, deletions: readonly DeletionSlot[], chunkBytes: number) {
+    this.#deletions = deletions;
     this.#version = version;
     this.#chunkBytes = chunkBytes;
   }
@@ -48,7 +54,8 @@ export class ChunkIterator implements Iterator<unknown> {
       return { done: false, value: FIRST_CHUNK };
     }
 
-    const rows: unknown[] = [];
+    const rows: unknown[] = this.#deletions.length > 0 ? [[DELETIONS, this.#deletions]] : [];
+    this.#deletions = [];
     let bytes = 0;
     while (rows.length < CHUNK_ROWS && bytes < this.#chunkBytes) {
       if (this.#pages !== null) {
@@ -113,9 +120,9 @@ export function heapBytesOfChunk(chunk: unknown): number {
   return sum;
 }
 
-/** Parses the key rows of a snapshot chunk other than the first, and skips the page rows. */
+/** Parses the key rows of a snapshot chunk other than the first, and skips the other rows. */
 export function keysInChunk(chunk: unknown): ParsedRow[] {
-  return (chunk as unknown[][]).filter((row) => row.length > 1).map(parseRow);
+  return (chunk as unknown[][]).filter((row) => row.length > 2).map(parseRow);
 }
 
 export const isFirstChunk = (chunk: unknown): boolean =>
@@ -140,7 +147,7 @@ interface ParsedRow {
 }
 
 /** The part of a table that a restore needs. */
-interface Target extends Pick<Table, 'get'> {
+interface Target extends Pick<Table, 'get' | 'deletions'> {
   put(...entry: Parameters<Table['put']>): unknown;
 }
 
@@ -148,7 +155,9 @@ interface Target extends Pick<Table, 'get'> {
 export function digester(): Digester {
   let [hi, lo] = [0, 0];
   let [name, seed] = ['', seedOf('')];
+  const deletions = new Deletions();
   const restorer = new Restorer({
+    deletions,
     get: () => undefined,
     put(namespace, key, content, revision, expires) {
       if (namespace !== name) [name, seed] = [namespace, seedOf(namespace)];
@@ -161,7 +170,7 @@ export function digester(): Digester {
     take: (chunk) => restorer.take(chunk),
     end() {
       restorer.end();
-      return { digest: { hi, lo } };
+      return { digest: deletions.digestWith(hi, lo) };
     },
   };
 }
@@ -193,6 +202,7 @@ export class Restorer {
   #takeRow(row: unknown): void {
     if (!Array.isArray(row)) throw malformed();
     if (row.length === 1 && this.#open !== null) this.#takePages(row[0]);
+    else if (row.length === 2) this.#table.deletions.restore(parseDeletions(row));
     else {
       this.#close();
       this.#open = parseRow(row);
@@ -234,6 +244,13 @@ function parseRow(row: readonly unknown[]): ParsedRow {
     throw malformed();
   }
   return { namespace, key, bytes, revision, expires, type: type as KvType, length };
+}
+
+function parseDeletions([name, slots]: readonly unknown[]): DeletionSlot[] {
+  const isSlot = (slot: unknown): boolean =>
+    Array.isArray(slot) && slot.length === 3 && slot.every(isNatural);
+  if (name !== DELETIONS || !Array.isArray(slots) || !slots.every(isSlot)) throw malformed();
+  return slots;
 }
 
 function isNatural(value: unknown): value is number {

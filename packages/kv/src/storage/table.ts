@@ -8,6 +8,7 @@
 import { type Digest, Hash64 } from '#codec';
 import type { Row } from '#replica';
 import type { KvType } from '../contract/command.ts';
+import type { Deletions } from './deletions.ts';
 import type { Pages } from './pages.ts';
 
 /** Expiry of a key that never expires. */
@@ -46,6 +47,7 @@ export interface Table {
   readonly heapBytes: number;
   /** No key expires before this cluster time. */
   readonly nextDeadline: number;
+  readonly deletions: Deletions;
   digest(): Digest;
   get(namespace: string, key: string): Entry | undefined;
   put(namespace: string, key: string, content: Content, revision: number, expires: number): Entry;
@@ -56,9 +58,15 @@ export interface Table {
   count(namespace: string): number;
   /**
    * The entries that begin with `prefix` and come after the key `after`, in order of UTF-16 units.
-   * Yields at least `limit + 1` if that many exist.
+   * Yields at least `limit + 1` if that many exist, besides the keys that the caller will skip.
    */
-  inOrder(namespace: string, prefix: string, after: string | null, limit: number): Iterable<Entry>;
+  inOrder(
+    namespace: string,
+    prefix: string,
+    after: string | null,
+    limit: number,
+    skipped?: readonly string[],
+  ): Iterable<Entry>;
   /**
    * The keys in order of their hashes, from the hash `cursor` on. Yields the keys of at least
    * `limit + 1` hashes if that many exist. Insertion order would differ on a member that was

@@ -289,6 +289,8 @@ export interface StateMachine<
    * or returns null. It changes nothing, and reads a state on disk only from `rows`.
    */
   auditCaches?(rows?: ReadonlyMap<string, Row>): string | null;
+  /** @internal Tells the key-value store whether the cluster has reached `ISOLATION_LEVEL`. */
+  setKeyIsolation?(isIsolated: boolean): void;
   /** @internal True for the key-value store, whose results are the same in every version. */
   readonly isKeyValueStore?: boolean;
 }

@@ -27,6 +27,7 @@ import {
   EVALUATION_LEVEL,
   HIGHEST_LEVEL,
   HISTORY_LEVEL,
+  ISOLATION_LEVEL,
   VALIDATION_LEVEL,
 } from '../contract/levels.ts';
 import type {
@@ -314,6 +315,7 @@ export class ReplicatedState {
   #setLevel(level: number): void {
     this.level = level;
     this.definition?.setLevel(level);
+    this.#machine.setKeyIsolation?.(level >= ISOLATION_LEVEL);
   }
 
   /** See `MachineCalls.query`. */

@@ -1,0 +1,51 @@
+/** Sends the transactions of `kv.transact` and `lock.write`, and throws if a step has failed. */
+import type { KvGuard, KvStepFailure, KvTransact } from '#kv';
+import { atomic, isStepFailure } from '#kv/lock';
+import type { Answered } from './engine/index.ts';
+import { failure, SeedraftError } from './error.ts';
+import { answeredAs, type KvDone, type KvStep, type KvUnmet } from './kv-answers.ts';
+
+const TRANSACTED = answeredAs('done', 'unmet', 'undone');
+
+/** Turns steps into commands, by inserting the namespace. */
+export function commandsOf(namespace: string, steps: readonly KvStep[]): KvTransact[2] {
+  return steps.map(([name, ...operands]) => [name, namespace, ...operands]) as never;
+}
+
+export function transactionOf(
+  guards: readonly KvGuard[],
+  namespace: string,
+  steps: readonly KvStep[],
+): KvTransact {
+  return atomic(guards, commandsOf(namespace, steps));
+}
+
+/** Reads the answer to `transactionOf`. */
+export function doneOrUnmet(answer: Answered): KvDone | KvUnmet {
+  const outcome = TRANSACTED(answer);
+  if (outcome.status === 'undone') throw nothingApplied(outcome.step, outcome.result);
+  if (outcome.status === 'unmet') return outcome;
+
+  // Only a cluster below feature level 6 goes on after a failed step.
+  const { results } = outcome;
+  const step = results.findIndex(isStepFailure);
+  if (step < 0) return outcome;
+  const result = results[step] as KvStepFailure;
+  if (results.every(isStepFailure)) throw nothingApplied(step, result);
+  const failed = results.flatMap((one, at) => (isStepFailure(one) ? [at] : []));
+  throw new SeedraftError(
+    'PARTLY_APPLIED',
+    `PARTLY_APPLIED: ${describeFailure(step, result)}. All steps except ${failed.join(', ')} were applied, because the cluster is below feature level 6. Correct their keys, and do not repeat the call. Upgrade all members to make transactions all or nothing`,
+    'unknown',
+  );
+}
+
+function nothingApplied(step: number, result: KvStepFailure): SeedraftError {
+  const code = result.status === 'refused' ? result.code : 'STEP_CONFLICT';
+  return failure(code, `no step was applied, because ${describeFailure(step, result)}`);
+}
+
+function describeFailure(step: number, result: KvStepFailure): string {
+  const why = result.status === 'refused' ? result.reason : 'its condition was not met';
+  return `step ${step} (counted from 0) failed: ${why}`;
+}
