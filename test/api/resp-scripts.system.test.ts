@@ -72,17 +72,65 @@ test('a script sees the current TTL of a key, even if nothing was written since'
 });
 test('scripts at every member that count the same key lose nothing', async () => {
   const count = 'return redis.call("set", KEYS[1], (redis.call("get", KEYS[1]) or 0) + 1)';
-  const peers = await Promise.all(cluster.members.map((member) => RedisPeer.connect(member)));
+  const peers = await peersAtEveryMember(1);
   await Promise.all(
     peers.map(async (one) => {
       for (let n = 0; n < 20; n += 1) {
         const replies = await one.pipeline([['EVAL', count, 1, 'tally'], ['PING']]);
         expect(replies).toEqual(['+OK\r\n', '+PONG\r\n']);
       }
-      one.end();
     }),
   );
   expect(await peer.ask('GET', 'tally')).toBe(bulk('60'));
+});
+
+/** Connects a client to each member `times` times, and closes them after the test. */
+async function peersAtEveryMember(times: number): Promise<RedisPeer[]> {
+  const members = Array.from({ length: times }, () => cluster.members).flat();
+  const peers = await Promise.all(members.map((member) => RedisPeer.connect(member)));
+  onTestFinished(() => {
+    for (const one of peers) one.end();
+  });
+  return peers;
+}
+
+test.for([
+  { database: 1, by: 'KEYS', isEmpty: `#redis.call('keys', 'seat:*') == 0` },
+  { database: 2, by: 'SCAN', isEmpty: `#redis.call('scan', 0, 'match', '*at:*')[2] == 0` },
+  { database: 3, by: 'DBSIZE', isEmpty: `redis.call('dbsize') == 0` },
+])(
+  'of scripts that admit a client if $by finds nobody, one admits',
+  async ({ database, isEmpty }) => {
+    const admit = `if ${isEmpty} then redis.call('set', 'seat:' .. ARGV[1], 1) return 1 end return 0`;
+    const peers = await peersAtEveryMember(3);
+    await Promise.all(peers.map((one) => one.ask('SELECT', database)));
+    const replies = await Promise.all(peers.map((one, at) => one.ask('EVAL', admit, 0, at)));
+    expect(replies.sort()).toEqual([...new Array(8).fill(':0\r\n'), ':1\r\n']);
+  },
+);
+
+test('scripts that list or count keys finish while other keys keep coming', async () => {
+  const [own, ...writers] = await peersAtEveryMember(2);
+  let isBusy = true;
+  const load = writers.map(async (writer, at) => {
+    await writer.ask('SELECT', 4);
+    for (let n = 0; isBusy; n += 1) await writer.ask('SET', `other:${at}:${n}`, 1);
+  });
+  const purge = `local cursor, deleted = '0', 0
+    repeat
+      local page = redis.call('scan', cursor, 'match', 'cache:*')
+      cursor = page[1]
+      for _, key in ipairs(page[2]) do deleted = deleted + redis.call('del', key) end
+    until cursor == '0'
+    return deleted`;
+  await own!.ask('SELECT', 4);
+  for (let round = 0; round < 5; round += 1) {
+    await own!.ask('MSET', 'cache:a', 1, 'cache:b', 1, 'cache:c', 1);
+    expect(await own!.ask('EVAL', purge, 0)).toBe(':3\r\n');
+    expect(await own!.ask('EVAL', `return redis.call('dbsize')`, 0)).toMatch(/^:[1-9]/);
+  }
+  isBusy = false;
+  await Promise.all(load);
 });
 
 test('a script may name keys after random numbers, which differ between calls', async () => {

@@ -278,6 +278,25 @@ test('a transaction is one atomic entry, and aborts if a watched key has changed
   other.end();
 });
 
+test('WATCH notices an absent key that came and went, and no other key that did', async () => {
+  const other = await RedisPeer.connect(await cluster.leader());
+  const execAfterVisitOf = async (key: string): Promise<string | undefined> => {
+    await peer.pipeline([
+      ['SET', 'gate', '1'],
+      ['DEL', 'gate'],
+      ['WATCH', 'gate'],
+    ]);
+    await other.pipeline([
+      ['SET', key, '1'],
+      ['DEL', key],
+    ]);
+    return (await peer.pipeline([['MULTI'], ['SET', 'passed', key], ['EXEC']])).at(-1);
+  };
+  expect(await execAfterVisitOf('elsewhere')).toBe(`*1\r\n${OK}`);
+  expect(await execAfterVisitOf('gate')).toBe('*-1\r\n');
+  other.end();
+});
+
 test('two clients that increment under WATCH never lose an update', async () => {
   await peer.ask('SET', 'count', '0');
   const count = async (): Promise<number> => {
@@ -487,6 +506,7 @@ test('without a leader: prompt errors, stale reads on request, and a stop ends e
   ]);
   for (const reply of replies) expect(reply).toMatch(/^-CLUSTERDOWN no leader: /);
   expect(waits()).toBeLessThanOrEqual(2);
+  expect(await lonely.ask('DBSIZE')).toMatch(/^-CLUSTERDOWN /);
   // The watch was not set, so its transaction must not run.
   const [, , executed] = await lonely.pipeline([['MULTI'], ['SET', 'k', 'v'], ['EXEC']]);
   expect(executed).toMatch(/^-EXECABORT /);
@@ -497,7 +517,6 @@ test('without a leader: prompt errors, stale reads on request, and a stop ends e
     ['CLIENT', 'SETINFO', 'LIB-NAME', 'x'],
     ['COMMAND', 'COUNT'],
     ['INFO'],
-    ['DBSIZE'],
     ['ROLE'],
     ['SENTINEL', 'SENTINELS', 'any'],
     ['SELECT', '0'],

@@ -125,6 +125,7 @@ export class Pipeline {
     if (plan.kind === 'answer') return plan.reply;
 
     const results: KvResult[] = [];
+    let firstIndex = 0;
     for (const query of plan.commands) {
       if (this.#failure !== null && !isLocal(plan)) return this.#failure;
       const mode = this.#canReadLocally(step) ? 'stale' : 'linearizable';
@@ -133,9 +134,10 @@ export class Pipeline {
         return plan.kind === 'read' && plan.fallback !== undefined ? plan.fallback() : reply;
       }
       this.#isFresh ||= mode === 'linearizable';
+      if (results.length === 0) firstIndex = reply.index;
       results.push(reply.value as KvResult);
     }
-    return replyFor(plan, results);
+    return replyFor(plan, results, firstIndex);
   }
 
   async #write(steps: readonly PipelinedCommand[]): Promise<boolean> {

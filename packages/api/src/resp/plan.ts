@@ -11,8 +11,9 @@ import type { Work } from './optimistic/transaction.ts';
 
 /**
  * Converts results, in the order of the commands, to a reply. Throws a Failure for an error reply.
+ * The results reflect the log at least up to `index`, which is 0 inside a transaction or script.
  */
-export type ToReply = (results: readonly KvResult[]) => Reply;
+export type ToReply = (results: readonly KvResult[], index: number) => Reply;
 
 export type Plan = BatchablePlan | DeferredPlan;
 
@@ -34,6 +35,8 @@ export type BatchablePlan =
       readonly kind: 'read';
       readonly commands: readonly KvQuery[];
       readonly isLocal: boolean;
+      /** The reply to a page of keys depends only on those that begin with this. Default: all. */
+      readonly keyPrefix?: string;
       /** The reply if the read fails, as when the member is stopping. By default, the failure. */
       readonly fallback?: () => Reply;
     });
@@ -70,7 +73,7 @@ export function read(
   commands: readonly KvQuery[],
   toReply: ToReply,
   isBarrier = false,
-): RequestPlan {
+): Extract<RequestPlan, { kind: 'read' }> {
   return { kind: 'read', commands, toReply, isBarrier, isLocal: false };
 }
 
@@ -105,8 +108,8 @@ export function deferred(
 }
 
 /** Converts the results of a plan to its reply, which may be a Failure. */
-export function replyFor(plan: BatchablePlan, results: readonly KvResult[]): Reply {
-  return plan.kind === 'answer' ? plan.reply : orFailure(() => plan.toReply(results));
+export function replyFor(plan: BatchablePlan, results: readonly KvResult[], index = 0): Reply {
+  return plan.kind === 'answer' ? plan.reply : orFailure(() => plan.toReply(results, index));
 }
 
 /** Runs `work`, and returns a Failure that it throws. Any other error is a bug, and passes. */
@@ -135,7 +138,7 @@ export function replyIn(
     if (plan.nested === null) return new Failure(refusal);
     return 'run' in plan.nested ? plan.nested.run(state) : replyIn(state, plan.nested, refusal);
   }
-  const results = state.execute(plan.commands);
+  const results = state.execute(plan.commands, plan.kind === 'read' ? plan.keyPrefix : undefined);
   if (results === undefined) return undefined;
   return results === null ? new Failure(refusal) : replyFor(plan, results);
 }

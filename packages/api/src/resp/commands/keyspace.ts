@@ -20,7 +20,7 @@ import { keyOf } from '../codec/redis-key.ts';
 import { Line, OK, type Reply } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';
 import { expectResult } from '../kv/results.ts';
-import { type Plan, read, readLocal, type ToReply, write } from '../plan.ts';
+import { type Plan, read, type ToReply, write } from '../plan.ts';
 import { DATABASES, namespaceOf, type RedisSession } from '../session.ts';
 import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
 import { TYPES } from './paging.ts';
@@ -70,12 +70,8 @@ export const KEYSPACE: CommandTable = {
         return new Line(found.status === 'missing' ? 'none' : TYPES[found.type]);
       }),
   ),
-  dbsize: onDatabase(
-    'read',
-    1,
-    'Returns the number of keys in the database, as known to this member.',
-    (_, { namespace }) =>
-      readLocal([count(namespace)], ([result]) => expectResult(result, 'counted').count),
+  dbsize: onDatabase('read', 1, 'Returns the number of keys in the database.', (_, { namespace }) =>
+    read([count(namespace)], ([result]) => expectResult(result, 'counted').count),
   ),
   flushdb: flushCommand('Deletes all keys of the database.', ({ namespace }) => [namespace]),
   flushall: flushCommand('Deletes all keys of all databases.', () =>

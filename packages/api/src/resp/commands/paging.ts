@@ -1,5 +1,13 @@
 /** The commands SCAN and KEYS. */
-import { describe, type KvResult, type KvType, keys as keysFrom, MAX_SCAN_LIMIT } from '#kv';
+import {
+  describe,
+  type KvKeys,
+  type KvResult,
+  type KvType,
+  keys as keysFrom,
+  MAX_KEY_LENGTH,
+  MAX_SCAN_LIMIT,
+} from '#kv';
 import { failure, integerOf, optionsOf, SYNTAX, upperCase } from '../codec/arguments.ts';
 import { matches } from '../codec/glob.ts';
 import { bytesOf } from '../codec/redis-key.ts';
@@ -7,7 +15,15 @@ import { bytesOfReply, type Reply } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';
 import { ask } from '../kv/ask.ts';
 import { expectResult } from '../kv/results.ts';
-import { answer, deferred, orFailure, type Plan, read } from '../plan.ts';
+import {
+  answer,
+  deferred,
+  orFailure,
+  type Plan,
+  type RequestPlan,
+  read,
+  type ToReply,
+} from '../plan.ts';
 import type { RedisSession } from '../session.ts';
 import { type CommandTable, commandFactory } from './command.ts';
 
@@ -53,7 +69,7 @@ function planScan(args: Arguments, session: RedisSession): Plan {
   const pattern = options.get('MATCH') ?? null;
   const type = options.has('TYPE') ? upperCase(options.get('TYPE')!).toLowerCase() : null;
   if (type === null) {
-    return read([query], ([result]) => {
+    return readPage(query, pattern, ([result]) => {
       const { keys, cursor } = expectResult(result, 'keys');
       return [String(cursor), filterKeys(keys, pattern)];
     });
@@ -67,6 +83,16 @@ function planScan(args: Arguments, session: RedisSession): Plan {
   });
 }
 
+function readPage(query: KvKeys, pattern: Buffer | null, toReply: ToReply): RequestPlan {
+  return { ...read([query], toReply), keyPrefix: literalPrefixOf(pattern) };
+}
+
+/** The text that all matching keys begin with. It is ASCII, whose bytes and characters agree. */
+function literalPrefixOf(pattern: Buffer | null): string {
+  const text = pattern?.toString('latin1', 0, MAX_KEY_LENGTH) ?? '';
+  return text.split(/[*?[\\\x80-\xff]/, 1)[0]!;
+}
+
 type Page = Extract<KvResult, { status: 'keys' }>;
 
 /**
@@ -75,7 +101,7 @@ type Page = Extract<KvResult, { status: 'keys' }>;
  */
 async function pageOf(
   { server, readsStale }: RedisSession,
-  query: ReturnType<typeof keysFrom>,
+  query: KvKeys,
   isFirst: boolean,
 ): Promise<Page> {
   const mode = isFirst && !readsStale ? 'linearizable' : 'stale';
@@ -91,7 +117,7 @@ async function typeOf({ server, namespace }: RedisSession, key: string): Promise
 function planKeys([, pattern]: Arguments, session: RedisSession): Plan {
   const { namespace } = session;
   const first = keysFrom(namespace, 0, MAX_SCAN_LIMIT);
-  const singlePage = read([first], ([result]) => {
+  const singlePage = readPage(first, pattern!, ([result]) => {
     const { keys, cursor } = expectResult(result, 'keys');
     if (cursor === 0) return filterKeys(keys, pattern!);
     throw failure(

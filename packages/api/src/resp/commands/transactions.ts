@@ -1,13 +1,13 @@
 /**
  * MULTI and EXEC, as one log entry. Queued commands are planned at EXEC, and executed with guards
- * on the watched keys. WATCH records the revision of a key, so a key that was absent, and is
- * created and deleted again before EXEC, counts as unchanged.
+ * on the watched keys. WATCH records the revision of a key, or the log index at which it was absent.
  */
 import { describe, type KvGuard, type KvResult, MAX_LIST_LENGTH, transact } from '#kv';
 import { failure } from '../codec/arguments.ts';
 import { keyOf } from '../codec/redis-key.ts';
 import { bytesOfReply, NULL_ARRAY, OK, type Reply } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';
+import { isIsolated } from '../kv/ask.ts';
 import { expectResult, type TransactionCommand } from '../kv/results.ts';
 import type { Work } from '../optimistic/transaction.ts';
 import {
@@ -70,23 +70,23 @@ function planWatch(args: Arguments, session: RedisSession): Plan {
   }
 
   const { guards, unguarded } = session;
+  const { gateway } = session.server.context;
   // Until the answer arrives the keys count as unguarded, because a client may not wait for it.
   for (const key of keys)
     if (!guards.has(keyId(namespace, key))) unguarded.add(keyId(namespace, key));
   return read(
     keys.map((key) => describe(namespace, key)),
-    (results) => {
+    (results, index) => {
       for (const [at, key] of keys.entries()) {
         const found = expectResult(results[at], 'described', 'missing');
         const id = keyId(namespace, key);
         unguarded.delete(id);
         // A second watch of the same key keeps the first one.
         if (guards.has(id)) continue;
-        const guard: KvGuard =
-          found.status === 'missing'
-            ? [namespace, key, ['absent']]
-            : [namespace, key, ['revision', found.revision]];
-        guards.set(id, guard);
+        if (found.status === 'described')
+          guards.set(id, [namespace, key, ['revision', found.revision]]);
+        else if (isIsolated(gateway)) guards.set(id, [namespace, key, ['absentSince', index]]);
+        else guards.set(id, [namespace, key, ['absent']]);
       }
       return OK;
     },

@@ -9,7 +9,7 @@ import {
   keys as keysFrom,
 } from '#kv';
 import type { Gateway } from '../../gateway.ts';
-import { ask } from '../kv/ask.ts';
+import { ask, resultOf } from '../kv/ask.ts';
 import { expectResult } from '../kv/results.ts';
 import { type KeyRef, keyId, type ReadData, type ReadKey } from './state.ts';
 import type { TimeLimit } from './time-limit.ts';
@@ -20,9 +20,12 @@ export class MemberReads implements ReadData {
   readonly found = new Map<string, ReadKey>();
   readonly answers = new Map<string, KvResult>();
   readonly #gateway: Gateway;
-  readonly #limit: TimeLimit | undefined;
+  readonly #limit: TimeLimit;
+  #isRefreshed = false;
+  /** The log indexes at which queries were answered. */
+  readonly #indexes = new Set<number>();
 
-  constructor(gateway: Gateway, limit?: TimeLimit) {
+  constructor(gateway: Gateway, limit: TimeLimit) {
     this.#gateway = gateway;
     this.#limit = limit;
   }
@@ -30,13 +33,19 @@ export class MemberReads implements ReadData {
   /** Ensures that this member's state is at least as new as this call. */
   async refresh(): Promise<void> {
     await ask(this.#gateway, { type: 'Query', mode: 'linearizable', query: count('') });
+    this.#isRefreshed = true;
+  }
+
+  /** Whether all data is of one state, which is at least as new as the call of `refresh`. */
+  get isCurrent(): boolean {
+    return this.#isRefreshed && this.#indexes.size <= 1;
   }
 
   async readKeys(refs: readonly KeyRef[]): Promise<void> {
     for (const namespace of new Set(refs.map((ref) => ref.namespace))) {
       const keys = refs.filter((ref) => ref.namespace === namespace).map(({ key }) => key);
       for (let at = 0; at < keys.length; at += MAX_KEYS_PER_QUERY) {
-        if (at > 0) this.#limit?.check();
+        if (at > 0) this.#limit.check();
         await this.#readBatch(namespace, keys.slice(at, at + MAX_KEYS_PER_QUERY));
       }
     }
@@ -53,7 +62,7 @@ export class MemberReads implements ReadData {
       if (ahead === 0 || query[0] !== 'keys' || result.status !== 'keys') return;
       query = keysFrom(query[1], result.cursor, query[3]);
       if (result.cursor === 0 || this.answers.has(JSON.stringify(query))) return;
-      this.#limit?.check();
+      this.#limit.check();
     }
   }
 
@@ -80,7 +89,9 @@ export class MemberReads implements ReadData {
     return result.status !== 'described' || result.type === 'value' ? null : result;
   }
 
-  #ask(query: KvQuery): Promise<KvResult> {
-    return ask(this.#gateway, { type: 'Query', mode: 'stale', query });
+  async #ask(query: KvQuery): Promise<KvResult> {
+    const reply = await this.#gateway.ask({ type: 'Query', mode: 'stale', query });
+    if (reply.type === 'Ok') this.#indexes.add(reply.index);
+    return resultOf(this.#gateway, reply);
   }
 }

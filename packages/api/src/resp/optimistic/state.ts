@@ -2,8 +2,7 @@
  * The private state of an optimistic transaction: a small instance of the state machine that holds
  * the values read from the member. The transaction can read its own writes. Its changes become one
  * `transact` command, which does nothing if any key that was read has changed, including absent
- * keys. Queries without keys (KEYS, SCAN, DBSIZE) return the state at the start, and are not
- * guarded.
+ * keys. Queries without keys (KEYS, SCAN, DBSIZE) have guards of their own (namespace-reads.ts).
  *
  * A script that needs a key which has not been read must run again. To discover more than one key
  * per run, it first continues with guessed values, for as many commands as it has already executed.
@@ -31,6 +30,7 @@ import {
 } from '#kv';
 import type { Reply } from '../codec/reply.ts';
 import type { TransactionCommand } from '../kv/results.ts';
+import { NamespaceReads } from './namespace-reads.ts';
 
 export interface KeyRef {
   readonly namespace: string;
@@ -92,6 +92,7 @@ const SINGLE_KEY_COMMANDS: ReadonlySet<string> = new Set([
 ]);
 
 export class TransactionState {
+  readonly namespaceReads = new NamespaceReads();
   readonly #machine = new KvMachine();
   /** The keys that the script has declared or used. */
   readonly #found = new Map<string, ReadKey>();
@@ -131,9 +132,10 @@ export class TransactionState {
 
   /**
    * Applies commands to the private state. Returns null if one is not supported here, and undefined
-   * if the run must end because data is missing or time is up.
+   * if the run must end because data is missing or time is up. Of a page of keys, the caller uses only
+   * those that begin with `keyPrefix`.
    */
-  execute(commands: readonly KvCommand[]): KvResult[] | null | undefined {
+  execute(commands: readonly KvCommand[], keyPrefix = ''): KvResult[] | null | undefined {
     if (
       !commands.every(
         ([name]) =>
@@ -156,7 +158,7 @@ export class TransactionState {
       return undefined;
     }
 
-    const results = commands.map((command) => this.#applyOne(command));
+    const results = commands.map((command) => this.#applyOne(command, keyPrefix));
     const isTimeAsked = results.some(
       (result, at) =>
         (result.status === 'described' && result.expires !== null) ||
@@ -180,9 +182,10 @@ export class TransactionState {
     this.#restore(found ?? { ...ref, ...this.#guess });
   }
 
-  #applyOne(command: KvCommand): KvResult {
+  #applyOne(command: KvCommand, keyPrefix: string): KvResult {
     if (NAMESPACE_QUERIES.has(command[0])) {
       const answer = this.#read.answers.get(JSON.stringify(command))!;
+      this.namespaceReads.record(command as KvQuery, keyPrefix, answer);
       return this.#withOwnChanges(command[1] as string, answer);
     }
     const index = this.#keepsValue(command) ? EXPIRY_CHANGED : WRITTEN;

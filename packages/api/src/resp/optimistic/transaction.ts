@@ -4,11 +4,11 @@
  * one of them has changed, the work is repeated. So the result is the same as if no other client
  * existed, on every member.
  */
-import { count, type KvGuard, MAX_LIST_LENGTH, transact } from '#kv';
+import { count, type KvGuard, MAX_LIST_LENGTH, meets, transact } from '#kv';
 import type { ReadMode } from '#replica';
 import type { Gateway } from '../../gateway.ts';
 import { Failure, NULL_ARRAY, type Reply } from '../codec/reply.ts';
-import { ask } from '../kv/ask.ts';
+import { ask, isIsolated } from '../kv/ask.ts';
 import { expectResult, type TransactionCommand } from '../kv/results.ts';
 import { ClusterClock } from './cluster-clock.ts';
 import { ClusterLocks } from './cluster-locks.ts';
@@ -102,11 +102,26 @@ export class OptimisticTransaction {
       this.#busy.delete(limit),
     );
 
-    const keys = state.guards.map(([namespace, key]) => keyId({ namespace, key }));
-    if (keys.length > MAX_LIST_LENGTH) throw new Failure(TOO_MANY_KEYS);
+    const ofNamespaces = state.namespaceReads.guards();
+    const guards = [...state.guards, ...ofNamespaces];
+    if (guards.length > MAX_LIST_LENGTH) throw new Failure(TOO_MANY_KEYS);
+    const steps = state.steps();
+    const isReadOnly = steps.length === 0 && work.guards.length === 0;
+    if (isReadOnly && (work.isStale || reads.isCurrent)) return { reply };
+
+    const keys = guards.map(([namespace, key]) => keyId({ namespace, key }));
     const hasWaited = await this.#clusterLocks.waitUntilFree(keys, limit.until);
-    const end = hasWaited ? undefined : await this.#commit(work, state, reply);
-    return end === undefined ? { changed: keys } : { reply: end };
+    if (hasWaited) return { changed: keys };
+    if (isReadOnly) return (await this.#stillHold(guards)) ? { reply } : { changed: keys };
+
+    const usable = await this.#usableGuards(ofNamespaces);
+    if (usable === null) return { changed: keys };
+    const command = transact([...work.guards, ...state.guards, ...usable], steps);
+    const result = await ask(this.#gateway, { type: 'Command', command });
+    this.#clock.update();
+    const end = expectResult(result, 'done', 'unmet');
+    if (end.status === 'done') return { reply };
+    return end.guard < work.guards.length ? { reply: NULL_ARRAY } : { changed: keys };
   }
 
   /** Runs the work until it has all the data that it needs. */
@@ -154,34 +169,22 @@ export class OptimisticTransaction {
     }
   }
 
-  /** Commits the changes and returns the reply. Returns undefined if a key has changed. */
-  async #commit(work: Work, state: TransactionState, reply: Reply): Promise<Reply | undefined> {
-    const steps = state.steps();
-    if (steps.length === 0 && work.guards.length === 0) {
-      return work.isStale || (await this.#areStillCurrent(state.guards)) ? reply : undefined;
-    }
-
-    const guards = [...work.guards, ...state.guards];
-    const command = transact(guards, steps);
-    const result = await ask(this.#gateway, { type: 'Command', command });
-    this.#clock.update();
-    if (result.status === 'unmet') {
-      return result.guard < work.guards.length ? NULL_ARRAY : undefined;
-    }
-    expectResult(result, 'done');
-    return reply;
+  /**
+   * Returns the guards of namespaces that a commit can carry. Below feature level 6 these are none,
+   * so the guards are checked now instead, and the result is null if one fails.
+   */
+  async #usableGuards(guards: readonly KvGuard[]): Promise<readonly KvGuard[] | null> {
+    if (guards.length === 0 || isIsolated(this.#gateway)) return guards;
+    if (!(await this.#stillHold(guards))) return null;
+    // The check has brought this member up to date, so it may have learned of the raise.
+    return isIsolated(this.#gateway) ? guards : [];
   }
 
-  /** Whether the values that were read are still current. */
-  async #areStillCurrent(guards: readonly KvGuard[]): Promise<boolean> {
+  /** Whether all guards hold at one index of the log, which is at least as new as this call. */
+  async #stillHold(guards: readonly KvGuard[]): Promise<boolean> {
     if (guards.length === 0) return true;
-    const reads = new MemberReads(this.#gateway);
-    await reads.refresh();
-    const refs = guards.map(([namespace, key]) => ({ namespace, key }));
-    await reads.readKeys(refs);
-    return guards.every(([namespace, key, expected]) => {
-      const revision = reads.found.get(keyId({ namespace, key }))!.known?.revision;
-      return revision === (expected[0] === 'revision' ? expected[1] : undefined);
-    });
+    const query = meets(guards);
+    const result = await ask(this.#gateway, { type: 'Query', mode: 'linearizable', query });
+    return expectResult(result, 'done', 'unmet').status === 'done';
   }
 }
