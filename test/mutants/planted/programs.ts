@@ -150,8 +150,8 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     id: 'UNGUARDED-SCRIPT',
     title: 'a script writes results computed from values that have since changed',
     file: 'packages/api/src/resp/optimistic/transaction.ts',
-    find: 'const guards = [...work.guards, ...state.guards];',
-    replace: 'const guards = [...work.guards];',
+    find: 'transact([...work.guards, ...state.guards, ...usable], steps);',
+    replace: 'transact([...work.guards, ...usable], steps);',
     test: {
       file: 'test/api/resp-scripts.system.test.ts',
       name: 'scripts at every member that count the same key lose nothing',
