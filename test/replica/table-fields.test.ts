@@ -102,6 +102,11 @@ test.each([
     "removed: ['lastIssue']",
   ],
   [
+    'a field gives way to a table',
+    [define('lastIssue', {}, { tags: [] }), define('lastIssue', {}, { labels: table() })],
+    'lacks the stored field tags, and has the new table labels',
+  ],
+  [
     'a field is lost that was unused for a while',
     [define('other', { removed: ['lastIssue'] }), earlier, define('lastId')],
     'stored field lastIssue,',
@@ -112,7 +117,7 @@ test.each([
 
 test('the refusal first names the remedy that loads no stale value', () => {
   expect(deployed(earlier, define('lastId')).results[1].details).toMatch(
-    /under 0\.5\.0.*removed: \['lastIssue'\].*Only if .*renamed:/,
+    /now or earlier.*removed: \['lastIssue'\].*Only if .*renamed:/,
   );
 });
 
@@ -146,7 +151,8 @@ test('a renamed field cannot be dropped by its earlier name', () => {
 
 test.each([
   [{ renamed: { lastId: 'lastIssue' } }, 'renamed.lastId must name a field'],
-  [{ renamed: { tickets: 'issues' } }, 'a table cannot be renamed. Keep tickets in state()'],
+  [{ renamed: { tickets: 'issues', bugs: 'issues' } }, 'Keep only that one of tickets and bugs'],
+  [{ renamed: { $keys: 'issues' } }, 'renamed.$keys is built in'],
   [{ renamed: { a: 'b', b: 'lastId' } }, 'map each earlier name to the current one'],
   [{ renamed: { lastIssue: null } }, 'renamed.lastIssue must be the name of a field'],
   [{ removed: 'fee' }, 'removed must be a list'],

@@ -5,7 +5,9 @@
  * switch to the new version.
  */
 import { defineMachine, table } from 'seedraft';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { TUNING } from '#machine';
+import { IndexCheck } from '../../packages/machine/src/tables/evaluation/index-check.ts';
 import { Alone, handlers } from '../machine/tables/alone.ts';
 import { TableCluster } from './table-cluster.ts';
 
@@ -167,6 +169,83 @@ describe('an index whose function was edited', () => {
     expect([cluster.query(1, 'hasAda'), set(cluster, 2, 'ADA')]).toEqual([true, 'DUPLICATE_KEY']);
   });
 
+  function sampleFewRows() {
+    const usual = { ...TUNING };
+    Object.assign(TUNING, { sampledRows: 5, sampledWrites: 5, checkedRows: 5 });
+    onTestFinished(() => void Object.assign(TUNING, usual));
+  }
+
+  /** Restarts the only member. Its check stalls after the sample, as if the table were large. */
+  function startUnchecked(definition) {
+    sampleFewRows();
+    const cluster = start(unique, [...many(50, 0), [9999, 'Ada']], { members: 1 });
+    const { step } = IndexCheck.prototype;
+    const stalled = vi.spyOn(IndexCheck.prototype, 'step').mockImplementation(function (budget) {
+      if (this.isUrgent) step.call(this, budget);
+    });
+    onTestFinished(() => stalled.mockRestore());
+    cluster.call(1, { type: 'Snapshot' });
+    cluster.run(100);
+    cluster.deploy(definition, 1);
+    cluster.until(() => cluster.leader() === 1);
+    cluster.run(50);
+    const check = cluster.evaluation(1).indexes.check();
+    expect([check.hasWork, check.edited.size]).toEqual([true, 0]);
+    return { cluster, resume: () => stalled.mockRestore() };
+  }
+
+  test('takes no new key and gives no answer until the last row is checked', () => {
+    const { cluster, resume } = startUnchecked(lower);
+    expect([set(cluster, -1, 'ADA'), cluster.query(1, 'hasAda').rejected]).toEqual([
+      'TRY_AGAIN',
+      'TRY_AGAIN',
+    ]);
+    expect(set(cluster, 1, 'U1')).toBe('set');
+    resume();
+    cluster.run(500);
+    expect([set(cluster, -1, 'ADA'), set(cluster, -1, 'Bob')]).toEqual(['DUPLICATE_KEY', 'set']);
+  });
+
+  test('is held for the earlier function too, if a deployment is rolled back before its check', () => {
+    const { cluster } = startUnchecked(lower);
+    expect(set(cluster, 9999, 'ADA')).toBe('set');
+    cluster.call(1, { type: 'Snapshot' });
+    cluster.run(100);
+    cluster.deploy(unique, 1);
+    cluster.until(() => cluster.leader() === 1);
+    cluster.run(50);
+    expect(set(cluster, -1, 'ADA')).toBe('TRY_AGAIN');
+  });
+
+  test('is held only once, and not rebuilt, if its function was only reworded', () => {
+    const reworded = uniqueBy((address) => address);
+    const { cluster, resume } = startUnchecked(reworded);
+    expect(set(cluster, -1, 'Bob')).toBe('TRY_AGAIN');
+    resume();
+    cluster.until(() => !cluster.evaluation(1).indexes.check().isHolding);
+    expect([set(cluster, -1, 'Ada'), set(cluster, -1, 'Bob')]).toEqual(['DUPLICATE_KEY', 'set']);
+    cluster.call(1, { type: 'Snapshot' });
+    cluster.run(100);
+    cluster.deploy(reworded, 1);
+    cluster.until(() => cluster.evaluation(1).indexes.check() !== null);
+    expect([...cluster.evaluation(1).indexes.check().unchecked()]).toEqual([]);
+  });
+
+  test('is noticed by a follower in any later write of a leader with another source', () => {
+    sampleFewRows();
+    const cluster = start(unique, [], { members: 2 });
+    cluster.deploy(lower, 2);
+    cluster.run(100);
+    cluster.command('set', many(10, 0));
+    cluster.run(500);
+    expect(cluster.query(2, 'hasAda')).toBe(false);
+    set(cluster, -1, 'Ada');
+    cluster.lead(2);
+    expect([cluster.leader(), set(cluster, -2, 'ADA')]).not.toEqual([2, 'set']);
+    cluster.run(1000);
+    expect([cluster.leader(), set(cluster, -2, 'ADA')]).toEqual([2, 'DUPLICATE_KEY']);
+  });
+
   test('follows the leader of a rolling deployment, and the other members do not read it', () => {
     const cluster = start(unique, [[1, 'bob']]);
     cluster.deploy(lower, 2);
@@ -258,7 +337,7 @@ describe('an index whose function was edited', () => {
 
   test('costs a follower nothing once it has checked the first writes of its leader', () => {
     const keyOf = vi.fn(same);
-    const cluster = start(unique, [], { members: 2 });
+    const cluster = start(uniqueBy(vi.fn(same)), [], { members: 2 });
     cluster.deploy(uniqueBy(keyOf), 2);
     cluster.run(100);
     for (let n = 0; n < 100; n += 1)
@@ -305,7 +384,8 @@ test('commands wait for half a second of a slow check of the indexes, and not fo
     spent += 100;
     return email;
   };
-  const cluster = start(unique, many(200, 1), { members: 1 });
+  const cluster = start(uniqueBy(slow), many(200, 1), { members: 1 });
+  spent = 0;
   cluster.deploy(uniqueBy(slow), 1);
   Object.assign(cluster.member(1).supervisor, { now: () => spent, cpuTime: () => spent });
   cluster.until(() => spent >= 400);

@@ -112,7 +112,7 @@ const FIRST = { state: () => ({ a: table().index('i', Number), b: table() }), co
 
 test.each([
   [{ version: 2 }, 'now declares the version 2'],
-  [{ removed: ['old'] }, 'now declares the removed field old'],
+  [{ removed: ['old'] }, 'now declares the removal of old'],
   [{ name: 'other' }, 'now declares the name other'],
   [{ commands: { run: { run, access: 'public' } } }, 'now declares the public command run'],
   [{ commands: { run: { run, internal: true } } }, 'now declares the internal command run'],

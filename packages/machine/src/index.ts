@@ -104,7 +104,7 @@ export { describeRows, type ReadRow, rowsReadLast } from './tables/tools/rows-re
 export { tryMigration } from './tables/tools/try-migration.ts';
 export { machineWithoutCode } from './tables/tools/without-code.ts';
 export { decodeCatalog } from './tables/transactions/catalog.ts';
-export { nameOfOtherKind } from './tables/transactions/fields.ts';
+export { nameOfOtherKind } from './tables/transactions/conflicts.ts';
 export { TIME_IS_OVER } from './tables/transactions/limits.ts';
 export type { Range } from './tables/transactions/range.ts';
 export { decodeStored } from './tables/transactions/stored-row.ts';

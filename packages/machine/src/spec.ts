@@ -34,7 +34,7 @@ export interface Spec {
   readonly migrate: ((state: unknown, version: number) => object) | undefined;
   /** In place of `migrate` for a definition with tables: by the name of a table or field. */
   readonly migrations: ReadonlyMap<string, Migration>;
-  /** The current name of each renamed field, by its earlier name. */
+  /** The current name of each renamed field or table, by its earlier name. */
   readonly renamed: ReadonlyMap<string, string>;
   readonly removed: readonly string[];
   readonly state: () => object;
@@ -127,7 +127,7 @@ function validated(definition: unknown): Spec {
     fail('version must be an integer from 1');
   }
   if (typeof state !== 'function') fail('state must be a function: state: () => ({ count: 0 })');
-  if (!Array.isArray(removed)) fail("removed must be a list of fields: removed: ['draft']");
+  if (!Array.isArray(removed)) fail("removed must be a list of names: removed: ['draft']");
 
   const isGroup = typeof migrate === 'object' && migrate !== null;
   const spec: Omit<Spec, 'restrictsVisitors'> = {
@@ -241,7 +241,7 @@ function examplesOf(path: string, value: unknown, noun: string): readonly unknow
 }
 
 function fieldNameOf(path: string, value: unknown): string {
-  return typeof value === 'string' ? value : fail(`${path} must be the name of a field`);
+  return typeof value === 'string' ? value : fail(`${path} must be the name of a field or table`);
 }
 
 function timerOf(path: string, value: unknown): Timer<object> {

@@ -155,9 +155,9 @@ export interface MachineOptions<State, Context = HandlerContext> {
    */
   // biome-ignore lint/suspicious/noExplicitAny: the type of an earlier state is gone.
   readonly migrate?: ((state: any, version: number) => NoInfer<State>) | NoInfer<Migrations<State>>;
-  /** With tables: maps the earlier name of a field to its current one, which keeps the value. */
+  /** With tables: maps the earlier name of a field or table to its current one, which keeps the data. */
   readonly renamed?: Readonly<Record<string, NoInfer<keyof State>>>;
-  /** With tables: the fields that were removed, so that a new field is not taken for a rename. */
+  /** With tables: the removed fields and tables, so that a new one is not taken for a rename. */
   readonly removed?: readonly string[];
   /** Creates the initial state, an object. */
   readonly state: () => State;

@@ -62,6 +62,23 @@ test('a deployment that loses a field is a finding, and one that renames it is n
   expect(deploy({ renamed: { last: 'count' } })).toMatchObject(PASS);
 });
 
+test('a deployment that loses a table is a finding, and one that renames it is none', () => {
+  const counting = (name, more) =>
+    defineMachine({
+      state: () => ({ [name]: table().unique('n', (n) => n), last: 0 }),
+      commands: { add: (state) => void state[name].set(++state.last, state.last) },
+      invariants: { 'each row is counted': (state) => state[name].size === state.last },
+      ...more,
+    });
+  const rules = { named: ({ changes }) => changes.every(({ table }) => table === 'accounts') };
+  const deploy = (more) =>
+    simulate({ before: counting('users'), machine: counting('accounts', more), rules }, ROLLING, 1);
+  const renamed = { users: 'accounts' };
+  expect(deploy({}).sentence).toContain('lacks the stored table users');
+  expect(deploy({ renamed })).toMatchObject(PASS);
+  expect(deploy({ renamed, version: 2, migrate: { accounts: (n) => n } })).toMatchObject(PASS);
+});
+
 test('an edited index that throws for earlier rows is a finding', () => {
   const storing = (row, keyOf) =>
     defineMachine({

@@ -162,7 +162,12 @@ export class TableMachine implements StateMachine {
       write: (change, index) => this.#write(change as readonly unknown[], index),
       dateOf: (change) => (change as readonly [number])[0],
       evaluate: (proposals, context) =>
-        this.#leader.evaluate(proposals, context, this.#changedIndexes()),
+        this.#leader.evaluate(
+          proposals,
+          context,
+          this.#changedIndexes(),
+          this.#indexes.check()?.unchecked(),
+        ),
       maxPendingBytes: this.executor.tuning.pendingBytes,
       usageOf: (commands) => this.#leader.usageOf(commands),
       query: (waiting, budget) => this.#queries.answer(waiting, this.#queriedRows(), budget),
@@ -171,7 +176,7 @@ export class TableMachine implements StateMachine {
       discard: (kept) => this.#leader.discard(kept),
       resign: () => this.#leader.resign(),
       dueAt: () =>
-        this.#indexes.check()?.edited.size ? this.#leader.catalogDueAt : this.#leader.dueAt,
+        this.#indexes.check()?.hasFindings ? this.#leader.catalogDueAt : this.#leader.dueAt,
       migrationAt: () => this.#leader.migrationAt,
       indexes: this.#indexes,
       conflict: () => this.#indexes.conflict(),
@@ -282,6 +287,7 @@ export class TableMachine implements StateMachine {
       date: applied.head.date,
       maxBytes: Infinity,
       changedIndexes: this.#changedIndexes(),
+      uncheckedIndexes: this.#indexes.check()?.unchecked(),
     };
   }
 

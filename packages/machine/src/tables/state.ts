@@ -40,33 +40,55 @@ export function declarationsOf(
 
   const all = Object.entries(state);
   const fields = all.filter(([, value]) => !(value instanceof Table));
-  const tables = all.flatMap(([name, value]) =>
-    value instanceof Table ? declare(name, value) : [],
+  const tables = all.flatMap(([property, value]) =>
+    value instanceof Table ? declare(property, storedNameOf(property, renamed), value) : [],
   );
   const initialFields = encodeRow(Object.fromEntries(fields), Infinity, () => 'state')!;
   const names = fields.map(([name]) => name);
   for (const [earlier, current] of renamed) {
-    if (names.includes(current)) continue;
-    if (Object.hasOwn(state, current))
+    if (!Object.hasOwn(state, current))
       throw new TypeError(
-        `renamed.${earlier}: a table cannot be renamed. Keep ${earlier} in state(), and take it out of renamed. To move its rows, declare ${current} beside it, and copy them by a command`,
+        `renamed.${earlier} must name a field or table of the state, as in renamed: { earlierName: 'currentName' }. After a second rename, map each earlier name to the current one`,
       );
-    throw new TypeError(
-      `renamed.${earlier} must name a field of the state, as in renamed: { earlierName: 'currentName' }. After a second rename, map each earlier name to the current one`,
-    );
+    if (isBuiltInName(earlier))
+      throw new TypeError(`renamed.${earlier} is built in: take it out of renamed`);
   }
   const kept = [...renamed.keys(), ...removed].find((name) => Object.hasOwn(state, name));
   if (kept !== undefined)
     throw new TypeError(`${kept} is still in the state, so it cannot be in renamed or removed`);
-  return { version, tables, fields: names, renamed, removed, initialFields, migrations };
+  const nameOf = (property: string): string =>
+    tables.find((table) => table.property === property)?.name ?? property;
+  return {
+    version,
+    tables,
+    fields: names,
+    renamed: new Map([...renamed].filter(([, current]) => names.includes(current))),
+    removed,
+    initialFields,
+    migrations: new Map(Array.from(migrations, ([property, one]) => [nameOf(property), one])),
+  };
 }
 
-function declare(name: string, { indexes, initialRows }: Table): TableDeclaration {
+/** The rows of a renamed table never move, so members with either name share them. */
+function storedNameOf(table: string, renamed: Spec['renamed']): string {
+  const earlier = [...renamed.keys()].filter((name) => renamed.get(name) === table);
+  if (earlier.length <= 1) return earlier[0] ?? table;
+  throw new TypeError(
+    `the table ${table} stays stored under its first name. Keep only that one of ${earlier.join(' and ')} in renamed`,
+  );
+}
+
+function declare(
+  property: string,
+  name: string,
+  { indexes, initialRows }: Table,
+): TableDeclaration {
   const encoded = initialRows.map(([key, row]) => {
-    const path = (): string => `state${propertyStep(name)}.get(${JSON.stringify(key)})`;
+    const path = (): string => `state${propertyStep(property)}.get(${JSON.stringify(key)})`;
     return [key, encodeRow(row, Infinity, path)!] as const;
   });
   return {
+    property,
     name,
     layout: layoutOf(name),
     indexes: indexes.map((index) => ({ ...index })),
@@ -79,7 +101,7 @@ export function stateFor({ tables, fields }: Declarations, running: () => Transa
   const state = {};
   for (const table of tables) {
     const value = new Table(() => running().table(table), table.indexes);
-    Object.defineProperty(state, table.name, { enumerable: true, value });
+    Object.defineProperty(state, table.property, { enumerable: true, value });
   }
   for (const name of fields) {
     Object.defineProperty(state, name, {

@@ -1,4 +1,5 @@
 /** `table()`: what a definition declares in its state, and what its handlers get. */
+import { hash64 } from '#codec';
 import { INSPECT, type InspectArguments, inspectRows } from './inspect.ts';
 import { decodeKey, encodeKey, isKey, type Key } from './rows/keys.ts';
 import type { IndexDeclaration } from './transactions/declarations.ts';
@@ -118,6 +119,10 @@ function only<Order extends Key>(key: Order): Range<Order> {
   return { from: key, ...end } as Range<Order>;
 }
 
+/** Indentation is left out, since it depends on where a bundler puts the function. */
+const hashOfSource = (code: unknown): number =>
+  hash64(String(code).replace(/\r?\n\s*/g, '\n')).lo >>> 0;
+
 type KeyOf<K, Row, Order> = (row: Row, key: K) => Order | undefined | null;
 
 /**
@@ -193,6 +198,7 @@ export class Table<K extends Key = Key, Row = unknown, Indexes = unknown> extend
       name,
       prefix,
       keyOf: keyOf as IndexDeclaration['keyOf'],
+      sourceHash: hashOfSource(keyOf),
       isUnique: kind === 'unique',
       isMulti: kind === 'multi',
     });

@@ -99,12 +99,7 @@ export class MigrationLog {
     ];
     for (const one of lacked) {
       if (this.#lacked.includes(one)) continue;
-      const sentence = `${one} is stored, but this file does not declare it. Its data stays, unused`;
-      if (one.startsWith('the field')) this.#say(sentence);
-      else
-        this.#warn(
-          `${sentence}. A table under a new name begins empty: to keep the rows, declare this one again`,
-        );
+      this.#say(`${one} is stored, but this file does not declare it. Its data stays, unused`);
     }
     this.#lacked = lacked;
   }

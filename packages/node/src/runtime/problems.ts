@@ -131,7 +131,7 @@ export const PROBLEMS = {
   // A member that replays its log passes through earlier fields and index entries.
   FIELDS_CONFLICT: {
     level: 'error',
-    meaning: "this member's fields would lose stored values",
+    meaning: "this member's fields or tables would lose stored data",
     patience: 1000,
   },
   INDEX_DIFFERS: {

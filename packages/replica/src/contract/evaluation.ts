@@ -46,7 +46,7 @@ export interface Evaluation {
   dryRun(): DryRun | null;
   restartDryRun(): void;
 
-  /** Explains why this machine's fields would lose stored data, or returns null. */
+  /** Explains why this machine's fields or tables would lose stored data, or returns null. */
   conflict(): string | null;
   /** The names of the stored fields, and those of them that this machine does not declare. */
   fields(): { readonly stored: readonly string[]; readonly lacked: readonly string[] };
@@ -221,6 +221,8 @@ interface IndexCheck {
   readonly hasWork: boolean;
   /** Whether commands should wait for the next step of the check. */
   readonly isUrgent: boolean;
+  /** Whether an index cannot be used until the check has reached all rows of its table. */
+  readonly isHolding: boolean;
   step(budget?: number): void;
   /** Checks all rows against an index again, in the background. */
   recheck(index: string): void;

@@ -184,7 +184,7 @@ export class Deployment {
   get dryRunAt(): number {
     const check = this.#machine.indexes.check();
     if (check?.hasWork) {
-      const isAwaited = this.#member.isLeader && check.isUrgent;
+      const isAwaited = check.isHolding || (this.#member.isLeader && check.isUrgent);
       return Math.max(0, this.#checkedAt + (isAwaited ? 1 : INDEX_CHECK_INTERVAL));
     }
     const dryRun = this.#machine.dryRun();

@@ -16,12 +16,12 @@ export function browse(
 ): RowsPage {
   const { table } = request;
   const { fields, tables } = executor.declarations;
-  if (table !== null && !tables.some(({ name }) => name === table))
-    throw new Error(`There is no table ${table}.`);
+  const declared = tables.find(({ name }) => name === table);
+  if (table !== null && declared === undefined) throw new Error(`There is no table ${table}.`);
   const run = (state: object): Entry[] =>
     table === null
       ? fields.map((name) => [name, (state as State)[name]])
-      : readPage((state as State)[table]!, request);
+      : readPage((state as State)[declared!.property]!, request);
   const { returned, failure } = executor.run(
     { kind: 'dry run', name: table ?? '', time: view.head.date, mode: 'read', run },
     { view, maxBytes: Infinity, changedIndexes: new Set(evaluation.indexes.check()?.edited) },

@@ -19,7 +19,14 @@ export function builtIn<K extends Key, Row, Indexes>(
   { indexes }: Table<K, Row, Indexes>,
 ): (transaction: Transaction) => Table<K, Row, Indexes> {
   const layout = layoutOf(name);
-  const declaration: TableDeclaration = { name, layout, indexes, initialRows: [], isBuiltIn: true };
+  const declaration: TableDeclaration = {
+    property: name,
+    name,
+    layout,
+    indexes,
+    initialRows: [],
+    isBuiltIn: true,
+  };
   return (transaction) => new Table(() => transaction.table(declaration), indexes);
 }
 

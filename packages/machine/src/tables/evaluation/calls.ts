@@ -148,11 +148,11 @@ function runBuiltIn(
 
 function importRows(imported: Import, transaction: Transaction): Rejection | number {
   const { tables } = transaction.context.declarations;
-  const table = tables.find(({ name }) => name === imported.table);
+  const table = tables.find(({ name, property }) => [name, property].includes(imported.table));
   if (table === undefined) {
     return reject(
       'INVALID_INPUT',
-      `the machine has the tables: ${tables.map(({ name }) => name).join(', ')}`,
+      `the machine has the tables: ${tables.map(({ property }) => property).join(', ')}`,
     );
   }
   for (const [key, row] of imported.rows) transaction.table(table).set(key, row);

@@ -118,14 +118,14 @@ export class Draft {
   /** Runs the steps of the entry. If the proposal has waited too long, its commands are skipped. */
   fill(job: Job, isOverdue: boolean): void {
     this.#job = job;
-    const { executor, time, keysAt } = this.#context;
+    const { executor, time, keysAt, uncheckedIndexes } = this.#context;
     const { entryWrites, entryReads } = executor.tuning;
     this.#pauseEffects();
     if (this.#commands.length === 0 && keysAt <= time) this.#runStep(expiryTask(time, this.#room));
     const rebuilds =
       this.#commands.length === 0 &&
       tasks.needsRebuild(this.#catalog, this.#context.changedIndexes);
-    if (rebuilds || !tasks.isRecorded(executor.declarations, this.#catalog)) {
+    if (rebuilds || !tasks.isRecorded(executor.declarations, this.#catalog, uncheckedIndexes)) {
       if (this.#runStep(tasks.catalogTask(time)).failure !== null) return;
       this.#catalog = executor.catalogOf(this.#context.view);
     }

@@ -13,8 +13,8 @@ import { CATALOG, type RowView } from '../rows/layout.ts';
 import { TUNING, type Tuning } from '../rows/tuning.ts';
 import { declarationsOf, stateFor } from '../state.ts';
 import { type Catalog, decodeCatalog } from '../transactions/catalog.ts';
+import { describeConflict } from '../transactions/conflicts.ts';
 import type { Declarations } from '../transactions/declarations.ts';
-import { describeConflict } from '../transactions/fields.ts';
 import { isSameBytes } from '../transactions/stored-row.ts';
 import { type Change, Transaction, type TransactionContext } from '../transactions/transaction.ts';
 import { classifyFailure, type Failure } from './failure.ts';
@@ -63,7 +63,10 @@ export interface Outcome extends Change {
   readonly rowsRead: number;
 }
 
-export type TaskContext = Pick<TransactionContext, 'view' | 'maxBytes' | 'changedIndexes'>;
+export type TaskContext = Pick<
+  TransactionContext,
+  'view' | 'maxBytes' | 'changedIndexes' | 'uncheckedIndexes'
+>;
 
 export const NO_CHANGE: Change = { writes: [], bytes: 0, growth: 0 };
 
@@ -138,7 +141,7 @@ export class Executor {
       const versions = `version ${declarations.version} met rows of version ${catalog.version}`;
       throw new MemberStopped('NEWER_MACHINE', `a handler of ${versions}: start the later version`);
     }
-    const { view, maxBytes, changedIndexes } = taskContext;
+    const { view, maxBytes, changedIndexes, uncheckedIndexes } = taskContext;
     const context = {
       declarations,
       view,
@@ -147,6 +150,7 @@ export class Executor {
       mode: task.mode,
       maxBytes,
       changedIndexes,
+      uncheckedIndexes,
       isLate,
     };
     return this.around(task, () => this.#transact(task, new Transaction(context)));

@@ -1,19 +1,23 @@
 /**
  * Detects an index whose function was edited without a new version, by recomputing the index
- * entries of stored rows. Comparing the function's source would not work: it may call other
- * functions, and a bundler rewrites it. The member does not use an edited index, and rebuilds it
+ * entries of stored rows. The member does not use an edited index, and rebuilds it
  * when it is the leader. A function that throws or hangs for a stored row counts as edited, since
  * the one that indexed the row did not.
  *
  * All rows are checked once after the member starts or an index is built. The first rows that
  * another member writes as leader are checked too, since that member may run different code.
+ *
+ * The source of a function proves nothing, since it may call other functions, and a bundler rewords
+ * it. But an index whose recorded source differs is suspect: it is not used until all rows are
+ * checked, and every row that another leader writes is checked too.
  */
 
 import { AFTER } from '../rows/keys.ts';
 import type { RowView } from '../rows/layout.ts';
 import type { Tuning } from '../rows/tuning.ts';
-import { type Catalog, isIndexBuilt } from '../transactions/catalog.ts';
+import { type Catalog, isIndexBuilt, recordOfIndex } from '../transactions/catalog.ts';
 import {
+  hasOtherSource,
   hasSameEntries,
   nameOfIndex,
   type TableDeclaration,
@@ -48,6 +52,10 @@ export class IndexCheck {
   readonly #witnesses = new Map<string, string>();
   /** A leader rebuilds each index only once, or one with an impure function would never be done. */
   readonly #rebuilt = new Set<string>();
+  /** The table of each suspect index. This is null until the catalog has been read. */
+  #suspects: ReadonlyMap<string, TableDeclaration> | null = null;
+  /** The suspect indexes whose tables still have rows to check. */
+  readonly #unchecked = new Set<string>();
   #isLeader = false;
   #writesLeft: number;
   #timeouts = 0;
@@ -55,7 +63,7 @@ export class IndexCheck {
   #current: readonly [index: string, row: string] | null = null;
   #urgentTime = 0;
 
-  /** `onCleared` is called when an index no longer counts as edited. */
+  /** `onCleared` is called when an index no longer counts as edited or unchecked. */
   constructor(supervised: Supervised, applied: RowView, onCleared: () => void) {
     this.#supervised = supervised;
     this.#tuning = supervised.executor.tuning;
@@ -68,7 +76,50 @@ export class IndexCheck {
   }
 
   get hasWork(): boolean {
+    return this.#hasRows() || this.isHolding;
+  }
+
+  #hasRows(): boolean {
     return this.#scans.size + this.#written.size > 0;
+  }
+
+  /** Whether a leader has something to write to the catalog: a rebuild, or its own source. */
+  get hasFindings(): boolean {
+    return this.edited.size > 0 || (this.#suspects?.size ?? 0) > this.#unchecked.size;
+  }
+
+  get isHolding(): boolean {
+    return this.#unchecked.size > 0;
+  }
+
+  /** The indexes that must not be used yet. */
+  unchecked(): ReadonlySet<string> {
+    if (this.#suspects === null) this.#findSuspects();
+    return this.#unchecked;
+  }
+
+  #findSuspects(): void {
+    const catalog = this.#supervised.executor.catalogOf(this.#applied);
+    const suspects = new Map<string, TableDeclaration>();
+    for (const table of this.#tables) {
+      for (const index of table.indexes) {
+        const record = recordOfIndex(catalog, table.name, index.name);
+        if (record?.isBuilt && hasOtherSource(index, record))
+          suspects.set(nameOfIndex(table, index), table);
+      }
+    }
+    for (const name of suspects.keys()) if (!this.#suspects?.has(name)) this.#unchecked.add(name);
+    for (const name of this.#unchecked) if (!suspects.has(name)) this.#unchecked.delete(name);
+    this.#suspects = suspects;
+  }
+
+  #releaseChecked(): void {
+    if (this.#written.size > 0) return;
+    for (const name of this.#unchecked) {
+      if (this.#scans.has(this.#suspects!.get(name)!)) continue;
+      this.#unchecked.delete(name);
+      this.#onCleared();
+    }
   }
 
   get isUrgent(): boolean {
@@ -81,11 +132,15 @@ export class IndexCheck {
     this.#writesLeft = isSelf ? 0 : this.#tuning.sampledWrites;
     this.#rebuilt.clear();
     this.#urgentTime = 0;
+    // The last rows of the earlier leader may still wait for their check.
+    if (isSelf) for (const name of this.#suspects?.keys() ?? []) this.#unchecked.add(name);
   }
 
   /** Call this after a change is applied. `before` is the old catalog if the change replaced it. */
   noteChange(change: readonly unknown[], before: Catalog | null): void {
     if (this.#tables.length === 0) return;
+    if (before !== null || this.#suspects === null) this.#findSuspects();
+    if (this.#suspects!.size > 0 && !this.#isLeader) this.#noteSuspectWrites(change);
     for (let at = 1; at < change.length && this.#writesLeft > 0; at += 2) {
       if (this.#findTable(change[at] as string) === undefined) continue;
       this.#writesLeft -= 1;
@@ -114,6 +169,17 @@ export class IndexCheck {
     }
   }
 
+  #noteSuspectWrites(change: readonly unknown[]): void {
+    const tables = [...this.#suspects!.values()];
+    for (let at = 1; at < change.length; at += 2) {
+      const row = change[at] as string;
+      const table = tables.find(({ layout }) => row.startsWith(layout.rows));
+      if (table === undefined) continue;
+      const scan = this.#scans.get(table);
+      if (scan === undefined || row < scan.from) this.#written.add(row);
+    }
+  }
+
   recheck(name: string): void {
     const table = this.#tables.find((one) =>
       one.indexes.some((index) => nameOfIndex(one, index) === name),
@@ -132,6 +198,8 @@ export class IndexCheck {
 
   #beginScan(table: TableDeclaration): void {
     this.#scans.set(table, { from: table.layout.rows, rows: 0 });
+    for (const [name, owner] of this.#suspects ?? [])
+      if (owner === table) this.#unchecked.add(name);
   }
 
   #findTable(row: string): TableDeclaration | undefined {
@@ -144,13 +212,20 @@ export class IndexCheck {
     );
   }
 
+  #findHeld(): TableDeclaration | undefined {
+    return Array.from(this.#unchecked, (name) => this.#suspects!.get(name)!).find((table) =>
+      this.#scans.has(table),
+    );
+  }
+
   step(budget = Infinity): void {
     const { supervisor } = this.#supervised;
     const { isUrgent } = this;
+    if (this.#suspects === null) this.#findSuspects();
     const known = this.edited.size;
     const cpuTime = supervisor.cpuTime();
     const timeout = this.#supervised.runJob(budget, null, (job) => {
-      for (let count = 0; count < this.#tuning.checkedRows && this.hasWork; count += 1) {
+      for (let count = 0; count < this.#tuning.checkedRows && this.#hasRows(); count += 1) {
         this.#checkNext(job);
         this.#current = null;
         this.#timeouts = 0;
@@ -164,6 +239,7 @@ export class IndexCheck {
       this.#markEdited(...this.#current);
       this.#timeouts = 0;
     }
+    this.#releaseChecked();
     if (this.edited.size > known) supervisor.onMigration?.();
   }
 
@@ -175,7 +251,7 @@ export class IndexCheck {
       this.#written.delete(written);
       return;
     }
-    const table = this.#findUnsampled() ?? this.#scans.keys().next().value!;
+    const table = this.#findUnsampled() ?? this.#findHeld() ?? this.#scans.keys().next().value!;
     const scan = this.#scans.get(table)!;
     const row = this.#applied.seek(scan.from, table.layout.rows + AFTER, false);
     if (row === undefined || !this.#check(job, table, row)) this.#scans.delete(table);

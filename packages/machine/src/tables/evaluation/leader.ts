@@ -63,6 +63,7 @@ export class Leader {
       paused = [],
     }: EvaluationContext,
     changedIndexes: ReadonlySet<string>,
+    uncheckedIndexes: ReadonlySet<string> | undefined,
   ): { entries: EvaluatedEntry[] } {
     const { executor } = this.#supervised;
     this.#time = Math.max(this.#time, this.#applied.head.date, date);
@@ -70,6 +71,7 @@ export class Leader {
       view: this.#overlay,
       maxBytes,
       changedIndexes,
+      uncheckedIndexes,
       paused,
       executor,
       time: this.#time,

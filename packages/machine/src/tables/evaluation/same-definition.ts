@@ -32,13 +32,13 @@ function partsOf({ spec, declarations }: Definition): string[] {
     ...named('migration of', spec.migrations.keys()),
     ...named('field', declarations.fields),
     ...named(
-      'renamed field',
+      'rename of',
       Array.from(spec.renamed, (names) => names.join(' as ')),
     ),
-    ...named('removed field', spec.removed),
+    ...named('removal of', spec.removed),
     ...(spec.caller ? ['a caller'] : []),
     ...declarations.tables.flatMap((table) => [
-      `the table ${table.name}`,
+      `the table ${table.property}`,
       ...table.indexes.map(
         (index) => `the ${index.isUnique ? 'unique index' : 'index'} ${nameOfIndex(table, index)}`,
       ),

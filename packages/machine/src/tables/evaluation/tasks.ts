@@ -2,9 +2,19 @@
 import type { Spec } from '../../spec.ts';
 import type { Timer } from '../../types.ts';
 import { decodeWritten } from '../../values/cbor.ts';
-import { type Catalog, recordOf, type TableRecord, withRecord } from '../transactions/catalog.ts';
+import {
+  type Catalog,
+  type IndexRecord,
+  MIXED_SOURCES,
+  recordOf,
+  type TableRecord,
+  withRecord,
+} from '../transactions/catalog.ts';
 import {
   type Declarations,
+  hasOtherSource,
+  type IndexDeclaration,
+  lackedTables,
   nameOfIndex,
   type TableDeclaration,
 } from '../transactions/declarations.ts';
@@ -42,20 +52,51 @@ export function migrationTask(table: TableDeclaration, id: string, time: number)
   return { kind: 'migration', name: table.name, subject: id, time, mode: 'write', run };
 }
 
-/** Whether the catalog has this version, all its fields and tables, and exactly their indexes. */
-export function isRecorded(declarations: Declarations, catalog: Catalog): boolean {
+type Unchecked = ReadonlySet<string> | undefined;
+
+/**
+ * Whether the catalog has this version, all its fields and tables, and exactly their indexes, and
+ * marks all others as unused.
+ */
+export function isRecorded(
+  declarations: Declarations,
+  catalog: Catalog,
+  unchecked: Unchecked,
+): boolean {
   const { version, tables } = declarations;
-  const hasIndexes = ({ name, indexes }: TableDeclaration): boolean => {
-    const recorded = recordOf(catalog, name)?.indexes;
-    const isRecorded = (index: (typeof indexes)[number]): boolean =>
-      recorded!.some((one) => one.name === index.name && one.isUnique === index.isUnique);
-    return recorded?.length === indexes.length && indexes.every(isRecorded);
+  const hasTable = (table: TableDeclaration): boolean => {
+    const record = recordOf(catalog, table.name);
+    const hasIndex = (index: IndexDeclaration): boolean =>
+      record!.indexes.some(
+        (one) =>
+          one.name === index.name &&
+          one.isUnique === index.isUnique &&
+          one.sourceHash === hashToRecord(table, index, one, unchecked),
+      );
+    return (
+      record?.indexes.length === table.indexes.length &&
+      !record.isUnused &&
+      table.indexes.every(hasIndex)
+    );
   };
   return (
     version === catalog.version &&
     areFieldsRecorded(declarations, catalog) &&
-    tables.every(hasIndexes)
+    tables.every(hasTable) &&
+    (tables.length === catalog.tables.length ||
+      lackedTables(declarations, catalog).every(({ isUnused }) => isUnused))
   );
+}
+
+/** A leader records its own hash only once its function is known to give all stored entries. */
+function hashToRecord(
+  table: TableDeclaration,
+  index: IndexDeclaration,
+  known: IndexRecord,
+  unchecked: Unchecked,
+): number | undefined {
+  const isMixed = hasOtherSource(index, known) && unchecked?.has(nameOfIndex(table, index));
+  return isMixed ? MIXED_SOURCES : index.sourceHash;
 }
 
 /** Whether an index is recorded as built, although the leader's function gives other entries. */
@@ -72,9 +113,10 @@ export function catalogTask(time: number): Task {
     const { version, tables } = declarations;
     transaction.fields();
     let next: Catalog = { ...withDeclaredFields(declarations, catalog), version };
-    for (const record of catalog.tables) {
+    for (const record of lackedTables(declarations, catalog)) {
       // A table that the code no longer declares takes the new version without being migrated.
-      if (record.version === catalog.version) next = withRecord(next, { ...record, version });
+      const own = record.version === catalog.version ? version : record.version;
+      next = withRecord(next, { ...record, version: own, isUnused: true });
     }
     for (const table of tables) next = withRecord(next, recordFor(table, transaction));
     transaction.writeCatalog(next);
@@ -83,7 +125,7 @@ export function catalogTask(time: number): Task {
 }
 
 function recordFor(table: TableDeclaration, transaction: Transaction): TableRecord {
-  const { declarations, catalog, changedIndexes } = transaction.context;
+  const { declarations, catalog, changedIndexes, uncheckedIndexes } = transaction.context;
   const { name } = table;
   const rows = transaction.table(table);
   const before = recordOf(catalog, name);
@@ -94,12 +136,18 @@ function recordFor(table: TableDeclaration, transaction: Transaction): TableReco
 
   const indexes = table.indexes.map((index) => {
     const known = before?.indexes.find((one) => one.name === index.name);
+    // A build that another function has begun starts again.
     const isSame =
-      known?.isUnique === index.isUnique && !changedIndexes.has(nameOfIndex(table, index));
-    const record = {
+      known?.isUnique === index.isUnique &&
+      !changedIndexes.has(nameOfIndex(table, index)) &&
+      (known.isBuilt || !hasOtherSource(index, known));
+    const sourceHash =
+      isSame && !isNew ? hashToRecord(table, index, known, uncheckedIndexes) : index.sourceHash;
+    const record: IndexRecord = {
       name: index.name,
       isUnique: index.isUnique,
       isBuilt: isNew || (isSame && known.isBuilt),
+      ...(sourceHash !== undefined && { sourceHash }),
     };
     return { record, isSame };
   });

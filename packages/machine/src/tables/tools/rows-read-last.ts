@@ -34,7 +34,7 @@ export function rowsReadLast(
     const rows = transaction.table(table);
     const cell = rows.find(key);
     const row = cell && rows.valueOf(cell);
-    const read = { table: propertyStep(table.name), key, isThere: cell !== undefined, row };
+    const read = { table: propertyStep(table.property), key, isThere: cell !== undefined, row };
     return [JSON.stringify([table.name, key]), read];
   });
   return [...new Map(found).values()].slice(-MAX_ROWS);

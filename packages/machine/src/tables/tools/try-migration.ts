@@ -4,6 +4,7 @@ import { type CommittedRows, DryRun } from '../evaluation/dry-run.ts';
 import type { Executor } from '../evaluation/executor.ts';
 import { Supervised } from '../evaluation/supervised.ts';
 import type { TableMachine } from '../machine.ts';
+import { lackedTables } from '../transactions/declarations.ts';
 import { lackedFields } from '../transactions/fields.ts';
 import type { TimeLimit } from './in-time.ts';
 import { SnapshotRows } from './snapshot-rows.ts';
@@ -48,9 +49,7 @@ export function tryMigration(
     failure,
     changedIndexes: built.filter((name) => dryRun.changedIndexes.has(name)),
     dropped: [
-      ...tables
-        .map(({ name }) => name)
-        .filter((name) => !declarations.tables.some((one) => one.name === name)),
+      ...lackedTables(declarations, catalog).map(({ name }) => name),
       ...lackedFields(declarations, catalog),
     ],
   };

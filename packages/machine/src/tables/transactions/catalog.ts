@@ -6,7 +6,15 @@ export interface IndexRecord {
   readonly isUnique: boolean;
   /** False until every row has its entry. */
   readonly isBuilt: boolean;
+  /**
+   * The `sourceHash` of the function that gives all stored entries, or `MIXED_SOURCES`. A leader of
+   * 0.9.0 records none, which counts as unchanged.
+   */
+  readonly sourceHash?: number;
 }
+
+/** Recorded while a leader writes rows with a function that it has not checked against all rows. */
+export const MIXED_SOURCES = -1;
 
 export interface TableRecord {
   readonly name: string;
@@ -18,6 +26,8 @@ export interface TableRecord {
    * the encoded key at which it resumes, and `done` counts the finished rows.
    */
   readonly migration: { readonly from: string; readonly done: number } | null;
+  /** The last leader did not declare the table. A leader of 0.9.0 does not record this. */
+  readonly isUnused?: true;
 }
 
 export interface Catalog {
@@ -56,6 +66,14 @@ export function withFields(
   return { ...catalog, fields, ...(unusedFields.length > 0 && { unusedFields }) };
 }
 
+export function recordOfIndex(
+  catalog: Catalog,
+  table: string,
+  index: string,
+): IndexRecord | undefined {
+  return recordOf(catalog, table)?.indexes.find(({ name }) => name === index);
+}
+
 export function isIndexBuilt(catalog: Catalog, table: string, index: string): boolean {
-  return recordOf(catalog, table)?.indexes.find(({ name }) => name === index)?.isBuilt === true;
+  return recordOfIndex(catalog, table, index)?.isBuilt === true;
 }

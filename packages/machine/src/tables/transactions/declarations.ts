@@ -2,6 +2,7 @@
 import type { Migration } from '../../types.ts';
 import type { Key } from '../rows/keys.ts';
 import type { TableLayout } from '../rows/layout.ts';
+import type { Catalog, IndexRecord, TableRecord } from './catalog.ts';
 
 export interface IndexDeclaration {
   /** Handlers read the index as `by[property]`. */
@@ -16,12 +17,17 @@ export interface IndexDeclaration {
   readonly prefix: string;
   /** A reload of the definition replaces this. */
   keyOf: (row: unknown, key: Key) => unknown;
+  /** The hash of the source of `keyOf`. The simulator has none, so no run depends on a bundler. */
+  readonly sourceHash: number | undefined;
   readonly isUnique: boolean;
   /** Whether `keyOf` returns a list of keys. */
   readonly isMulti: boolean;
 }
 
 export interface TableDeclaration {
+  /** Handlers read the table as `state[property]`. */
+  readonly property: string;
+  /** The name in the catalog and in the rows. A renamed table keeps its first name there. */
   readonly name: string;
   readonly layout: TableLayout;
   readonly indexes: readonly IndexDeclaration[];
@@ -37,13 +43,21 @@ export interface Declarations {
   readonly fields: readonly string[];
   /** The current name of each renamed field, by its earlier name. */
   readonly renamed: ReadonlyMap<string, string>;
-  /** The fields that the definition says it has removed. */
+  /** The fields and tables that the definition says it has removed. */
   readonly removed: readonly string[];
   /** The initial values of the fields, as one encoded object. */
   readonly initialFields: Uint8Array;
-  /** The migration functions, by the name of their table or field. */
+  /** The migration functions, by the `name` of their table or field. */
   readonly migrations: ReadonlyMap<string, Migration>;
 }
+
+/** Returns the stored tables that the code does not declare. */
+export const lackedTables = ({ tables }: Declarations, catalog: Catalog): TableRecord[] =>
+  catalog.tables.filter(({ name }) => !tables.some((table) => table.name === name));
+
+/** Whether another function may have computed the stored entries of an index. */
+export const hasOtherSource = (index: IndexDeclaration, { sourceHash }: IndexRecord): boolean =>
+  sourceHash !== undefined && sourceHash !== index.sourceHash;
 
 /** Returns those of a row's index entries that belong to this index. */
 export const entriesIn = ({ prefix }: IndexDeclaration, entries: readonly string[]): string[] =>

@@ -22,7 +22,7 @@ export function lackedFields({ fields, renamed }: Declarations, catalog: Catalog
   return catalog.fields.filter((name) => !fields.includes(name) && !renamed.has(name));
 }
 
-function addedFields(declarations: Declarations, catalog: Catalog): string[] {
+export function addedFields(declarations: Declarations, catalog: Catalog): string[] {
   return declarations.fields.filter(
     (name) =>
       !catalog.fields.includes(name) && storedNamesOf(declarations, catalog, name).length === 0,
@@ -55,46 +55,3 @@ export function renameFields(fields: Fields, nameOf: (name: string) => string | 
     Object.entries(fields).map(([name, value]) => [nameOf(name) ?? name, value]),
   );
 }
-
-/** Returns a name that is stored as a field and declared as a table, or the reverse. */
-export function nameOfOtherKind(
-  { tables, fields, renamed }: Declarations,
-  catalog: Catalog,
-): string | undefined {
-  const changed =
-    tables.find(({ name }) => catalog.fields.includes(name)) ??
-    catalog.tables.find(({ name }) => fields.includes(name) || renamed.has(name));
-  return changed?.name;
-}
-
-/**
- * Explains why stored data would seem to be lost if this code ran on it, or returns null. The text
- * has no values, since anyone may read a member's problems.
- */
-export function describeConflict(declarations: Declarations, catalog: Catalog): string | null {
-  const { renamed, removed } = declarations;
-  const changed = nameOfOtherKind(declarations, catalog);
-  if (changed !== undefined)
-    return `state.${changed} cannot change between a table and another field: give the new one another name, and move the data by a command`;
-
-  for (const [earlier, current] of renamed) {
-    const stored = storedNamesOf(declarations, catalog, current);
-    if (stored.length > 1 && stored.includes(earlier))
-      return `the fields ${stored.join(' and ')} each have a stored value, so a rename would lose one. Take ${earlier} out of renamed, and copy its value by a command if you need it`;
-  }
-
-  const added = addedFields(declarations, catalog);
-  const lost = lackedFields(declarations, catalog).filter(
-    (name) => !removed.includes(name) && !catalog.unusedFields?.includes(name),
-  );
-  if (added.length === 0 || lost.length === 0) return null;
-  const [earlier, current] = [quoted(lost[0]!), quoted(added[0]!)];
-  const key = /^[a-z_$][\w$]*$/i.test(lost[0]!) ? lost[0] : earlier;
-  return `state() lacks the stored ${listed(lost)}, and has the new ${listed(added)}. If it is unrelated to what you removed, now or under 0.5.0, add removed: [${lost.map(quoted).join(', ')}] to the definition. Only if it should take over the stored value, add renamed: { ${key}: ${current} }`;
-}
-
-const quoted = (name: string): string =>
-  /^[\w$]*$/.test(name) ? `'${name}'` : JSON.stringify(name);
-
-const listed = (names: readonly string[]): string =>
-  `${names.length === 1 ? 'field' : 'fields'} ${names.join(', ')}`;

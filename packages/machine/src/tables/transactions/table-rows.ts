@@ -98,7 +98,7 @@ export class TableRows {
 
   set(key: unknown, value: unknown): void {
     this.#assertWritable();
-    const cell = this.cellAt(this.#encodeKey(key, this.#table.name));
+    const cell = this.cellAt(this.#encodeKey(key, this.#table.property));
     cell.value = value;
     this.#setThere(cell, true);
   }
@@ -111,7 +111,7 @@ export class TableRows {
 
   #assertWritable(): void {
     if (this.#transaction.context.mode === 'write') return;
-    throw new TypeError(`only commands and timers' run can change ${this.#table.name}`);
+    throw new TypeError(`only commands and timers' run can change ${this.#table.property}`);
   }
 
   #setThere(cell: Cell, isThere: boolean): void {
@@ -172,13 +172,13 @@ export class TableRows {
   #decode({ id, stored }: Cell): unknown {
     const value = decodeWritten(stored!.value);
     if (!this.#isEarlier(stored!)) return value;
-    const { name } = this.#table;
+    const { name, property } = this.#table;
     const version = Math.max(stored!.version, this.#record!.version);
     const migrate = this.#transaction.context.declarations.migrations.get(name);
     if (migrate === undefined) {
-      throw new Error(`${name} still has rows of version ${version}: keep migrate.${name}`);
+      throw new Error(`${property} still has rows of version ${version}: keep migrate.${property}`);
     }
-    return migrated(name, migrate, value, version, decodeKey(id));
+    return migrated(property, migrate, value, version, decodeKey(id));
   }
 
   encodeValue(cell: Cell): Uint8Array {
@@ -187,7 +187,7 @@ export class TableRows {
 
   /** Names a row for an error message, such as `state.accounts.get("ada")`. */
   pathOf(id: string): string {
-    return `state${propertyStep(this.#table.name)}.get(${JSON.stringify(decodeKey(id))})`;
+    return `state${propertyStep(this.#table.property)}.get(${JSON.stringify(decodeKey(id))})`;
   }
 
   #encodeKey(key: unknown, owner: string): string {
@@ -295,9 +295,10 @@ export class TableRows {
 
   #isBuilt(index: IndexDeclaration): boolean {
     if (this.#record === undefined) return true;
-    const { changedIndexes } = this.#transaction.context;
+    const { changedIndexes, uncheckedIndexes } = this.#transaction.context;
     const record = this.#record.indexes.find(({ name }) => name === index.name);
-    return record?.isBuilt === true && !changedIndexes.has(nameOfIndex(this.#table, index));
+    const name = nameOfIndex(this.#table, index);
+    return record?.isBuilt === true && !changedIndexes.has(name) && !uncheckedIndexes?.has(name);
   }
 
   #waitFor(index: IndexDeclaration): never {
@@ -305,7 +306,10 @@ export class TableRows {
     const progress = migration
       ? `${migration.done} of ${this.size} rows are done`
       : 'that begins once the leader has it too';
-    const message = `the index ${nameOfIndex(this.#table, index)} is being built: ${progress}`;
+    const name = nameOfIndex(this.#table, index);
+    const message = this.#transaction.context.uncheckedIndexes?.has(name)
+      ? `the index ${name} is being checked against ${this.size} rows, since the source of its function has changed`
+      : `the index ${name} is being built: ${progress}`;
     return this.#transaction.fail(new IndexNotBuilt(message));
   }
 
@@ -458,7 +462,7 @@ export class TableRows {
    * The rejection names the key but not the other row, which the caller may not be allowed to see.
    */
   duplicate(entry: string): Rejection {
-    const [table, index] = [this.#table.name, decodeKey(entry) as string];
+    const [table, index] = [this.#table.property, decodeKey(entry) as string];
     const key = JSON.stringify(decodeKey(entry, endOfKey(entry, 0)));
     const message = `the unique index ${table}.${index} already has the key ${key}`;
     return new Rejection('DUPLICATE_KEY', message, { table, index });

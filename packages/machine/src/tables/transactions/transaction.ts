@@ -27,6 +27,8 @@ export interface TransactionContext {
   readonly maxBytes: number;
   /** The indexes whose stored entries differ from those that this code computes. */
   readonly changedIndexes: ReadonlySet<string>;
+  /** The indexes whose functions have another source now, until all their rows are checked. */
+  readonly uncheckedIndexes?: ReadonlySet<string> | undefined;
   /** Whether the transaction's deadline has passed. Every use of the state then throws. */
   readonly isLate?: (() => boolean) | undefined;
 }

@@ -14,7 +14,7 @@ export function misindexed(
 ): Misindexed | null {
   const { executor } = version;
   const catalog = executor.catalogOf(rows);
-  for (const { name: table, layout, indexes } of executor.declarations.tables) {
+  for (const { name: table, property, layout, indexes } of executor.declarations.tables) {
     if (
       indexes.length === 0 ||
       names?.some((name) => tableOfRow(name) === table || name.startsWith(layout.entries)) === false
@@ -38,7 +38,7 @@ export function misindexed(
       const entries = rows.list(prefix).map(([name]) => name);
       for (const id of ids) {
         const key = decodeKey(id);
-        const all = (state as Record<string, Table>)[table]!;
+        const all = (state as Record<string, Table>)[property]!;
         const wanted = all.has(key) ? encodedKeysOf(index, all.get(key), key) : [];
         const expected = wanted?.map((one) => prefix + one + id);
         const actual = entries.filter((name) => name.endsWith(id) && idOfEntry(name) === id);
@@ -46,7 +46,7 @@ export function misindexed(
           continue;
         const keysOf = (some: string[]): string =>
           some.map((name) => shown(decodeKey(name, prefix.length))).join(' and ') || 'no key';
-        const path = `state.${table}.get(${shown(key)})`;
+        const path = `state.${property}.get(${shown(key)})`;
         return {
           index: `${table}.${index.name}`,
           path,

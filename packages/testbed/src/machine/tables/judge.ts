@@ -49,7 +49,8 @@ const MAX_RUNS_AT_ONE_TIME = 10_000;
 export class Judge {
   readonly #parts: RunParts;
   readonly #checker: Checker;
-  readonly #tables: Set<string>;
+  /** For each stored table, its name in the state. */
+  readonly #tables: Map<string, string>;
   readonly #dueTimers = new DueTimers();
   /** The versions that have written rows. */
   readonly #writers: Set<Version>;
@@ -60,7 +61,7 @@ export class Judge {
   constructor(parts: RunParts, from?: Judge) {
     this.#parts = parts;
     this.#checker = parts.checker;
-    this.#tables = new Set(from ? from.#tables : []);
+    this.#tables = new Map(from ? from.#tables : []);
     this.#writers = new Set(from ? from.#writers : []);
     this.#known = new Set(from ? from.#known : []);
   }
@@ -68,7 +69,8 @@ export class Judge {
   /** Creates the machine of a member, which calls `state()`. */
   start<Machine>(version: Version, create: () => Machine): Machine {
     try {
-      for (const { name } of version.executor.declarations.tables) this.#tables.add(name);
+      for (const { name, property } of version.executor.declarations.tables)
+        if (!version.isEarlier || !this.#tables.has(name)) this.#tables.set(name, property);
       return create();
     } catch (thrown) {
       return this.#checker.blame(named('state()', version), thrown);
@@ -97,7 +99,7 @@ export class Judge {
   }
 
   stateOf(rows: ListedRows): object {
-    const prefixes = [FIELDS, ...[...this.#tables].map((name) => layoutOf(name).rows)];
+    const prefixes = [FIELDS, ...[...this.#tables.keys()].map((name) => layoutOf(name).rows)];
     return stateOf(
       [...this.#tables],
       prefixes.flatMap((prefix) => rows.list(prefix)),

@@ -77,9 +77,12 @@ export class CommittedRows {
 const decoded = new WeakMap<Uint8Array, { key: unknown; row: unknown }>();
 
 /** Decodes stored rows into a plain state with a Map for each table, for display and for inputs. */
-export function stateOf(tables: readonly string[], rows: Iterable<Write>): object {
+export function stateOf(
+  tables: readonly (readonly [name: string, property: string])[],
+  rows: Iterable<Write>,
+): object {
   const maps = new Map(
-    tables.map((name) => [layoutOf(name).rows, asTable(new Map<unknown, unknown>())]),
+    tables.map(([name]) => [layoutOf(name).rows, asTable(new Map<unknown, unknown>())]),
   );
   let fields = {};
   for (const [name, bytes] of rows) {
@@ -93,6 +96,6 @@ export function stateOf(tables: readonly string[], rows: Iterable<Write>): objec
     if (name === FIELDS) fields = row as object;
     else maps.get(prefix)!.set(key, row);
   }
-  const byName = tables.map((name) => [name, maps.get(layoutOf(name).rows)]);
+  const byName = tables.map(([name, property]) => [property, maps.get(layoutOf(name).rows)]);
   return { ...Object.fromEntries(byName), ...fields };
 }

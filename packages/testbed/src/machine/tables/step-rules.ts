@@ -53,13 +53,14 @@ export function evaluateRule(
 ): Outcome {
   const { task, outcome } = step;
   const changed = rowChanges(writtenOver(step.before, outcome.writes));
+  const { tables } = version.executor.declarations;
   // `before` is read through the table, which migrates a row that still has an earlier version.
   const changesFrom = (state: object): object[] =>
-    changed.flatMap(({ table, key, after }) =>
-      table === null
-        ? []
-        : { table, key, before: (state as Record<string, Table>)[table]!.get(key), after },
-    );
+    changed.flatMap(({ table: stored, key, after }) => {
+      const table = tables.find(({ name }) => name === stored)?.property;
+      if (table === undefined) return [];
+      return { table, key, before: (state as Record<string, Table>)[table]!.get(key), after };
+    });
   const operation = task.kind === 'timer' ? { timer: task.name } : describeCall(version, step);
   const { time } = task;
   return version.inspect(`the rule "${name}"`, step.after, time, (after) =>

@@ -80,8 +80,9 @@ export function countTask(progress: Progress, version: Version, task: Task, kept
   if (kept.failure !== null) return;
   if (kind === 'timer') progress.ran(name, isEarlier);
   if (isEarlier) return;
-  if (kind === 'migration') progress.migrated(name);
+  const { tables, fields } = version.executor.declarations;
+  if (kind === 'migration') progress.migrated(tables.find((one) => one.name === name)!.property);
   // The version switch migrates all fields in one transaction.
   if (kind === 'catalog' && kept.writes.some(([row]) => row === FIELDS))
-    for (const field of version.executor.declarations.fields) progress.migrated(field);
+    for (const field of fields) progress.migrated(field);
 }

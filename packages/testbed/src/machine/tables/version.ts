@@ -177,7 +177,7 @@ function withPureIndexes(state: object): object {
     if (!(table instanceof Table) || watched.has(table)) continue;
     watched.add(table);
     for (const [at, index] of table.indexes.entries())
-      table.indexes[at] = { ...index, keyOf: pure(index.keyOf) };
+      table.indexes[at] = { ...index, keyOf: pure(index.keyOf), sourceHash: undefined };
   }
   return state;
 }
