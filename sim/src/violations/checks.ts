@@ -257,7 +257,7 @@ const DEFINITIONS = {
     'No effect, command or timer begins to run while it is paused, and no command is refused outside a pause.',
   ),
   'S30.result': safety(
-    'An effect ends only after a run has succeeded, and its command takes exactly one result.',
+    'An effect ends only after a run has succeeded, its command takes exactly one result, and no member repeats its own run that has returned.',
   ),
   'S30.end': safety('Within the time limit, the healed majority runs every effect that is due.'),
 

@@ -98,21 +98,58 @@ test('a result is proposed again until it is committed, also in a full state', (
   expect(leader.query('results')).toEqual([[1, 'kept']]);
 });
 
-test('an effect waits while its command throws, its result cannot be stored, or its version lacks it', () => {
+/** Lets the retries fall due, and commits what they deliver. Returns the runs that they start. */
+function retry(leader) {
+  leader.date += 300_000;
+  const runs = leader.begin();
+  leader.end();
+  return runs;
+}
+
+test('a refused result is kept, and only its delivery is retried', () => {
   const outside = { isBroken: true };
   const leader = new Leading(definitionOf({}, outside));
   leader.command('emit', [1]);
-  const errorAfter = (ending) => {
-    leader.date += 60_000;
-    leader.end(leader.begin()[0], ending);
-    return leader.listed[0]?.error;
-  };
-  expect(errorAfter({ result: 'lost' })).toBe('the command called failed: Error: a bug');
+  leader.end(leader.begin()[0], { thrown: 'down' });
+  leader.end(retry(leader)[0], { result: 'kept' });
+  expect([retry(leader), retry(leader), leader.status.failing]).toEqual([[], [], 1]);
+  expect(leader.listed).toMatchObject([
+    { failures: 4, error: 'the command called failed: Error: a bug' },
+  ]);
   outside.isBroken = false;
-  expect(errorAfter({ result: new Response() })).toContain('input.result');
-  expect(errorAfter({ result: 'x'.repeat(1 << 20) })).toContain('more than 1 MiB');
-  expect([errorAfter({ result: 'taken' }), leader.status.failing]).toEqual([undefined, 0]);
+  expect([retry(leader), leader.listed, leader.status.failing]).toEqual([[], [], 0]);
+  expect(leader.query('results')).toEqual([[1, 'kept']]);
+});
+
+test.each([
+  ['cannot be stored', () => new Response(), 'input.result'],
+  ['is too large', () => 'x'.repeat(1 << 20), 'more than 1 MiB'],
+  ['does not fit the schema', () => 7, 'does not fit'],
+])('an effect whose result %s runs again only after a restart', (_, result, error) => {
+  const resultSchema = z.object({ input: z.int(), result: z.string() });
+  const leader = new Leading(definitionOf({}, { resultSchema }));
+  leader.command('emit', [1]);
+  leader.end(leader.begin()[0], { result: result() });
+  expect([retry(leader), retry(leader)]).toEqual([[], []]);
+  expect(leader.listed).toMatchObject([{ failures: 3, error: expect.stringContaining(error) }]);
+  leader.restart();
+  leader.end(retry(leader)[0], { result: 'taken' });
   expect(leader.query('results')).toEqual([[1, 'taken']]);
+});
+
+test('no further effect of a name starts while its kept results fill their room', () => {
+  const leader = new Leading(definitionOf({ concurrency: 40 }, { isBroken: true }));
+  leader.maxBytes = 4 << 20;
+  leader.command('emit', Array(34).fill(1));
+  const result = 'x'.repeat(1_000_000);
+  for (const run of leader.begin()) leader.end(run, { result });
+  leader.command('emit', [2]);
+  leader.command('other');
+  expect(leader.begin().map(({ name }) => name)).toEqual(['other']);
+
+  const failed = leader.listed.filter(({ failures }) => failures > 0);
+  leader.send({ effects: ['drop', [failed[0].key]] });
+  expect(leader.begin().map(({ input }) => input)).toEqual([2]);
 });
 
 test('a result waits, and its effect does not run again, while the catalog cannot be recorded', () => {

@@ -46,6 +46,14 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
     test: CHANGING,
   },
   {
+    id: 'RESULT-FORGOTTEN',
+    title: 'a finished effect runs again because its result was refused (S30.result)',
+    file: RUNNER,
+    find: 'started.hasReturned && !started.isGone',
+    replace: 'started.hasReturned && started.isGone',
+    test: { file, name: 'a result that meets a unique index is noted, since its effect never ends' },
+  },
+  {
     id: 'RUNS-UNCOUNTED',
     title: 'the runs that go on do not count towards the concurrency (S30.concurrency)',
     file: RUNNER,

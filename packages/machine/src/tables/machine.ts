@@ -16,7 +16,7 @@ import type { Answer } from '../protocol.ts';
 import { SnapshotError } from '../snapshot.ts';
 import { infoOf, type Spec } from '../spec.ts';
 import type { HandlerContext } from '../types.ts';
-import { concernsEffects, statusOfEffects } from './built-in/effects.ts';
+import { statusOfEffects } from './built-in/effects.ts';
 import { builtInStatus } from './built-in/status.ts';
 import { reading } from './built-in/tables.ts';
 import { Callers } from './callers.ts';
@@ -152,7 +152,7 @@ export class TableMachine implements StateMachine {
     this.#indexes.open(this.#applied);
     this.#leader?.resign();
     this.#leader = new Leader(this.#supervised, this.#applied);
-    this.effects.dueAt = -Infinity;
+    this.effects.noteNewRows();
     this.#dryRun = null;
   }
 
@@ -220,7 +220,7 @@ export class TableMachine implements StateMachine {
       applied.put([name, value]);
       this.#dryRun?.noteWrite(name);
       this.#live.noteWrite(name);
-      if (concernsEffects(name)) this.effects.dueAt = -Infinity;
+      this.effects.noteWrite(name, value === null);
       if (name === CATALOG) ({ version } = decodeCatalog(value!));
     }
     if (version !== applied.head.version) {

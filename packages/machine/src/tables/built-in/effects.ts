@@ -71,6 +71,10 @@ const COUNTERS = layoutOf('$counters');
 export const concernsEffects = (name: string): boolean =>
   name.startsWith(LAYOUT.rows) || name === PAUSE_ROW;
 
+/** Returns the key of the effect that this row holds, or null for any other row. */
+export const keyOfEffectRow = (name: string): string | null =>
+  name.startsWith(LAYOUT.rows) ? (decodeKey(name, LAYOUT.rows.length) as string) : null;
+
 /** Whether `emit` writes this row. */
 export const isWrittenByEmit = (name: string): boolean =>
   [LAYOUT, COUNTERS].some(

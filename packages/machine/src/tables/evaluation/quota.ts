@@ -52,7 +52,7 @@ export class Quota {
   }
 }
 
-/** The result of an effect is never refused, since its effect would then run again and again. */
+/** The result of an effect is never refused, since the effect has already happened. */
 function addsToState({ call }: Task, { returned, growth }: Outcome): boolean {
   if (call?.effect !== undefined || returned instanceof BuiltInAnswer) return false;
   return call?.key === undefined ? growth > 0 : growth >= 0;

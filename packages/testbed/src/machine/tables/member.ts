@@ -29,6 +29,7 @@ import {
   type MachineHost,
   msg,
 } from '#simulator';
+import { showEffect } from '../view.ts';
 import { EMPTY_READ } from '../workload.ts';
 import { DueWork } from './due-work.ts';
 import type { Effects, Place } from './effects.ts';
@@ -67,6 +68,8 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   readonly #effects: Effects;
   readonly #subscribers: Subscribers;
   readonly #due: DueWork;
+  /** The keys of the effects whose runs have returned on this member since its start. */
+  readonly #returnedEffects = new Set<string>();
   readonly #readings: QueryReadings;
   readonly #isWithoutSkew: boolean;
   /** `connect` sets this before the machine takes any step. */
@@ -106,7 +109,15 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
     });
     this.#due = new DueWork(this.evaluation, effects);
     this.effects.perform = (run, done) => {
-      effects.perform(run, this.#place, done);
+      if (this.#returnedEffects.has(run.key))
+        throw new BrokenRule(
+          'S30.result',
+          msg`${this.#host} runs ${showEffect(run)}, again, although its own earlier run has returned`,
+        );
+      effects.perform(run, this.#place, (ending) => {
+        if ('result' in ending) this.#returnedEffects.add(run.key);
+        done(ending);
+      });
       this.#due.started(run.key);
     };
     this.executor.around = (task, run) =>
@@ -176,11 +187,14 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
         this.#hasWoken = true;
         host.wake();
       },
-      propose: (command, done) =>
+      propose: (command, done) => {
+        // A kept result is delivered without a run.
+        this.#due.started((command as { effect: string }).effect);
         host.propose(command, (answer) => {
           this.#due.answered(command, answer);
           done(answer);
-        }),
+        });
+      },
     });
   }
 
