@@ -256,7 +256,7 @@ describe('an Idempotency-Key', () => {
     const results = [];
     for (const token of ['abc', '', 'other', 'ada', 'bob', 'ada-again', 'abc', ''])
       results.push((await add(server, 'k'.repeat(22), bearer(token))).result);
-    expect([results, server.warnings]).toEqual([[1, 2, 3, 4, 5, 4, 1, 2], []]);
+    expect(results).toEqual([1, 2, 3, 4, 5, 4, 1, 2]);
     // Stored keys have these scopes. The first is the start of the SHA-256 of "abc".
     const scopes = server.gateway.asked.map(({ command }) => command.key[0]);
     expect(scopes.slice(0, 2)).toEqual(['ba7816bf8f01', '']);
@@ -282,13 +282,10 @@ describe('an Idempotency-Key', () => {
     );
   });
 
-  test('is ignored without tables, with one warning', async () => {
+  test('is refused without tables', async () => {
     const server = new MachineServer(REPLAYED);
-    await server.send('POST /commands/add', 1);
-    expect(server.warnings).toEqual([]);
-    await add(server, 'key');
-    expect((await add(server, 'key')).result).toBe(3);
-    expect(server.warnings).toEqual([expect.stringContaining('is ignored: idempotency keys')]);
+    expect(await add(server, 'key')).toEqual(failure(400, 'BAD_REQUEST', 'need a definition with'));
+    expect((await answer(server, 'POST /commands/add', 1)).result).toBe(1);
   });
 });
 

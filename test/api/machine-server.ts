@@ -66,7 +66,6 @@ export class MachineServer {
   roles = new Map([['', 'write']]);
   /** The gateway gives these replies, or promises of them, before it asks the member again. */
   replies = [];
-  warnings = [];
 
   constructor(definition, maxRequestBytes = 10_000) {
     vi.useFakeTimers({
@@ -85,7 +84,6 @@ export class MachineServer {
       gate: { admit: () => true },
       origins: [],
       access: (token) => this.roles.get(token) ?? 'none',
-      warn: (message) => this.warnings.push(message),
     });
     onTestFinished(async () => {
       this.dialect.close();

@@ -114,7 +114,6 @@ export async function openMachineApi(
   machine: StateMachine,
   gateway: Gateway,
   options: Pick<ApiOptions, 'listen' | 'gate' | 'access' | 'origins' | 'isOwnHost'> & {
-    readonly warn?: (message: string) => void;
     /** @internal Logs an exception, whose text visitors do not get. */
     readonly hideError?: HideError | undefined;
   },
@@ -126,7 +125,6 @@ export async function openMachineApi(
     limits,
     gate: new RateGate(limits.requestsPerSecond),
     ...accessRules(options, () => listener),
-    warn: options.warn ?? (() => {}),
     hideError: options.hideError,
   });
 

@@ -2,18 +2,32 @@
 import { assertMayCall, type Group } from './access.ts';
 import { type LivePort, LiveQuery } from './live-query.ts';
 import { DONE, PendingReads } from './pending-reads.ts';
-import { encodeRequest, type Request, resultOf, retryDelayOf } from './protocol.ts';
-import { RejectedError } from './rejection.ts';
+import {
+  decodeAnswer,
+  encodeAnswer,
+  encodeRequest,
+  type Request,
+  resultOf,
+  retryDelayOf,
+} from './protocol.ts';
+import { RejectedError, Rejection } from './rejection.ts';
 import { sendUntilRun } from './retries.ts';
 import { isSchemaException, parseInput, rejectInput, type Schema } from './schema.ts';
 import { needsTables, publicNames, type Spec } from './spec.ts';
-import { type Call, onBehalfOf, type User, VISITOR } from './tables/operations.ts';
+import { describeInvalidKey } from './tables/keyed-calls.ts';
+import {
+  type Call,
+  type KeyedRequest,
+  onBehalfOf,
+  type User,
+  VISITOR,
+} from './tables/operations.ts';
 import { hasTables } from './tables/state.ts';
-import type { CallOptions, LiveOptions, QueryOptions } from './types.ts';
+import type { CallOptions, CommandOptions, LiveOptions, QueryOptions } from './types.ts';
 
 /** Sends requests to a cluster, and resolves with the machine's answers. */
 export interface Transport {
-  command(request: Request | Call, options?: CallOptions): Promise<unknown>;
+  command(request: Request | Call | KeyedRequest, options?: CallOptions): Promise<unknown>;
   /** Like `command`, but it may share an entry. It is sent again alone if that had no room. */
   readonly sharedCommand?: (
     request: unknown,
@@ -31,7 +45,7 @@ export interface Transport {
 type Methods<Method> = Record<string, Method>;
 
 interface UntypedCalls {
-  readonly commands: Methods<(input: unknown, options?: CallOptions) => Promise<unknown>>;
+  readonly commands: Methods<(input: unknown, options?: CommandOptions) => Promise<unknown>>;
   readonly queries: Methods<(input: unknown, options?: QueryOptions) => Promise<unknown>>;
   readonly live: Methods<(input: unknown, options?: LiveOptions) => AsyncIterableIterator<unknown>>;
 }
@@ -70,8 +84,9 @@ export async function callOperation<Options extends CallOptions>(
 }
 
 export function callsOf(spec: Spec, transport: Transport): UntypedCalls {
-  let knowsTables: boolean | undefined;
-  const isKnownToHaveTables = (): boolean => (knowsTables ??= showsTables(spec));
+  let tables: ReturnType<typeof showsTables> | undefined;
+  const findTables = (): ReturnType<typeof showsTables> => (tables ??= showsTables(spec));
+  const isKnownToHaveTables = (): boolean => findTables() === true;
 
   /**
    * The member decides what a visitor may call, since this copy of the definition may be old. The
@@ -92,19 +107,43 @@ export function callsOf(spec: Spec, transport: Transport): UntypedCalls {
   const calledBy = (user: User | undefined, operation: Named): Named =>
     user === undefined ? operation : { ...operation, isForUser: true };
 
-  const sentBy =
-    (send: Transport['query']) =>
-    (operation: Operation) =>
-    async (input: unknown, options?: QueryOptions) => {
-      const user = userOf(operation, options);
-      return await callOperation(
-        calledBy(user, operation),
-        input,
-        (request, left) => send(onBehalfOf(user, request), left),
-        options,
-        transport.timeout,
-      );
-    };
+  function call<Options extends CallOptions>(
+    operation: Operation,
+    user: User | undefined,
+    input: unknown,
+    options: Options | undefined,
+    send: (request: Request, options?: Options) => Promise<unknown>,
+  ): Promise<unknown> {
+    return callOperation(calledBy(user, operation), input, send, options, transport.timeout);
+  }
+
+  const asQuery = (operation: Operation) => async (input: unknown, options?: QueryOptions) => {
+    const user = userOf(operation, options);
+    return await call(operation, user, input, options, (request, left) =>
+      transport.query(onBehalfOf(user, request), left),
+    );
+  };
+
+  const asCommand = (operation: Operation) => async (input: unknown, options?: CommandOptions) => {
+    const user = userOf(operation, options);
+    // A missing header gives null.
+    const key = options?.idempotencyKey ?? undefined;
+    if (key !== undefined) assertKey(key, user);
+    return await call(operation, user, input, options, (request, left) =>
+      key === undefined
+        ? sendCommand(onBehalfOf(user, request), left)
+        : transport
+            .command({ keyedCall: request, idempotencyKey: key, ...user }, left)
+            .then(explainUnknownOperation),
+    );
+  };
+
+  /** If `state()` cannot run here, a member without tables refuses the key. */
+  function assertKey(key: unknown, user: User | undefined): void {
+    if (findTables() === false) throw new TypeError(needsTables('idempotency keys'));
+    const reason = describeInvalidKey(key, spec, user);
+    if (reason !== null) throw new TypeError(reason);
+  }
 
   /** The check of a token may take long, and must not delay the commands of other callers. */
   const sendCommand: Transport['command'] = (request, options) =>
@@ -133,20 +172,30 @@ export function callsOf(spec: Spec, transport: Transport): UntypedCalls {
   }
 
   return {
-    commands: methodsOf('commands', sentBy(sendCommand)),
-    queries: methodsOf('queries', sentBy(transport.query)),
+    commands: methodsOf('commands', asCommand),
+    queries: methodsOf('queries', asQuery),
     live: methodsOf('queries', followed),
   };
 }
 
 const hadNoRoom = (answer: unknown): boolean => retryDelayOf(answer) === 0;
 
+/** A member that cannot honour a key answers as if it lacked the command. */
+function explainUnknownOperation(answer: unknown): unknown {
+  if (!Array.isArray(answer) || answer[1] !== 'UNKNOWN_OPERATION') return answer;
+  const { code, details } = decodeAnswer(answer) as Rejection;
+  if (typeof details !== 'string') return answer;
+  const remedy =
+    'An idempotencyKey also needs a definition with tables, and members of 0.10.0 or later';
+  return encodeAnswer(new Rejection(code, `${details}. ${remedy}`));
+}
+
 /** `state()` may need what only the members' hosts have. */
-function showsTables(spec: Spec): boolean {
+function showsTables(spec: Spec): boolean | 'unknown' {
   try {
     return hasTables(spec.state());
   } catch {
-    return false;
+    return 'unknown';
   }
 }
 

@@ -1,6 +1,6 @@
 /** `defineMachine`: one definition for members, clients and the simulator. */
 import { callsOf, type Transport } from './calls.ts';
-import { RejectedError, type TableRejection } from './rejection.ts';
+import { type KeyRejection, RejectedError, type TableRejection } from './rejection.ts';
 import { DefinedMachine } from './replayed/machine.ts';
 import { type Spec, specOf } from './spec.ts';
 import { TableMachine } from './tables/machine.ts';
@@ -8,8 +8,8 @@ import { hasTables } from './tables/state.ts';
 import type {
   AnyTable,
   CallerOptions,
-  CallOptions,
   CommandContext,
+  CommandOptions,
   Effects,
   ErrorOf,
   Errors,
@@ -24,7 +24,7 @@ import type {
 
 /** A method for each operation of a machine. They throw RejectedError if it is rejected. */
 export interface Calls<Commands, Queries> {
-  readonly commands: Methods<Commands, CallOptions>;
+  readonly commands: Methods<Commands, CommandOptions>;
   readonly queries: Methods<Queries, QueryOptions>;
   /** With tables: yields the result of a query, and then each new one. Leave the loop to end it. */
   readonly live: LiveMethods<Queries>;
@@ -51,7 +51,7 @@ export interface TableDefinition<Commands = unknown, Queries = unknown> {
   /** Whether an operation of this machine was rejected with this error. Narrows its `code`. */
   isRejection(
     error: unknown,
-  ): error is Errors<Commands> | Errors<Queries> | ErrorOf<TableRejection>;
+  ): error is Errors<Commands> | Errors<Queries> | ErrorOf<TableRejection | KeyRejection>;
 }
 
 /**

@@ -69,6 +69,11 @@ export { BuiltInAnswer, Executor, type Outcome, type Task } from './tables/evalu
 export type { Failure } from './tables/evaluation/failure.ts';
 export { errorOf, UNSUPERVISED } from './tables/evaluation/supervised.ts';
 export { deadlineTask } from './tables/evaluation/tasks.ts';
+export {
+  MAX_IDEMPOTENCY_KEY_LENGTH,
+  MIN_VISITOR_KEY_LENGTH,
+  scopeOfKey,
+} from './tables/keyed-calls.ts';
 export type { LiveProgress } from './tables/live/progress.ts';
 export { TableMachine } from './tables/machine.ts';
 export {

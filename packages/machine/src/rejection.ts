@@ -103,3 +103,6 @@ Object.defineProperty(RejectedError, Symbol.hasInstance, {
     return typeof value === 'object' && value !== null && IS_REJECTED in value;
   },
 });
+
+/** The rejections of a command with an idempotency key. */
+export type KeyRejection = Rejection<'KEY_REUSED', string> | Rejection<'TOO_MANY_KEYS', string>;

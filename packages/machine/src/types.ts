@@ -198,6 +198,11 @@ export interface CallOptions {
   readonly token?: string | null | undefined;
 }
 
+export interface CommandOptions extends CallOptions {
+  /** With tables: for 24 hours, a further call with this key only gets the first call's answer. */
+  readonly idempotencyKey?: string | undefined;
+}
+
 export type LiveOptions = Omit<CallOptions, 'timeout'>;
 
 export interface QueryOptions extends CallOptions {

@@ -51,7 +51,10 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
     file: RUNNER,
     find: 'started.hasReturned && !started.isGone',
     replace: 'started.hasReturned && started.isGone',
-    test: { file, name: 'a result that meets a unique index is noted, since its effect never ends' },
+    test: {
+      file,
+      name: 'a result that meets a unique index is noted, since its effect never ends',
+    },
   },
   {
     id: 'RUNS-UNCOUNTED',

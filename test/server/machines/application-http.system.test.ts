@@ -192,7 +192,6 @@ test("an operator's token has keys of its own, and only open streams of valid to
   const api = await openMachineApi(member.stateMachine, new MemberGateway(member, {}), {
     listen: { host: '127.0.0.1', port: 0 },
     access: (token) => (operators.has(token) ? 'write' : 'none'),
-    warn() {},
   });
   onTestFinished(() => api.stop());
   const node = { apis: { http: api.address } };
@@ -329,19 +328,18 @@ function signalAt(holds) {
   return controller.signal;
 }
 
-test('a definition without tables ignores keys, and has no streams', async () => {
+test('a definition without tables refuses keys, and has no streams', async () => {
   const machine = defineMachine({
     state: () => ({ n: 0 }),
     commands: { add: (state) => ++state.n },
     queries: { count: ({ n }) => n },
   });
-  const warnings = [];
-  const log = ({ type, sentence }) => type === 'ApiWarning' && warnings.push(sentence);
   const {
     nodes: [node],
-  } = await startMembers(machine, 1, { apis, log });
-  for (const count of [1, 2])
-    expect(await post(node, '/commands/add', '', { key: 'k' })).toEqual([200, count]);
-  expect(warnings.filter((text) => text.includes('Idempotency-Key'))).toHaveLength(1);
+  } = await startMembers(machine, 1, { apis });
+  expect(await post(node, '/commands/add', '', { key: 'k' })).toEqual([400, 'BAD_REQUEST']);
+  const keyed = node.commands.add(undefined, { idempotencyKey: 'k' });
+  await expect(keyed).rejects.toThrow('idempotency keys need a definition with tables');
+  expect(await post(node, '/commands/add', '')).toEqual([200, 1]);
   expect(await post(node, '/live/count')).toEqual([400, 'BAD_REQUEST']);
 });

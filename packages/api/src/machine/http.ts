@@ -2,7 +2,6 @@
  * The HTTP API of a user's state machine (docs/applications/http.md). The body of a request is its
  * input as JSON.
  */
-import { createHash } from 'node:crypto';
 import {
   type Answer,
   type Call,
@@ -13,6 +12,7 @@ import {
   type Request,
   type Requester,
   type Spec,
+  scopeOfKey,
   TableMachine,
 } from '#machine';
 import type { Refusal, StateMachine } from '#replica';
@@ -44,7 +44,7 @@ import { type Context, type HttpKind, replayedKind, tablesKind } from './kinds.t
 import { errorStream, isFromEventSource } from './live-streams.ts';
 import { assertOperation, identifyRequester, specFor } from './permissions.ts';
 import { RepeatedCommands } from './repeated-commands.ts';
-import { inputOf, modeOf } from './requests.ts';
+import { inputOf, modeOf, refuseIdempotencyKey } from './requests.ts';
 
 const ROUTE_ERRORS = { 401: 'UNAUTHORIZED', 404: 'NOT_FOUND', 405: 'METHOD_NOT_ALLOWED' } as const;
 const INDEX_HEADER = 'seedraft-index';
@@ -64,8 +64,7 @@ export function machineHttp(machine: StateMachine, context: Context): Dialect {
 }
 
 export function machineService(machine: StateMachine, context: Context): HttpService {
-  const kind =
-    machine instanceof TableMachine ? tablesKind(machine, context) : replayedKind(context);
+  const kind = machine instanceof TableMachine ? tablesKind(machine, context) : replayedKind();
   const isDefinition = machine instanceof TableMachine || machine instanceof DefinedMachine;
   const routes = isDefinition
     ? definitionRoutes(machine, context, kind)
@@ -79,7 +78,6 @@ export function machineService(machine: StateMachine, context: Context): HttpSer
     request: HttpRequest,
     caller: Caller | Refusal | null,
   ): Promise<HttpAnswer> {
-    kind.warnOfIgnoredKey?.(request);
     try {
       if (caller !== null && 'code' in caller) throw refused(caller.code, caller.reason);
       return await route(request, caller);
@@ -143,6 +141,8 @@ function definitionRoutes(
       const user = caller === null ? visitor : { caller: caller.bytes };
       const [input, mode] = [inputOf(request), modeOf(request)];
       const key = group === 'commands' ? kind.idempotencyKey(request) : undefined;
+      const scope = (): string =>
+        caller?.id ?? scopeOfKey(request.token, spec, request.token === '');
       let index: number | undefined;
       const send = async (plain: Request): Promise<unknown> => {
         const operation =
@@ -151,7 +151,7 @@ function definitionRoutes(
             : ({
                 call: plain,
                 ...user,
-                ...(key !== undefined && { key: [caller?.id ?? scopeOf(request.token), key] }),
+                ...(key !== undefined && { key: [scope(), key] }),
               } satisfies Call);
         const reply = await ask(
           gateway,
@@ -231,16 +231,14 @@ function definitionRoutes(
   };
 }
 
-/** The log must not hold the token, and a part of its hash tells it from the few others. */
-const scopeOf = (token: string): string =>
-  token && createHash('sha256').update(token).digest('hex').slice(0, 12);
-
 /** The operations of a class have no names, so the body is the whole command or query. */
 function classRoutes(gateway: Gateway): MachineRoutes {
   const success = ({ value }: { readonly value: unknown }): HttpAnswer =>
     json(200, resultBody(value));
-  const command: Handler<unknown> = async (_, __, request) =>
-    success(await ask(gateway, { type: 'Command', command: inputOf(request) ?? null }));
+  const command: Handler<unknown> = async (_, __, request) => {
+    refuseIdempotencyKey(request);
+    return success(await ask(gateway, { type: 'Command', command: inputOf(request) ?? null }));
+  };
   const query: Handler<unknown> = async (_, __, request) => {
     const mode = modeOf(request);
     return success(await ask(gateway, { type: 'Query', mode, query: inputOf(request) ?? null }));

@@ -16,11 +16,10 @@ import type { HttpContext, HttpRequest } from '../http.ts';
 import { Failure, TABLE_STATUSES } from './answers.ts';
 import { LiveStreams } from './live-streams.ts';
 import { openApiDocument } from './openapi-document.ts';
-import { idempotencyKeyOf } from './requests.ts';
+import { idempotencyKeyOf, refuseIdempotencyKey } from './requests.ts';
 
 export interface Context extends HttpContext {
   readonly gateway: Gateway;
-  warn(message: string): void;
   readonly isDev?: boolean;
   /** Without this, as under `dev`, callers and visitors get the text of exceptions. */
   readonly hideError?: HideError | undefined;
@@ -39,7 +38,6 @@ export interface HttpKind {
   /** Returns the schema to check before an input is sent, or null if the machine checks it. */
   schemaToCheck(operation: Operation): Operation['input'] | null;
   idempotencyKey(request: HttpRequest): string | undefined;
-  warnOfIgnoredKey?(request: HttpRequest): void;
   openApi(spec: Spec): object;
 }
 
@@ -57,8 +55,7 @@ export function tablesKind(machine: TableMachine, { gateway, access }: Context):
 }
 
 /** This kind also serves classes. */
-export function replayedKind(context: Context): HttpKind {
-  let hasWarned = false;
+export function replayedKind(): HttpKind {
   return {
     statuses: new Map(),
     admitsVisitors: false,
@@ -72,14 +69,7 @@ export function replayedKind(context: Context): HttpKind {
       endAll() {},
     },
     schemaToCheck: ({ input }) => input,
-    idempotencyKey: () => undefined,
-    warnOfIgnoredKey({ headers }) {
-      if (hasWarned || headers['idempotency-key'] === undefined) return;
-      hasWarned = true;
-      context.warn(
-        `A request has an Idempotency-Key, which is ignored: ${needsTables('idempotency keys')}.`,
-      );
-    },
+    idempotencyKey: refuseIdempotencyKey,
     openApi: (spec) => openApiDocument(spec, false),
   };
 }

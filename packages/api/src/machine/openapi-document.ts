@@ -1,6 +1,12 @@
 /** The OpenAPI 3.1 document of a definition. Results have no schemas, so it leaves them open. */
-import { parseInput, publicNames, type Schema, type Spec, toJson } from '#machine';
-import { MAX_KEY_LENGTH } from './requests.ts';
+import {
+  MAX_IDEMPOTENCY_KEY_LENGTH,
+  parseInput,
+  publicNames,
+  type Schema,
+  type Spec,
+  toJson,
+} from '#machine';
 
 type Json = Record<string, unknown>;
 
@@ -72,7 +78,7 @@ const PARAMETERS = {
     in: 'header',
     description:
       'For 24 hours, a repeated request gets the first answer. Another body under the same key is refused with 422. Without a token, use a random key, such as a UUID.',
-    schema: { type: 'string', minLength: 1, maxLength: MAX_KEY_LENGTH },
+    schema: { type: 'string', minLength: 1, maxLength: MAX_IDEMPOTENCY_KEY_LENGTH },
   },
   Mode: {
     name: 'mode',

@@ -1,6 +1,12 @@
 /** Reads the parts of a request to a machine's HTTP API. All throw Failure. */
 
-import { fromJson, type Spec } from '#machine';
+import {
+  fromJson,
+  MAX_IDEMPOTENCY_KEY_LENGTH,
+  MIN_VISITOR_KEY_LENGTH,
+  needsTables,
+  type Spec,
+} from '#machine';
 import type { ReadMode } from '#replica';
 import type { HttpRequest } from '../http.ts';
 import { parseJsonBytes } from '../json-value.ts';
@@ -10,12 +16,6 @@ const READ_MODES: readonly ReadMode[] = ['linearizable', 'lease', 'stale'];
 /** A string of RFC 8941, as the draft asks; and the bare text that most clients send. */
 const QUOTED_KEY = /^"((?:[ !#-[\]-~]|\\["\\])*)"$/;
 const BARE_KEY = /^[!#-~][!-~]*$/;
-export const MAX_KEY_LENGTH = 255;
-/**
- * Visitors cannot be told apart, so whoever guesses a visitor's key gets that visitor's result.
- * This is the length of 128 random bits in base64.
- */
-const MIN_VISITOR_KEY_LENGTH = 22;
 
 /** Undefined for an empty body. A GET has it in the parameter `input` instead. */
 export function jsonOf({ body, query, method }: HttpRequest): unknown {
@@ -48,8 +48,8 @@ export function idempotencyKeyOf({ headers, token }: HttpRequest, spec: Spec): s
   const text = headers['idempotency-key'] as string | undefined;
   if (text === undefined) return undefined;
   const key = BARE_KEY.test(text) ? text : QUOTED_KEY.exec(text)?.[1]?.replace(/\\(.)/g, '$1');
-  if (key === undefined || key === '' || key.length > MAX_KEY_LENGTH) {
-    const message = `Send one Idempotency-Key of 1 to ${MAX_KEY_LENGTH} ASCII characters, such as a UUID.`;
+  if (key === undefined || key === '' || key.length > MAX_IDEMPOTENCY_KEY_LENGTH) {
+    const message = `Send one Idempotency-Key of 1 to ${MAX_IDEMPOTENCY_KEY_LENGTH} ASCII characters, such as a UUID.`;
     throw new Failure(400, 'BAD_REQUEST', message);
   }
   if (token === '' && spec.restrictsVisitors && key.length < MIN_VISITOR_KEY_LENGTH) {
@@ -57,4 +57,11 @@ export function idempotencyKeyOf({ headers, token }: HttpRequest, spec: Spec): s
     throw new Failure(400, 'BAD_REQUEST', message);
   }
   return key;
+}
+
+/** A machine without tables cannot keep answers, so a retry with the key would run again. */
+export function refuseIdempotencyKey({ headers }: HttpRequest): undefined {
+  if (headers['idempotency-key'] === undefined) return;
+  const message = `The command has not run, since ${needsTables('idempotency keys')}. Or send it without the header Idempotency-Key, which seedraft/browser always sends.`;
+  throw new Failure(400, 'BAD_REQUEST', message);
 }

@@ -5,7 +5,7 @@
  * @module seedraft/browser
  */
 import type { MachineDefinition } from '../define.ts';
-import { RejectedError, type Rejection, type TableRejection } from '../rejection.ts';
+import { type KeyRejection, RejectedError, type TableRejection } from '../rejection.ts';
 import type {
   CallOptions,
   ErrorOf,
@@ -29,8 +29,6 @@ export interface CommandOptions extends CallOptions {
   /** Default: a random one for each call. Give your own to repeat a call after a reload. */
   readonly idempotencyKey?: string;
 }
-
-type KeyRejection = Rejection<'KEY_REUSED', string> | Rejection<'TOO_MANY_KEYS', string>;
 
 type Operations<Definition> =
   Definition extends MachineDefinition<infer _, infer Commands, infer Queries>

@@ -3,11 +3,12 @@ import type { Refusal, Supervisor } from '#replica';
 import { formatBytes } from '../format-limit.ts';
 import { Rejection } from '../rejection.ts';
 import { parseInput } from '../schema.ts';
-import type { CallerSpec } from '../spec.ts';
+import type { Spec } from '../spec.ts';
 import { encodeRow } from '../values/cbor.ts';
 import { errorOf } from './evaluation/supervised.ts';
 import { Pacer } from './evaluation/time/pacer.ts';
-import { fieldsOf } from './operations.ts';
+import { describeInvalidKey, scopeOfKey } from './keyed-calls.ts';
+import { fieldsOf, VISITOR } from './operations.ts';
 import { traced } from './traced.ts';
 import { isSameBytes } from './transactions/stored-row.ts';
 
@@ -38,6 +39,8 @@ const UNCHECKED: Refusal = {
   reason: 'The token cannot be checked at the moment. Try again.',
 };
 
+type Authenticated = { readonly operation: unknown } | Refusal;
+
 interface Check {
   readonly at: number;
   readonly found: Promise<Caller | Refusal>;
@@ -51,7 +54,7 @@ export interface Guard {
 }
 
 export class Callers {
-  readonly #spec: () => CallerSpec | undefined;
+  readonly #spec: () => Spec;
   readonly #supervisor: () => Supervisor;
   /** For each token with open streams: its latest check, and the number of streams. */
   readonly #streams = new Map<string, { check: Check; count: number }>();
@@ -59,14 +62,15 @@ export class Callers {
   /** Requests with the same token share a check that has not started, since it cannot be stale. */
   readonly #waiting = new Map<string, Promise<Caller | Refusal>>();
 
-  constructor(spec: () => CallerSpec | undefined, supervisor: () => Supervisor) {
+  constructor(spec: () => Spec, supervisor: () => Supervisor) {
     this.#spec = spec;
     this.#supervisor = supervisor;
   }
 
-  /** Replaces the token of an operation with its caller. Returns null if there is no token. */
-  authenticate(operation: unknown): Promise<{ readonly operation: unknown } | Refusal> | null {
-    const { token, call, after } = fieldsOf(operation);
+  /** See `Evaluation.authenticate`. */
+  authenticate(operation: unknown, operatorToken = ''): Promise<Authenticated> | null {
+    const { token, call, after, keyedCall } = fieldsOf(operation);
+    if (keyedCall !== undefined) return this.#withScopedKey(operation, operatorToken);
     if (token === undefined) return null;
     return this.of(token).then((found) =>
       'code' in found
@@ -81,9 +85,23 @@ export class Callers {
     );
   }
 
+  async #withScopedKey(operation: unknown, operatorToken: string): Promise<Authenticated> {
+    const { keyedCall: call, idempotencyKey, token, isVisitor } = fieldsOf(operation);
+    const visitor = token === undefined && isVisitor !== undefined ? VISITOR : undefined;
+    const reason = describeInvalidKey(idempotencyKey, this.#spec(), visitor);
+    if (reason !== null) return { code: 'BAD_REQUEST', reason: `${reason}.` };
+    if (token === undefined) {
+      const scope = scopeOfKey(operatorToken, this.#spec(), visitor !== undefined);
+      return { operation: { call, ...visitor, key: [scope, idempotencyKey] } };
+    }
+    const found = await this.of(token);
+    if ('code' in found) return found;
+    return { operation: { call, caller: found.bytes, key: [found.id, idempotencyKey] } };
+  }
+
   /** Resolves to the token's caller or to a refusal. The promise never rejects. */
   of(token: unknown): Promise<Caller | Refusal> {
-    if (this.#spec() === undefined) return Promise.resolve(NO_CALLERS);
+    if (this.#spec().caller === undefined) return Promise.resolve(NO_CALLERS);
     if (typeof token !== 'string' || token === '' || token.length > MAX_TOKEN_LENGTH)
       return Promise.resolve(INVALID);
     return this.#waiting.get(token) ?? this.#enqueue(token);
@@ -111,7 +129,7 @@ export class Callers {
   }
 
   async #find(token: string): Promise<Caller | Refusal> {
-    const { fromToken, schema } = this.#spec()!;
+    const { fromToken, schema } = this.#spec().caller!;
     try {
       const returned = await fromToken(token);
       if (returned === undefined || returned === null) return INVALID;

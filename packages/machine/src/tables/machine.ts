@@ -85,7 +85,7 @@ export class TableMachine implements StateMachine {
     this.#supervised = new Supervised(this.executor, () => this.#applied.clearCaches());
     const supervisor = (): Supervisor => this.#supervised.supervisor;
     this.effects = new EffectRunner(() => this.spec, supervisor);
-    this.callers = new Callers(() => this.spec.caller, supervisor);
+    this.callers = new Callers(() => this.spec, supervisor);
     this.#live = new LiveQueries(this.#supervised, () => this.#queriedRows());
     this.#queries = new Queries(this.#supervised, this.#live);
     // A live query that waits for an index runs again when the catalog is written.
@@ -194,7 +194,7 @@ export class TableMachine implements StateMachine {
       },
       builtIn: () => builtInStatus(this.#applied),
       senderOf,
-      authenticate: (operation) => this.callers.authenticate(operation),
+      authenticate: (operation, token) => this.callers.authenticate(operation, token),
       answerFilterFor: (operation) => this.#answerFilterFor(operation),
       tables: () => this.#tables(),
       supervise: (supervisor) => {

@@ -24,6 +24,16 @@ export interface Call {
   readonly computed?: Uint8Array;
 }
 
+/**
+ * A client's command with an idempotency key. The member that receives it makes it a `Call`. A
+ * member of 0.9.0 would drop an unknown field of a `Call`, so this has no `call`, and such a member
+ * answers UNKNOWN_OPERATION.
+ */
+export interface KeyedRequest extends Pick<User, 'token' | 'isVisitor'> {
+  readonly keyedCall: Request;
+  readonly idempotencyKey: string;
+}
+
 /** Reports that a run of an effect has failed, or has succeeded and has no `onResult` command. */
 export interface EndOfRun {
   readonly effect: string;
@@ -53,7 +63,7 @@ interface DropRequest {
 
 export const dropRequest = (table: string): DropRequest => ({ drop: table, import: null });
 
-type Any = Partial<DropRequest & Call & EndOfRun & EffectsRequest & LiveRequest>;
+type Any = Partial<DropRequest & Call & EndOfRun & EffectsRequest & LiveRequest & KeyedRequest>;
 
 export const fieldsOf = (operation: unknown): Any =>
   typeof operation === 'object' && operation !== null ? operation : {};

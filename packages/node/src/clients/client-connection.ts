@@ -271,6 +271,10 @@ export class ClientConnection implements SocketOwner, Asker {
     log({ type: 'ClientConnected', client: this.#name, address: this.#socket.remoteAddress });
   }
 
+  get token(): string {
+    return this.#token;
+  }
+
   // --- requests
 
   #onRequest({ requestId, request }: RequestFrame): void {

@@ -40,10 +40,9 @@ export function withCallers(driver: ReplicaDriver, evaluation: Evaluation | unde
   return {
     request(request, asker, tag) {
       const operations = operationsOf(request);
-      const checks = operations.map((operation) => evaluation.authenticate(operation));
-      const filter = filterOf(request, operations, evaluation);
+      const checks = operations.map((operation) => evaluation.authenticate(operation, asker.token));
       if (checks.every((check) => check === null)) {
-        driver.request(request, asker, tag, filter);
+        driver.request(request, asker, tag, filterOf(request, operations, evaluation));
         return;
       }
       void Promise.all(
@@ -51,6 +50,7 @@ export function withCallers(driver: ReplicaDriver, evaluation: Evaluation | unde
       ).then((all) => {
         const refusal = all.find((one) => 'code' in one);
         const checked = all.map((one) => ('operation' in one ? one.operation : null));
+        const filter = filterOf(request, checked, evaluation);
         if (refusal === undefined)
           driver.request(withOperations(request, checked), asker, tag, filter);
         else

@@ -32,6 +32,8 @@ import { StoreOutbox } from './store-outbox.ts';
 export interface Asker {
   /** If this is set, the connection's reads are deferred while it has too many unsent replies. */
   readonly output?: AskedRequest['connection'];
+  /** The token of a client's connection. */
+  readonly token?: string;
   answered(tag: number, reply: ClientReply): void;
 }
 

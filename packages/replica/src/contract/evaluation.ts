@@ -57,9 +57,13 @@ export interface Evaluation {
   /** Who may send this command, query or watch. */
   senderOf(operation: unknown): Sender;
   /**
-   * For a driver: replaces the token of a command or query with its caller. Null if it has none.
+   * For a driver: replaces the token of a command or query with its caller, and gives its
+   * idempotency key a scope. Null if it has neither. `operatorToken` is that of the connection.
    */
-  authenticate(operation: unknown): PromiseLike<{ readonly operation: unknown } | Refusal> | null;
+  authenticate(
+    operation: unknown,
+    operatorToken?: string,
+  ): PromiseLike<{ readonly operation: unknown } | Refusal> | null;
   /**
    * For a driver: returns the function that an operation's answer must pass through before it is
    * sent, which hides errors from users. Null if the answer may be sent as it is.

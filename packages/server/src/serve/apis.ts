@@ -87,7 +87,7 @@ export async function openApis(
     };
     const open = (): Promise<Omit<OpenedApi, 'protocol'>> =>
       protocol === 'http'
-        ? openMachineApi(ports.machine!, gateway, { ...port, warn, hideError: ports.hideError })
+        ? openMachineApi(ports.machine!, gateway, { ...port, hideError: ports.hideError })
         : openApi({
             ...port,
             protocol,
