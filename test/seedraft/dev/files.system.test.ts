@@ -69,5 +69,5 @@ test('a restored backup runs, and the remedies for names work', async () => {
   await run(drop);
   await dev.save('last: 0', 'last: 0, stars: table()');
   await client().commands.write({ text: 'milk' });
-  await dev.save('stars:', 'likes:', /the table stars is stored/);
+  await dev.save('stars:', 'likes:', /keeps running[\s\S]*renamed: \{ stars: 'likes' \}/);
 });

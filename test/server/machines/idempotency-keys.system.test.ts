@@ -4,7 +4,7 @@ import { connect as connectPage } from 'seedraft/browser';
 import { connect } from 'seedraft/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import { startMembers } from '../../tools/members.ts';
+import { freeAddress, startMember, temporaryFolder } from '../../tools/members.ts';
 
 const KEY = 'the-payment-of-order-17';
 const machine = defineMachine({
@@ -22,21 +22,26 @@ const machine = defineMachine({
   },
 });
 
-async function start() {
-  const { nodes } = await startMembers(machine, 1, { apis: { http: '127.0.0.1:0' } });
-  const [node] = nodes;
-  const clientWith = async (options) => {
-    const client = await connect({ endpoints: [node.clientAddress], machine, ...options });
-    onTestFinished(() => client.close());
-    return client;
-  };
+const apis = { http: '127.0.0.1:0' };
+const place = async () => ({
+  id: 1,
+  address: await freeAddress(),
+  clientAddress: await freeAddress(),
+  data: temporaryFolder(),
+});
+
+async function start(options) {
+  const node = await startMember({ ...(await place()), machine, apis, ...options });
+  const token = options?.tokens[0].token ?? '';
+  const client = await connect({ endpoints: [node.clientAddress], machine, token });
+  onTestFinished(() => client.close());
   const page = connectPage({ urls: [`http://${node.apis.http}`] });
   onTestFinished(() => page.close());
-  return { node, client: await clientWith(), page, clientWith };
+  return { node, client, page };
 }
 
 test('a key pays once for each caller, for visitors and for the server, in any client', async () => {
-  const { node, client, page, clientWith } = await start();
+  const { node, client, page } = await start();
   const pay = async (clients, options) => {
     const results = [];
     for (const { commands } of clients)
@@ -48,12 +53,21 @@ test('a key pays once for each caller, for visitors and for the server, in any c
   expect(await pay([page, client, node], { token: 'bob' })).toEqual([2, 2, 2]);
   expect(await pay([page, client, node], { token: undefined })).toEqual([3, 3, 3]);
   expect(await pay([node, client, client])).toEqual([4, 4, 4]);
-  const operator = await clientWith({ token: 'of an operator' });
-  expect(await pay([operator, operator])).toEqual([5, 5]);
-  expect(await pay([client, client], { idempotencyKey: undefined })).toEqual([6, 7]);
+  expect(await pay([client, client], { idempotencyKey: undefined })).toEqual([5, 6]);
   await expect(client.commands.pay(6, { idempotencyKey: KEY })).rejects.toMatchObject({
     code: 'KEY_REUSED',
   });
+});
+
+test("the key of an operator's token is the same over HTTP", async () => {
+  const token = 'the-token-of-an-operator';
+  const { node, client, page } = await start({ tokens: [{ token, role: 'admin' }] });
+  const options = { idempotencyKey: 'order-17' };
+  expect([
+    await client.commands.pay(5, options),
+    await page.commands.pay(5, { ...options, token }),
+    await node.commands.pay(5, options),
+  ]).toEqual([1, 1, 2]);
 });
 
 test('a key does not get around the rules for callers and visitors', async () => {

@@ -212,6 +212,7 @@ test('a table can be dropped once no member declares it, and status says so', as
     machine: defineMachine({
       name: 'users',
       state: () => ({ other: table() }),
+      removed: ['users', 'empty'],
       commands: { nothing() {} },
     }),
   });
