@@ -24,6 +24,7 @@ import {
 } from '../../packages/server/src/serve/settings.ts';
 import { readSettingsFile } from '../../packages/server/src/serve/settings-file.ts';
 import { startMember } from '../../packages/server/src/start-member.ts';
+import { EXAMPLES, MANUAL, read } from '../docs/manual.ts';
 import { freePorts } from '../node/free-ports.ts';
 import { writeProject } from '../programs/project.ts';
 import { NO_BACKUPS, NO_METRICS, NO_STATUS } from './no-metrics.ts';
@@ -177,6 +178,16 @@ test('systemd: its command line and its settings file are valid', () => {
   const file = readSettingsFile('member.yaml', text('member.yaml'));
   const { settings } = mergeSettings({ flags: {}, environment: {}, file });
   expect(settings.members).toHaveLength(3);
+  expect(path.posix.isAbsolute(settings.data)).toBe(true);
+});
+
+test('no documented command founds a second cluster if it is run from another directory', () => {
+  const help = ['serve', 'protocol'].map((name) => `packages/seedraft/src/cli/commands/${name}.ts`);
+  const commands = [...MANUAL, ...EXAMPLES, ...help].flatMap(
+    (file) => read(file).match(/(?<=^(npx )?seedraft |')(protocol )?serve .*--bootstrap.*/gm) ?? [],
+  );
+  expect(commands.length).toBeGreaterThan(5);
+  expect(commands.filter((command) => !/--data (\/|"\$\{TMPDIR)/.test(command))).toEqual([]);
 });
 
 test('the settings in the manual are valid', () => {

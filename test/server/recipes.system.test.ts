@@ -82,9 +82,11 @@ async function here(line: string): Promise<string> {
   for (const [, host] of line.matchAll(PLACE)) {
     if (!hosts.has(host!)) hosts.set(host!, await freePorts(3));
   }
-  return line.replaceAll(PLACE, (_, host: string, port: string) => {
-    return `127.0.0.1:${hosts.get(host)! + Number(port)}`;
-  });
+  return line
+    .replaceAll('/var/lib/seedraft/', '')
+    .replaceAll(PLACE, (_, host: string, port: string) => {
+      return `127.0.0.1:${hosts.get(host)! + Number(port)}`;
+    });
 }
 
 /** Runs a documented line, or its equivalent for another host. */
@@ -125,9 +127,15 @@ async function greetingAt(endpoints: string): Promise<void> {
 describe('a cluster of three', () => {
   beforeEach(begin);
 
-  test('replaces a lost disk with an empty directory at the same address', async () => {
+  test('restarts a member, and replaces a lost disk with an empty directory at the same address', async () => {
     await lose('c');
-    for (const line of recipe('--join a:7401,b:7401 --data new-c')) await run(line);
+    await lose('a');
+    for (const line of recipe(
+      'serve --data /var/lib/seedraft/data-a --peer-listen a:7400 --client-listen a:7401 --http',
+    ))
+      await run(line);
+    for (const line of recipe('--join a:7401,b:7401 --data /var/lib/seedraft/new-c'))
+      await run(line);
     await members.get('c')!.said(/this member is a voter/);
   });
 

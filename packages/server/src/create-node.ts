@@ -50,7 +50,10 @@ export interface CreateNodeOptions {
    * token, and shows no data of the state machine. Default: none.
    */
   readonly httpAddress?: string;
-  /** Data directory. It is created at the first start; later starts continue with its contents. */
+  /**
+   * Data directory. It is created at the first start; later starts continue with its contents. Give
+   * an absolute path, or a start from another working directory creates a second cluster.
+   */
   readonly data: string;
   /**
    * A definition of `defineMachine`, or a function that creates the state machine, which must be
@@ -180,7 +183,7 @@ export class NodeStartError extends Error {
  *   id: 1,
  *   address: '127.0.0.1:7400',
  *   clientAddress: '127.0.0.1:7401',
- *   data: 'data/n1',
+ *   data: '/var/lib/seedraft',
  * });
  * await node.propose(['put', 'default', 'colour', 'blue']);
  * await node.stop();

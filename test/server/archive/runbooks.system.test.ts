@@ -38,6 +38,7 @@ test('damage at 14:03, noticed at 14:20', async () => {
     until('the effects', async () => (await leader()).status.rows.effects.waiting === 0);
   const words = {
     's3://backups/seedraft/': PREFIX,
+    '/var/lib/seedraft/new-a': 'new-a',
     'a:7401': members[0].clientAddress,
     '14:00': await moment(),
   };
@@ -178,6 +179,7 @@ test('the local walkthrough undoes its mistake', async () => {
   for (const [, written] of LOCAL.matchAll(/^npx seedraft (.*?)(?: &)?$/gm)) {
     const line = written
       .replace('s3://backups/seedraft/', PREFIX)
+      .replace('/tmp/', '')
       .replace(/1=\S+/, list)
       .replace('ENTRY', () => /entry (\d+)/.exec(output)[1]);
     const [command, ...flags] = line.split(' ');

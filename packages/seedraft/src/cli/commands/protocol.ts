@@ -75,7 +75,7 @@ export function addProtocol(program: CliCommand): void {
         .default('text'),
     )
     .examples([
-      'protocol serve n1 --data d1 --bootstrap',
+      'protocol serve n1 --data /srv/d1 --bootstrap',
       'the first start, with SEEDRAFT_MEMBERS set',
     ])
     .runs(serve);

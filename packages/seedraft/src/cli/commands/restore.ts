@@ -74,19 +74,19 @@ export function addRestore(program: CliCommand): void {
     .option('--json', 'print one JSON object on stdout')
     .examples(
       [
-        'restore monday.backup --data d1 --members 1=127.0.0.1:7400/127.0.0.1:7401',
+        'restore monday.backup --data /srv/d1 --members 1=127.0.0.1:7400/127.0.0.1:7401',
         'a cluster of one; others join it',
       ],
       [
-        'restore monday.backup --data d1 --id 1 --members 1=a:7400/a:7401,2=b:7400/b:7401,3=c:7400/c:7401',
+        'restore monday.backup --data /srv/d1 --id 1 --members 1=a:7400/a:7401,2=b:7400/b:7401,3=c:7400/c:7401',
         'on host a; with --id 2 on host b, 3 on c',
       ],
       [
-        'restore s3://backups/seedraft/ --latest --data d1 --members 1=127.0.0.1:7400/127.0.0.1:7401',
+        'restore s3://backups/seedraft/ --latest --data /srv/d1 --members 1=127.0.0.1:7400/127.0.0.1:7401',
         'the newest backup, and its archive if there is one',
       ],
       [
-        'restore s3://backups/seedraft/ --to 14:02 --data d1 --members 1=127.0.0.1:7400/127.0.0.1:7401',
+        'restore s3://backups/seedraft/ --to 14:02 --data /srv/d1 --members 1=127.0.0.1:7400/127.0.0.1:7401',
         'the state at that time, from the archive of the log',
       ],
       ['cluster up --data new --restore monday.backup', 'a local cluster in one command'],

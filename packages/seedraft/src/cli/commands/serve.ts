@@ -76,13 +76,16 @@ export function addServe(program: CliCommand): void {
 
   command
     .examples(
-      ['serve --bootstrap --cluster blue --data d1', 'a cluster of one; others can join it'],
-      ['serve --join 127.0.0.1:7401 --data d2 --peer-listen 127.0.0.1:7410 ...', 'one more member'],
+      ['serve --bootstrap --cluster blue --data /srv/d1', 'a cluster of one; others can join it'],
       [
-        'serve --data d1 --backup s3://backups/seedraft/ --backup-every 6h --backup-keep 28',
+        'serve --join 127.0.0.1:7401 --data /srv/d2 --peer-listen 127.0.0.1:7410 ...',
+        'one more member',
+      ],
+      [
+        'serve --data /srv/d1 --backup s3://backups/seedraft/ --backup-every 6h --backup-keep 28',
         'with a week of backups; use the same flags on every member',
       ],
-      ['serve --data d1 --machine seats.ts --api http=8080', 'your machine, also over HTTP'],
+      ['serve --data /srv/d1 --machine seats.ts --api http=8080', 'your machine, also over HTTP'],
       ['serve --config member.yaml', 'settings from a file'],
     )
     .runs(async (_flags: unknown, command: CliCommand) => {
