@@ -1,7 +1,7 @@
 /**
- * Proves with scripted members that a client stays with its cluster, but switches to one that has
- * replaced it. The client never reuses a session after the log was replaced or rolled back, and
- * never rejects its cluster for good. A "stranger" is a member of another cluster of the same name.
+ * Proves with scripted members that a client stays with its cluster, and refuses any other. Only a
+ * proved rollback ends it, and it never reuses a session after a suspected one. A "stranger" is a
+ * member of another cluster of the same name.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -64,6 +64,7 @@ class World {
       id: firstId + at,
       incarnation: `${cluster}${firstId + at}`,
       clientAddress,
+      role: 'voter',
     }));
     const configuration = { members, highestId: members.at(-1).id };
     const shared = {
@@ -166,15 +167,18 @@ function hintOf({ leader, configuration }) {
 }
 
 /** The client has session 7 in the cluster `old`, whose member at a:1 leads. */
-function withSession(endpoints = ABC) {
+function withSession(endpoints = ABC, more = {}) {
   const world = new World(endpoints);
-  world.start('old', ABC);
+  world.start('old', ABC, more);
   expect(world.write().value).toBe('old');
   world.requests.length = 0;
   return world;
 }
 
 const UNKNOWN = { code: 'SESSION_EXPIRED', outcome: 'unknown' };
+const REFUSED = { code: 'WRONG_CLUSTER', outcome: 'not applied' };
+const HISTORY = { id: 'first', parent: '' };
+const READ = { type: 'query', query: 1, mode: 'linearizable' };
 const WATCH = { type: 'watch', query: 1, onEvent: () => {} };
 
 test('the first write takes a round trip each for dial, hello, session and write', () => {
@@ -268,6 +272,48 @@ describe('an ordinary failover', () => {
   });
 });
 
+describe('members that have all been replaced while the client was away', () => {
+  const LATER = { firstId: 4, history: HISTORY };
+
+  test('are recognised by their history, beside a member that was left behind', () => {
+    const world = withSession(ABC, { history: HISTORY });
+    world.start('later', ['a:1', 'b:1'], LATER);
+    world.change(['c:1'], { leader: 0 });
+    expect([world.write(300).value, world.requests.at(-1)]).toEqual(['later', 'later Command 7']);
+  });
+
+  test('are recognised by a client that connected before the history began', () => {
+    const world = new World();
+    world.start('old', ABC);
+    world.ask({ type: 'greeting' });
+    world.wait(100);
+    world.change(ABC, { history: HISTORY });
+    world.write();
+    world.start('later', ABC, LATER);
+    expect(world.write().value).toBe('later');
+  });
+
+  test("get no request until they have the client's entries", () => {
+    const world = withSession(ABC, { history: HISTORY });
+    world.start('later', ABC, { ...LATER, lastIndex: 40 });
+    const write = world.write();
+    expect([write, world.requests]).toEqual([{}, []]);
+    world.change(ABC, { lastIndex: 60 });
+    world.wait(500);
+    expect(write.value).toBe('later');
+  });
+
+  test.each([
+    ['below level 5', undefined, undefined],
+    ['if neither has an id yet', { id: '' }, { id: '' }],
+    ['if their history is a fork', HISTORY, { id: 'second', parent: 'first' }],
+  ])('are refused %s', (_, known, history) => {
+    const world = withSession(ABC, { history: known });
+    world.start('later', ABC, { firstId: 4, lastIndex: 90, history });
+    expect([world.write(), world.requests]).toMatchObject([REFUSED, []]);
+  });
+});
+
 describe('another cluster of the same name', () => {
   test('a stranger gets no request, and its hints are ignored', () => {
     const world = withSession();
@@ -286,66 +332,60 @@ describe('another cluster of the same name', () => {
     expect(world.dialed).toEqual(new Set(ABC));
   });
 
-  test('a stranger at the only endpoint is not adopted while a learned member is slow', () => {
-    const world = withSession(['a:1']);
-    world.start('new', ['a:1']);
-    world.change(['b:1', 'c:1'], { isHung: true });
-    expect(world.write(1900)).toEqual({});
-  });
+  test.each([{ isHung: true }, { refuses: 'hello' }, { refuses: 'request' }])(
+    'a call waits for learned members with %o, although a stranger has the only endpoint',
+    (trouble) => {
+      const world = withSession(['a:1']);
+      world.start('new', ['a:1']);
+      world.change(['b:1', 'c:1'], { ...trouble, leader: 2 });
+      const write = world.write(60_000);
+      expect(write).toEqual({});
+      world.change(['b:1', 'c:1'], { isHung: false, refuses: null });
+      world.wait(5000);
+      expect(write.value).toBe('old');
+    },
+  );
 
-  test.each(['hello', 'request'])('overloaded members that refuse a %s hold it off', (refuses) => {
-    const world = withSession(['a:1']);
-    world.start('new', ['a:1']);
-    world.change(['b:1', 'c:1'], { refuses, leader: 2 });
-    const write = world.write(20_000);
-    expect(write).toEqual({});
-    world.change(['b:1', 'c:1'], { refuses: null });
-    world.wait(1000);
-    expect(write.value).toBe('old');
-  });
-
-  test('a new cluster at most endpoints is adopted at once, in a new session', () => {
-    const world = withSession();
-    world.stop(...ABC);
-    world.start('new', ['b:1', 'c:1'], { session: 9 });
-    expect(world.write(300).value).toBe('new');
-    expect(world.requests.slice(-2)).toEqual(['new OpenSession', 'new Command 9']);
-  });
-
-  test('a write in doubt is not sent there, and the watch of a live query begins again', () => {
+  test('a new cluster is refused at once, until the old one is back', () => {
     const world = withSession();
     const open = world.write(1);
-    world.start('new', ABC);
-    const watch = world.ask({ ...WATCH, needsLeader: true });
-    world.wait(1000);
-    expect([open, watch, world.requests]).toMatchObject([UNKNOWN, { code: 'WATCH_LOST' }, []]);
+    world.start('new', ABC, { lastIndex: 90 });
+    const calls = [world.ask(WATCH), world.ask(READ), world.write(500), world.write(60_000)];
+    expect(calls).toMatchObject([REFUSED, REFUSED, REFUSED, REFUSED]);
+    expect([open, world.requests]).toMatchObject([{ ...REFUSED, outcome: 'unknown' }, []]);
+    world.start('old', ABC);
+    expect(world.write().value).toBe('old');
   });
 
-  test.each([false, true])('at one endpoint it is adopted after 30 s; others hang: %s', (hang) => {
-    const world = withSession();
-    world.start('new', ['a:1']);
-    if (hang) world.change(['b:1', 'c:1'], { isHung: true });
-    else world.stop('b:1', 'c:1');
-    world.ask(WATCH);
-    world.wait(30_000);
-    expect(world.requests).toEqual([]);
-    world.wait(6000);
-    expect(world.requests).toEqual(['new Watch']);
-  });
+  test.each([false, true])(
+    'at one endpoint it is named at the timeout; others hang: %s',
+    (hang) => {
+      const world = withSession();
+      world.start('new', ['a:1']);
+      if (hang) world.change(['b:1', 'c:1'], { isHung: true });
+      else world.stop('b:1', 'c:1');
+      world.ask(WATCH);
+      expect(world.write(61_000, 60_000)).toMatchObject({ code: 'WRONG_CLUSTER', took: 60_000 });
+      expect(world.requests).toEqual([]);
+    },
+  );
 
-  test('rare and short calls adopt it too, but a pause counts for only 5 s', () => {
-    const world = withSession();
-    world.stop(...ABC);
-    world.start('new', ['a:1']);
-    const answered = Array.from({ length: 7 }, () => world.write(31_000, 1000).ok);
-    expect(answered.indexOf(true)).toBe(6);
-  });
-
-  test('a member that missed the replacement of all members delays the client by only 30 s', () => {
-    const world = withSession();
-    world.start('later', ['a:1', 'b:1'], { firstId: 4, lastIndex: 90 });
-    world.change(['c:1'], { leader: 0 });
-    expect(world.write(32_000).value).toBe('later');
+  test('members that have not recorded the incarnations yet are not refused', () => {
+    const world = new World(['a:1']);
+    world.start('old', ABC);
+    const { configuration } = world.members.get('a:1');
+    const knowing = (id) => ({
+      members: configuration.members.map((one) =>
+        one.id === id ? one : { ...one, incarnation: '' },
+      ),
+    });
+    for (const member of world.members.values()) member.configuration = knowing(member.id);
+    expect(world.write().value).toBe('old');
+    world.stop('a:1');
+    world.change(['b:1', 'c:1'], { leader: 2 });
+    expect(world.write(1000, 900).code).toBe('TIMEOUT');
+    world.change(['b:1', 'c:1'], { configuration });
+    expect(world.write().value).toBe('old');
   });
 
   test('a first member that never gets to bootstrap does not hold the client', () => {
@@ -356,28 +396,86 @@ describe('another cluster of the same name', () => {
   });
 });
 
+describe('the member of dev', () => {
+  const DEV = { isDev: true, session: 9 };
+
+  test.each([
+    ['new data', 'new', {}],
+    ['older data', 'old', { lastIndex: 5 }],
+  ])('takes its client to %s at once, in a new session', (_, cluster, more) => {
+    const world = withSession(ABC, { isDev: true });
+    const open = world.write(1);
+    world.start(cluster, ABC, { ...DEV, ...more });
+    const watch = world.ask({ ...WATCH, needsLeader: true });
+    expect([world.write(300).ok, open, watch]).toMatchObject([
+      true,
+      UNKNOWN,
+      { code: 'WATCH_LOST' },
+    ]);
+    expect(world.requests.slice(-2)).toEqual([`${cluster} OpenSession`, `${cluster} Command 9`]);
+  });
+
+  test.each([
+    ['takes no client of another cluster', {}, DEV],
+    ['loses no client to another cluster', DEV, {}],
+  ])('%s', (_, before, after) => {
+    const world = withSession(ABC, before);
+    world.start('new', ABC, after);
+    expect(world.write()).toMatchObject(REFUSED);
+  });
+});
+
 describe('rolled-back volumes', () => {
-  test('a write in doubt stays unknown, also if the log grows after the election', () => {
+  const ENDED = { code: 'WRONG_CLUSTER', reason: expect.stringContaining('rolled back') };
+
+  test('end the client, also if the log grows after the election', () => {
     const world = withSession();
     const open = world.write(1);
     world.start('old', ABC, { leader: 0, lastIndex: 49, session: 9 });
     world.wait(1000);
     world.change(ABC, { leader: 1, lastIndex: 60 });
-    expect([world.write(), open]).toMatchObject([{ ok: true }, UNKNOWN]);
-    expect(world.requests).not.toContain('old Command 7');
+    expect([world.write(), open]).toMatchObject([ENDED, { ...ENDED, outcome: 'unknown' }]);
+
+    world.dialed.clear();
+    const later = [world.ask(READ), world.ask(WATCH), world.write(600_000)];
+    expect(later).toMatchObject([ENDED, ENDED, { ...ENDED, outcome: 'not applied' }]);
+    expect([world.requests, world.dialed]).toEqual([[], new Set()]);
+    world.engine.close();
+    world.wait(1);
+    expect(world.engine.isEnded).toBe(true);
   });
 
   test.each([
     ['a leader that has not restarted', { startedAt: 0 }],
     ['followers of a leader that is out of reach', { leader: 9, forwards: true }],
-  ])('are noticed at %s', (_, more) => {
+  ])('are only suspected at %s, so calls fail until a leader has the entries', (_, more) => {
     const world = withSession();
+    const open = world.write(1);
     world.start('old', ABC, { lastIndex: 5, session: 9, ...more });
-    expect(world.write(6000).ok).toBe(true);
+    expect(world.write(61_000, 60_000)).toMatchObject({
+      code: 'TIMEOUT',
+      reason: expect.stringContaining('it lacks entries that were committed'),
+    });
+    world.change(ABC, { leader: 2, lastIndex: 60 });
+    expect([world.write(), open]).toMatchObject([{ ok: true }, UNKNOWN]);
     expect(world.requests).not.toContain('old Command 7');
   });
 
-  test('are noticed although a follower with the old log still serves a watch', () => {
+  test('are not proved by a deposed leader whose status is delayed', () => {
+    const world = withSession();
+    world.stop('a:1');
+    world.change(['b:1'], { leader: 2, lastIndex: 40 });
+    world.change(['c:1'], { leader: 3 });
+    const received = world.engine.received.bind(world.engine);
+    let delays = 0;
+    world.engine.received = (_, link, frame) => {
+      if (frame.reply?.value?.id === 2 && delays++ === 0) world.now += 400;
+      received(world.now, link, frame);
+    };
+    expect([world.write(2000).value, delays > 0]).toEqual(['old', true]);
+  });
+
+  test('are suspected although a follower with the old log still serves a watch', () => {
     const world = withSession();
     world.change(ABC, { leader: 9, forwards: true });
     world.change(['b:1'], { lastIndex: 40 });
@@ -393,14 +491,13 @@ describe('rolled-back volumes', () => {
     expect(world.requests).toContain('old OpenSession');
   });
 
-  test('are noticed if the log grows in the term of a leader that lacked entries', () => {
+  test('end the client if the log grows in the term of a leader that lacked entries', () => {
     const world = withSession();
     const open = world.write(1);
     world.start('old', ABC, { lastIndex: 49, session: 9, startedAt: 0, forwards: true });
     world.wait(1000);
     world.change(ABC, { lastIndex: 60 });
-    expect([world.write(), open]).toMatchObject([{ ok: true }, UNKNOWN]);
-    expect(world.requests).not.toContain('old Command 7');
+    expect([world.write(), open, world.requests]).toMatchObject([ENDED, ENDED, []]);
   });
 
   test.each([true, false])('a restart that closes no connection counts; reset: %s', (isReset) => {
@@ -409,7 +506,7 @@ describe('rolled-back volumes', () => {
     world.start('old', ABC, { lastIndex: 60, session: 9, leader: 2 });
     world.wait(1000);
     if (isReset) world.engine.closed(world.now, 1, 'reset');
-    world.ask({ type: 'query', query: 1, mode: 'linearizable' });
+    world.ask(READ);
     world.wait(1000);
     world.write();
     expect(world.requests.slice(-2)).toEqual(['old OpenSession', 'old Command 9']);

@@ -1,14 +1,16 @@
 /**
  * Proves over real sockets that clients, `status` and members distinguish their own cluster from
- * another of the same name (a "stranger"), and that clients switch to a cluster that replaces
- * theirs.
+ * another of the same name (a "stranger"), and that a client follows its own cluster, and no
+ * other. The members are of this version and of the previous one.
  */
-import { cpSync } from 'node:fs';
-import { defineMachine, table } from 'seedraft';
+import { cpSync, renameSync } from 'node:fs';
+import path from 'node:path';
+import { createNode, defineMachine, table } from 'seedraft';
 import { connect } from 'seedraft/client';
-import { expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { becomeVoter } from '../../packages/node/src/join/become-voter.ts';
 import { leaderAsker } from '../../packages/server/src/serve/ask-leader.ts';
+import { importReleased, releasedBuild } from '../released/build.ts';
 import { terminal, terminalWithMember } from '../seedraft/cli/commands/terminal.ts';
 import {
   startMember,
@@ -17,8 +19,10 @@ import {
   untilBound,
 } from '../tools/members/embedded.ts';
 import { freeAddress } from '../tools/members.ts';
+import { until } from '../tools/until.ts';
 
 const cluster = 'same';
+const REFUSED = { code: 'WRONG_CLUSTER', outcome: 'not applied' };
 
 async function clientOf(endpoints, more = {}) {
   const client = await connect({ endpoints, timeouts: { call: 60_000, connect: 60_000 }, ...more });
@@ -92,63 +96,147 @@ test('a learner does not ask a stranger for its promotion', async () => {
   ]);
 });
 
-test('after a restore under the same name, a watch resets, and only restored locks stay', async () => {
+test('a restore is refused under the same name too, and ends a watch', async () => {
   const { node, text, file } = await terminalWithMember({ cluster });
   const [address, clientAddress] = [await freeAddress(), node.clientAddress];
   const client = await clientOf([clientAddress]);
-  const restored = await client.lock('restored', { ttl: 600_000 });
+  await client.kv().put('order', 'paid');
   await text('backup saved');
-  const lost = await client.lock('lost', { ttl: 600_000 });
-  await client.kv().put('lost', 1);
   const watch = client.kv().watch();
   expect((await watch.next()).value.items).toHaveLength(1);
 
   await node.stop();
   // A restore must change the cluster's name, so restore twice to get the old name back.
-  const between = { cluster: 'between', address, clientAddress: await freeAddress() };
-  await text(
-    `restore saved --data between --cluster between --members 1=${address}/${between.clientAddress}`,
-  );
-  const renamed = await startMember({ ...between, data: file('between') });
-  await untilBound(renamed);
-  await text(`backup again --endpoints ${between.clientAddress}`);
+  const restore = async (backup, name) => {
+    const members = `1=${address}/${clientAddress}`;
+    await text(`restore ${backup} --data ${name} --cluster ${name} --members ${members}`);
+    const restored = await startMember({ cluster: name, address, clientAddress, data: file(name) });
+    await untilBound(restored);
+    await expect(client.kv().get('order')).rejects.toMatchObject(REFUSED);
+    expect((await (await clientOf([clientAddress])).kv().get('order')).value).toBe('paid');
+    return restored;
+  };
+  const renamed = await restore('saved', 'between');
+  await expect(watch.next()).rejects.toMatchObject(REFUSED);
+  await text(`backup again --endpoints ${clientAddress}`);
   await renamed.stop();
-  await text(
-    `restore again --data new --cluster ${cluster} --members 1=${address}/${clientAddress}`,
-  );
-  await startMember({ cluster, address, clientAddress, data: file('new') });
-  expect((await watch.next()).value).toMatchObject({ type: 'reset', items: [] });
-  expect(await restored.write([['put', 'key', 1]])).toMatchObject([{ status: 'stored' }]);
-  await expect(lost.write([['put', 'key', 2]])).rejects.toMatchObject({ code: 'LOCK_LOST' });
+  await restore('again', cluster);
 });
 
-test.each(['created again', 'rolled back'])(
-  'a typed client and its live query follow a cluster that is %s',
-  async (how) => {
-    const machine = defineMachine({
-      state: () => ({ rows: table() }),
-      commands: { add: ({ rows }) => void rows.set(rows.size, true) },
-      queries: { count: ({ rows }) => rows.size },
-    });
-    const [data, next] = [temporaryFolder(), temporaryFolder()];
-    const options = {
-      cluster,
-      machine,
-      address: await freeAddress(),
-      clientAddress: await freeAddress(),
-    };
-    await (await startMember({ ...options, data })).stop();
-    if (how === 'rolled back') cpSync(data, next, { recursive: true });
-    const node = await startMember({ ...options, data });
-    const client = await clientOf([options.clientAddress], { machine });
-    for (let count = 0; count < 20; count += 1) await client.commands.add();
-    const live = client.live.count()[Symbol.asyncIterator]();
-    expect((await live.next()).value).toBe(20);
+test('the live query of a typed client fails at a new cluster', async () => {
+  const machine = defineMachine({
+    state: () => ({ rows: table() }),
+    commands: { add: ({ rows }) => void rows.set(rows.size, true) },
+    queries: { count: ({ rows }) => rows.size },
+  });
+  const node = await startMember({ cluster, machine });
+  const client = await clientOf([node.clientAddress], { machine });
+  await client.commands.add();
+  const live = client.live.count()[Symbol.asyncIterator]();
+  expect((await live.next()).value).toBe(1);
 
+  await node.stop();
+  await startMember({ cluster, machine, clientAddress: node.clientAddress });
+  await expect(live.next()).rejects.toMatchObject(REFUSED);
+});
+
+const build = await releasedBuild();
+const released = build && (await importReleased(build, 'packages/seedraft/dist/index.js'));
+
+describe.each([
+  ['this version', createNode, true],
+  ['the previous version', released?.createNode, true],
+  ['the previous version below level 5', released?.createNode, false],
+])('with members of %s, a client', (_, create, hasHistory) => {
+  const sound = test.skipIf(create === undefined);
+  const shared = {
+    config: { heartbeatInterval: 50, electionTimeoutMin: 250, electionTimeoutMax: 500 },
+    raiseLevelAfter: hasHistory ? 1 : Infinity,
+  };
+  const start = (options) => startMember({ ...shared, ...options }, create);
+
+  /** A cluster of one. Its client has written a key, and also knows the address of a successor. */
+  async function started() {
+    const [address, clientAddress, spare] = await Promise.all([1, 2, 3].map(() => freeAddress()));
+    const place = { address, clientAddress, data: temporaryFolder() };
+    const node = await start(place);
+    await until('the level', () => !hasHistory || node.status().history);
+    await untilBound(node);
+    expect(node.status().history !== undefined).toBe(hasHistory);
+    // A long session has no keep-alives, for which an idle client would connect again.
+    const timeouts = { call: 60_000, connect: 60_000, session: 3_600_000 };
+    const client = await clientOf([clientAddress, spare], { timeouts });
+    await client.kv().put('order', 'paid');
+    const read = async (options) => (await client.kv().get('order', options))?.value;
+    return { node, place, spare, client, read };
+  }
+
+  async function replace(node, clientAddress) {
+    const successor = await start({ join: [node.clientAddress], clientAddress });
+    const admin = await clientOf([clientAddress, node.clientAddress]);
+    const members = () => successor.status().configuration.members;
+    await until('a voter', () => members().filter(({ role }) => role === 'voter').length === 2);
+    await until('the removal', () =>
+      admin.members.remove(1).then(
+        () => true,
+        () => members().length === 1,
+      ),
+    );
+    await untilBound(successor);
     await node.stop();
-    await startMember({ ...options, data: next });
-    expect((await live.next()).value).toBe(0);
-    await client.commands.add();
-    expect((await live.next()).value).toBe(1);
-  },
-);
+  }
+
+  sound('outlives the replacement of all members', async () => {
+    const { node, client, read } = await started();
+    await replace(node, await freeAddress());
+    expect(await read()).toBe('paid');
+    expect((await client.kv().put('next', 1)).status).toBe('stored');
+  });
+
+  sound('that was away meanwhile recognises the new members only by their history', async () => {
+    const { node, place, spare, read } = await started();
+    await node.stop();
+    await replace(await start(place), spare);
+    if (hasHistory) expect(await read()).toBe('paid');
+    else {
+      const code = () => read({ timeout: 500 }).catch((error) => error.code);
+      await expect.poll(code).toBe('WRONG_CLUSTER');
+    }
+  });
+
+  sound('refuses a new cluster, and outlives a move of all directories', async () => {
+    const { node, place, spare, client, read } = await started();
+    await node.stop();
+    const others = await Promise.all(
+      [place.clientAddress, spare].map((clientAddress) => start({ clientAddress })),
+    );
+    await expect(read()).rejects.toMatchObject(REFUSED);
+    await expect(client.kv().put('next', 1)).rejects.toMatchObject(REFUSED);
+    await Promise.all(others.map((other) => other.stop()));
+
+    const data = path.join(temporaryFolder(), 'moved');
+    renameSync(place.data, data);
+    await start({ data, clientAddress: spare });
+    expect(await read()).toBe('paid');
+    expect((await client.kv().put('next', 1)).status).toBe('stored');
+  });
+
+  sound('ends at a rollback, and loses its lock', async () => {
+    const { node, place, client, read } = await started();
+    await node.stop();
+    const data = temporaryFolder();
+    cpSync(place.data, data, { recursive: true });
+    const restarted = await start(place);
+    for (let count = 0; count < 20; count += 1) await client.kv().put('order', 'sent');
+    const lock = await client.lock('job', { ttl: 3000 });
+    expect(await read()).toBe('sent');
+
+    await restarted.stop();
+    await start({ ...place, data });
+    const ended = { ...REFUSED, message: expect.stringContaining('rolled back') };
+    await expect(read()).rejects.toMatchObject(ended);
+    await expect(read({ mode: 'stale' })).rejects.toMatchObject(ended);
+    await until('the loss of the lock', () => lock.signal.aborted);
+    expect((await (await clientOf([place.clientAddress])).kv().get('order')).value).toBe('paid');
+  });
+});

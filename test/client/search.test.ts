@@ -129,7 +129,7 @@ test('the client does not return to the leader of a log that was rolled back', (
   s.command(VALUE);
   const { requestId } = s.next();
   s.wait(600);
-  s.command('held');
+  const held = s.command('held');
   const restored = [...s.dialed.keys()].at(-1);
   s.silent.add(restored);
   const probes = [];
@@ -142,7 +142,7 @@ test('the client does not return to the leader of a log that was rolled back', (
   s.status = { ...common, id: 2, incarnation: 'i2', leader: 2, lastIndex: 1, uptime: 0 };
   s.silent.delete(restored);
   s.ok(probes[0], s.status, 1);
-  expect(s.news()).toMatchObject([{ connection: restored, request: { type: 'OpenSession' } }]);
+  expect([s.news(), held.outcome]).toMatchObject([[], { code: 'WRONG_CLUSTER' }]);
 });
 
 test('a leader that was too busy before it fell silent does not get all retries at once', () => {

@@ -32,8 +32,8 @@ export interface ConnectOptions {
   /** `host:port` of some members; the client learns the others from them. */
   readonly endpoints: readonly string[];
   /**
-   * The cluster's name. By default, the client uses the name that the first member reports. It
-   * switches to another cluster with this name only if its original cluster no longer answers.
+   * The cluster's name. By default, the client uses the name that the first member reports. It never
+   * moves to another cluster, even one with this name.
    */
   readonly clusterId?: string;
   readonly token?: string;

@@ -126,8 +126,10 @@ export class Lock {
       );
       if (status === 'done') this.#confirm(askedAt, date);
       else this.#lose();
-    } catch {
-      // The previous expiry still applies, and the next attempt is scheduled.
+    } catch (error) {
+      // Another cluster, or an older log, may give the lock to somebody else at any time. After
+      // other errors the previous expiry still applies, and the next attempt is scheduled.
+      if ((error as SeedraftError).code === 'WRONG_CLUSTER') this.#lose();
     }
   }
 

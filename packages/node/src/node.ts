@@ -241,6 +241,7 @@ export class Member implements RunningNode {
       leaderCommitIndex: this.#replica.lag.leaderCommitIndex,
       ...rowsStatus(this.#environment, this.#replica),
       ...archived,
+      ...(options.isDev && { isDev: true }),
       backupSchedule: options.scheduledBackups?.status(archived) ?? null,
       httpAddress: options.advertise?.http ?? '',
       // A getter, because polling for problems takes several system calls.

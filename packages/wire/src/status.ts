@@ -60,6 +60,8 @@ export interface MemberStatus {
   readonly paused: readonly Switch[];
   /** Present from feature level 5 on. */
   readonly history?: History;
+  /** Present on the member of `seedraft dev`, whose clients follow it to other data. */
+  readonly isDev?: true;
   /** Present if this member archives the log. It is null below feature level 5. */
   readonly archive?: ArchiveStatus | null;
   /** Null if this member makes no scheduled backups. */

@@ -3,7 +3,7 @@
  */
 import type { ProgramMutant } from '../mutant.ts';
 
-const NEW_SESSION = 'a client follows a new history, in a new session';
+const STAYS = 'a client stays with its cluster';
 const file = 'test/client/identity.test.ts';
 
 export const IDENTITY: readonly ProgramMutant[] = [
@@ -11,19 +11,28 @@ export const IDENTITY: readonly ProgramMutant[] = [
     id: 'NAME-IS-CLUSTER',
     title: 'a client takes any cluster of the right name for its own',
     file: 'packages/client/src/engine/identity.ts',
-    find: 'if (this.isKnown && !reported.some(',
-    replace: 'if (at < 0 && !reported.some(',
-    rule: 'a client stays with its cluster',
+    find: 'if (this.isKnown && !this.#recognises(',
+    replace: 'if (at < 0 && !this.#recognises(',
+    rule: STAYS,
     test: { file, name: 'a stranger gets no request, and its hints are ignored' },
   },
   {
-    id: 'SESSION-ADOPTED',
-    title: 'a client keeps its session when it adopts another cluster',
+    id: 'CLUSTER-SWITCHED',
+    title: 'a client moves to an empty cluster that has taken the addresses of its own',
+    file: 'packages/client/src/engine/identity.ts',
+    find: 'return !this.#isSettled || (',
+    replace: 'return this.hasMetOtherCluster || !this.#isSettled || (',
+    rule: STAYS,
+    test: { file, name: 'a new cluster is refused at once, until the old one is back' },
+  },
+  {
+    id: 'ROLLBACK-FOLLOWED',
+    title: 'a client goes on with older data after it has proved a rollback',
     file: 'packages/client/src/engine/engine.ts',
-    find: '    this.#sessions.retire();',
-    replace: '    if (at < 0) this.#sessions.retire();',
-    rule: NEW_SESSION,
-    test: { file, name: 'a new cluster at most endpoints is adopted at once, in a new session' },
+    find: "'rolled back') this.#onRolledBack();",
+    replace: "'rolled back') at < 0 ? this.#onRolledBack() : this.#startAfresh(at, status);",
+    rule: STAYS,
+    test: { file, name: 'end the client, also if the log grows after the election' },
   },
   {
     id: 'ROLLBACK-UNSEEN',
@@ -31,10 +40,10 @@ export const IDENTITY: readonly ProgramMutant[] = [
     file: 'packages/client/src/engine/identity.ts',
     find: 'status.lastIndex >= required.index',
     replace: 'status.lastIndex >= 0',
-    rule: NEW_SESSION,
+    rule: STAYS,
     test: {
       file,
-      name: 'a write in doubt stays unknown, also if the log grows after the election',
+      name: 'end the client, also if the log grows after the election',
     },
   },
   {
@@ -43,7 +52,7 @@ export const IDENTITY: readonly ProgramMutant[] = [
     file: 'packages/client/src/engine/outbox.ts',
     find: 'if (this.#identity.takeRestart())',
     replace: 'if (this.#identity.takeRestart() && at < 0)',
-    rule: NEW_SESSION,
+    rule: 'a client never uses the session of another',
     test: { file, name: 'after a restart of all members, only writes in doubt keep the session' },
   },
 ];

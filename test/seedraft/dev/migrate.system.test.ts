@@ -5,10 +5,12 @@
 import { rmSync } from 'node:fs';
 import { transformSync } from 'esbuild';
 import { defineMachine, table } from 'seedraft';
+import { connect } from 'seedraft/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { browse } from '../../../packages/seedraft/src/dev/browse.ts';
 import { migrationCodeOf } from '../../../packages/seedraft/src/dev/migration-code.ts';
 import { handlers } from '../../machine/tables/alone.ts';
+import { freePort } from '../../node/free-ports.ts';
 import { temporaryFolder } from '../../tools/members.ts';
 import { Reloading } from './reloading.ts';
 
@@ -47,6 +49,30 @@ test('each save of a migrate runs on the earlier rows, and a failing one changes
   // Migrating to version 3 could then convert the rows twice, so `dev` asks what to do.
   expect(await save(notes(3, early))).toEqual([['migrate', 'keep'], 'A']);
   expect(await save(notes(3, early), 'keep')).toEqual([undefined, 'A!']);
+});
+
+test('a server that connects only once follows the rows through migrate, restore and reset', async () => {
+  const clientListen = { host: '127.0.0.1', port: await freePort() };
+  const dev = new Reloading(temporaryFolder(), { clientListen, isDev: true });
+  onTestFinished(() => dev.stop());
+  await dev.load(notes(1));
+  const endpoints = [`127.0.0.1:${clientListen.port}`];
+  const db = await connect({ endpoints, machine: notes(1), timeouts: { call: 60_000 } });
+  onTestFinished(() => db.close({ within: 0 }));
+  const live = db.live.texts()[Symbol.asyncIterator]();
+  async function expectAfter(machine, choice, text, expected) {
+    expect(await dev.load(machine, choice)).toBeNull();
+    // Many entries make the next rows' log the shorter one.
+    for (let count = 0; count < 10; count += 1) await db.commands.write(text);
+    expect(await db.queries.texts()).toBe(expected);
+    while ((await live.next()).value !== expected);
+  }
+
+  await expectAfter(notes(1), undefined, 'a', 'a');
+  await expectAfter(upper, undefined, 'b', 'A,b');
+  await expectAfter(twice, 'migrate', 'c', 'aa,c');
+  await expectAfter(notes(1), 'restore', 'd', 'a,d');
+  await expectAfter(notes(1), 'reset', 'e', 'e');
 });
 
 test('two branches with a version 2 each keep their own rows', async () => {

@@ -69,7 +69,8 @@ test('saves reach open clients, and a bad one leaves the last good code running'
 });
 
 test('rows stay, and those that do not fit the code get a choice', async () => {
-  const line = `dev machine.ts --port ${await freePorts(3)} --data rows --no-fuzz`;
+  const port = await freePorts(3);
+  const line = `dev machine.ts --port ${port} --data rows --no-fuzz`;
   const { dev, client } = await started(line);
   await dev.save('=> note.owner)', "=> (note.text === 'tea' ? null : note.owner))");
   await expect.poll(() => client.queries.mine()).toEqual(['milk']);
@@ -105,8 +106,12 @@ test('rows stay, and those that do not fit the code get a choice', async () => {
   await dev.save("name: 'notes'", "name: 'other'", /belong to the machine notes/);
   const live = client.live.mine();
   expect((await live.next()).value).toEqual(['milk', 'jam']);
+  const server = await connectServer({ endpoints: [`127.0.0.1:${port + 2}`] });
+  onTestFinished(() => server.close({ within: 0 }));
+  const { incarnation } = await server.status();
   await dev.choose('reset');
   expect((await live.next()).value).toEqual([]);
+  expect((await server.status()).incarnation).not.toBe(incarnation);
   expect(readdirSync(`${dev.path}/rows`).filter((name) => name.startsWith('old-'))).toHaveLength(2);
 
   // A request that arrives during a start waits for the code.

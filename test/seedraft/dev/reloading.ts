@@ -9,9 +9,9 @@ import { Reloader } from '../../../packages/seedraft/src/dev/reloader.ts';
 
 const logger = createLogger('dev', { 'log-level': 'error', 'log-format': 'json' }, { write() {} });
 
-/** One run of `dev --data root`. */
+/** One run of `dev --data root`. `more` are further options of its member. */
 export class Reloading {
-  constructor(root) {
+  constructor(root, more = {}) {
     const data = new DataFolder(root);
     const flags = {
       data: data.current,
@@ -23,7 +23,12 @@ export class Reloading {
       'state-cache': '4MiB',
     };
     const { settings, given } = mergeSettings({ flags, environment: {}, file: null });
-    const options = { ...nodeOptions(settings, given), peerListen: null, clientListen: null };
+    const options = {
+      ...nodeOptions(settings, given),
+      peerListen: null,
+      clientListen: null,
+      ...more,
+    };
     const api = new ReloadableApi({ access: () => 'admin', origins: [], warn() {} });
     this.data = data;
     this.reloader = new Reloader({ options, data, api, logger });

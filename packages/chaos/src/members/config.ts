@@ -150,8 +150,8 @@ export default defineConfig({
     'every answer is one of its protocol': lacks('badAnswer'),
     'no routine step keeps a client from a working majority': lacks('outage'),
     'a client stays with its cluster': lacks('strayed'),
-    // After its cluster is recreated or rolled back, a client must carry on in a new session.
-    'a client follows a new history, in a new session': lacks('foreignSession'),
+    // After a rollback that it cannot notice, a client must carry on in a new session.
+    'a client never uses the session of another': lacks('foreignSession'),
   },
   settles: 90_000,
   hasFailed: (rule, { exposed }) => typeof exposed['client-1']?.[rule] === 'string',

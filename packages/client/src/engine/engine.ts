@@ -8,7 +8,8 @@
  * - Each call is settled exactly once, by its deadline at the latest.
  * - A failure that says `not applied` remains true.
  * - A write is applied at most once, and exactly once if it is answered.
- * - A session is not used once the client finds the log replaced or rolled back (identity.ts).
+ * - The client never moves to another cluster, and ends once it has proved a rollback (identity.ts).
+ * - A session is not used once the client suspects a rollback.
  */
 import type {
   ClientFrame,
@@ -31,9 +32,8 @@ import { Outbox } from './outbox.ts';
 import type { Port } from './port.ts';
 import { Redial } from './redial.ts';
 import { hasOpenWrite } from './refused-writes.ts';
-import { type Rejection, rejectionOf } from './rejection.ts';
+import { OTHER_CLUSTER, type Rejection, ROLLED_BACK, rejectionOf } from './rejection.ts';
 import { SessionKeeper } from './session-keeper.ts';
-import { STRANGER, Survey } from './survey.ts';
 import { Unit } from './unit.ts';
 import { verdictOn } from './verdict.ts';
 
@@ -57,6 +57,9 @@ type Refusal = Extract<ReplyFrame['reply'], { type: 'Refused' }>;
 /** Number of aborted calls after which they are removed from the queues. */
 const SWEEP_AT = 1024;
 
+const STRANGER = 'it belongs to another cluster of the same name';
+const LACKS_ENTRIES = 'it lacks entries that were committed';
+
 export class Engine {
   readonly #port: Port;
   readonly #options: EngineOptions & LinkOptions;
@@ -66,13 +69,14 @@ export class Engine {
   readonly #sessions: SessionKeeper;
   readonly #ledger = new Ledger();
   readonly #identity = new Identity();
-  readonly #survey: Survey;
   readonly #outbox: Outbox;
   /** The last result of `deadline`. A much later tick means that the process was paused. */
   #dueAt = Infinity;
   #aborted = 0;
   /** Whether a call has timed out or been aborted since the last tick. */
   #hasGivenUp = false;
+  /** Whether the client has proved a rollback. All calls fail from then on. */
+  #isRolledBack = false;
   #isClosing = false;
   #isEnded = false;
 
@@ -86,7 +90,6 @@ export class Engine {
       this.#outbox.identify(at, one),
     );
     this.#sessions = new SessionKeeper(sessionTimeout, 3 * timeouts.silence, window);
-    this.#survey = new Survey(endpoints);
     this.#outbox = new Outbox(
       port,
       this.#links,
@@ -127,6 +130,7 @@ export class Engine {
   ask(at: number, call: Call): void {
     this.#ledger.add(call);
     if (this.#isClosing) this.#ledger.fail(call, 'CLOSED');
+    else if (this.#isRolledBack) this.#ledger.fail(call, ROLLED_BACK.code, ROLLED_BACK.reason);
     else if (this.#ledger.size > this.#options.maxCalls) this.#ledger.fail(call, 'QUEUE_FULL');
     else this.#outbox.put(at, call);
   }
@@ -201,7 +205,7 @@ export class Engine {
     for (const connection of this.#links.all) {
       const state = connection.check(at, this.#options.timeouts);
       if (state === 'dead') this.#onDead(at, connection);
-      else if (state === 'overdue') this.#onOverdue(connection);
+      else if (state === 'overdue') this.#endWatches(connection);
       else if (state === 'silent') this.#onSilent(at, connection);
       else if (state === 'probe') this.#outbox.probe(at, connection);
     }
@@ -228,8 +232,6 @@ export class Engine {
   /** Sends everything that can be sent. */
   flush(at: number): void {
     if (this.#isEnded) return;
-    const successor = this.#survey.conclude(at);
-    if (successor !== null) this.#adopt(at, successor);
     // Without a session, a handover would leave the outcome of every released write unknown.
     if (this.#sessions.timeout !== null) this.#links.resumeWithLeader();
     const left = this.#redial.advance(at, this.#ledger.size > 0, this.#outbox.needsLeader(at));
@@ -262,7 +264,6 @@ export class Engine {
 
   #onGoodbye(at: number, connection: Connection, goodbye: Goodbye): void {
     const { code, reason } = goodbye;
-    if (code === 'OVERLOADED') this.#survey.onRefusal();
     const message = reason === '' ? code : `${code}: ${reason}`;
     this.#hangUp(at, connection, message, rejectionOf(connection.address, goodbye));
   }
@@ -282,17 +283,20 @@ export class Engine {
     this.#ledger.note(connection.address, reason);
     const isListed = this.#links.isListed(connection);
     const { open, pinned } = this.#links.gone(at, connection);
-    if (isListed) this.#survey.onNoAnswer(connection.address);
     for (const unit of open) this.#inDoubt(at, unit, 'CONNECTION_LOST');
     for (const unit of pinned) {
       const message = `${connection.address} could not be asked (${reason}). Check that this member runs, and that this is its address.`;
       this.#outbox.fail(unit, 'CONNECTION_LOST', unit.doubt ? '' : message, systemCode);
     }
 
+    if (rejection?.code === 'WRONG_CLUSTER') this.#identity.hasMetOtherCluster = true;
     if (rejection !== null && isListed) this.#book.rejected(connection.address, rejection);
     const verdict = this.#book.verdict();
-    if (verdict === null) return;
-    for (const call of this.#ledger.calls) this.#ledger.fail(call, verdict.code, verdict.reason);
+    if (verdict !== null) this.#failAll(verdict);
+  }
+
+  #failAll({ code, reason }: Rejection): void {
+    for (const call of this.#ledger.calls) this.#ledger.fail(call, code, reason);
     this.#outbox.sweep();
   }
 
@@ -331,11 +335,6 @@ export class Engine {
     }
   }
 
-  #onOverdue(connection: Connection): void {
-    this.#survey.onNoAnswer(connection.address);
-    this.#endWatches(connection);
-  }
-
   /**
    * Ends the watches as a closed connection would, so that they are restarted at another member.
    */
@@ -372,16 +371,8 @@ export class Engine {
 
   #onStatus(at: number, connection: Connection, probe: Unit, status: unknown): void {
     const { address, isTrusted: wasTrusted } = connection;
-    if (isIdentified(status)) {
-      const standing = this.#identity.judge(at, connection, status);
-      if (standing === 'rolled back') this.#adopt(at, status);
-      else if (standing === 'stranger') this.#onStranger(at, connection, probe, status);
-      else {
-        connection.standing = standing;
-        connection.mayBeBalanced = !isOwnAddress(address, status);
-        this.#survey.onOwnMember(address, status);
-      }
-    } else connection.standing = 'own';
+    if (isIdentified(status)) this.#judge(at, connection, probe, status);
+    else connection.standing = 'own';
     if (!connection.isTrusted) return;
 
     this.#learn(status);
@@ -396,31 +387,54 @@ export class Engine {
         this.#outbox.identify(at, other);
     }
     if (connection === this.#links.current) {
-      this.#ledger.note(address, 'it lacks entries that were committed');
+      this.#ledger.note(address, LACKS_ENTRIES);
       this.#links.leave(at, connection, probe, connection.leaderAddress);
     }
   }
 
+  #judge(at: number, connection: Connection, probe: Unit, status: MemberStatus): void {
+    const { address } = connection;
+    const finding = this.#identity.judge(at, probe.sentAt, connection, status);
+    // A stranger counts only if the search for the leader has led to it.
+    const isReplaced =
+      finding === 'stranger' ? connection === this.#links.current : finding !== 'own';
+    if (isReplaced && this.#identity.mayStartAfresh(status)) this.#startAfresh(at, status);
+    else if (finding === 'stranger') this.#onStranger(at, connection, probe, status);
+    else if (finding === 'suspect') this.#onSuspect(at, connection);
+    else if (finding === 'rolled back') this.#onRolledBack();
+    else {
+      connection.standing = finding;
+      connection.mayBeBalanced = !isOwnAddress(address, status);
+    }
+  }
+
   #onStranger(at: number, connection: Connection, probe: Unit, status: MemberStatus): void {
-    const isCurrent = connection === this.#links.current;
-    if (isCurrent && !this.#identity.isSettled) {
-      this.#adopt(at, status);
-      return;
-    }
-    if (isCurrent) {
-      const connected = [...this.#links.all].map(({ address }) => address);
-      this.#survey.begin(at, status, [...this.#book.addresses, ...connected]);
-    }
-    this.#survey.onStranger(connection.address, status);
     this.#ledger.note(connection.address, STRANGER);
     this.#distrust(at, connection, 'stranger');
-    if (!isCurrent) return;
+    if (connection !== this.#links.current) return;
     // Close the connection if it is idle. The address may lead to a different host next time, and
     // that host may belong to the client's cluster.
-    if (connection.state === 'ready' && connection.isIdle) this.#hangUp(at, connection, STRANGER);
-    else this.#links.leave(at, connection, probe, '');
-    for (const address of this.#survey.pending)
-      this.#outbox.identify(at, this.#links.to(at, address));
+    if (connection.state === 'ready' && connection.isIdle) {
+      const rejection = this.#identity.isOfOtherCluster(status) ? OTHER_CLUSTER : null;
+      this.#hangUp(at, connection, STRANGER, rejection);
+    } else this.#links.leave(at, connection, probe, '');
+  }
+
+  /**
+   * Handles a member whose leader has long lacked committed entries. The client goes on once some
+   * leader has them. That may be a rolled-back log that has grown, so the sessions end.
+   */
+  #onSuspect(at: number, connection: Connection): void {
+    this.#hangUp(at, connection, LACKS_ENTRIES);
+    this.#forgetLog();
+  }
+
+  #onRolledBack(): void {
+    this.#isRolledBack = true;
+    this.#sessions.retire();
+    // The calls fail first, while their units still show which of them were sent.
+    this.#failAll(ROLLED_BACK);
+    this.#links.dismissAll();
   }
 
   /**
@@ -438,15 +452,19 @@ export class Engine {
       );
   }
 
-  /** Switches to this member's cluster and log. Sessions and watches from the old log end. */
-  #adopt(at: number, status: MemberStatus): void {
+  /** Takes this member's cluster and log for the client's own (see `Identity.mayStartAfresh`). */
+  #startAfresh(at: number, status: MemberStatus): void {
     for (const connection of this.#links.all) {
       if (connection.state !== 'ready') continue;
       this.#distrust(at, connection, 'unknown');
       if (connection.state === 'ready') this.#outbox.identify(at, connection);
     }
-    this.#identity.adopt(status);
-    this.#survey.cancel();
+    this.#identity.startAfresh(status);
+    this.#forgetLog();
+  }
+
+  /** Ends the sessions and the live queries' watches, since both refer to indexes of the log. */
+  #forgetLog(): void {
     this.#sessions.retire();
     for (const call of [...this.#ledger.calls]) {
       const { ask, unit } = call;
@@ -473,7 +491,8 @@ export class Engine {
       }
       // A member that was left for having no leader has one again.
       if (isFromLeader && unit.kind === 'query') connection.unfitUntil = -Infinity;
-      if (isFromLeader) this.#survey.cancel();
+      if (isFromLeader && this.#identity.takeHistoryRequest())
+        this.#outbox.identify(at, connection);
       if (unit.kind === 'probe') this.#onStatus(at, connection, unit, reply.value);
       if (connection.standing === 'own') this.#identity.onCommitted(at, reply.index, isFromLeader);
       this.#onOk(at, unit, reply.index, reply.value);
@@ -481,10 +500,9 @@ export class Engine {
     }
     // The member was silent, and another one was asked since: only that answer counts.
     else if (!isLatest) return;
-    else if (unit.kind === 'probe' && connection.standing !== 'own') {
-      this.#survey.onRefusal();
+    else if (unit.kind === 'probe' && connection.standing !== 'own')
       this.#hangUp(at, connection, `it refused to give its status: ${frame.reason}`);
-    } else if (reply.type === 'Refused') this.#onRefused(at, connection, unit, reply, frame);
+    else if (reply.type === 'Refused') this.#onRefused(at, connection, unit, reply, frame);
     else {
       this.#links.leave(at, connection, unit, '');
       this.#inDoubt(at, unit, 'UNKNOWN_OUTCOME');
@@ -644,8 +662,15 @@ export class Engine {
     }
   }
 
-  /** Fails a call that has timed out. If a slow link has delayed the call, the error says so. */
+  /**
+   * Fails a call that has timed out. If only another cluster has answered, or a slow link has
+   * delayed the call, the error says so.
+   */
   #onTimeout(at: number, call: Call): void {
+    if (this.#reachesOnlyOtherCluster() && (call.unit?.address ?? null) === null) {
+      this.#giveUp(call, 'WRONG_CLUSTER', this.#ledger.withLastErrors(OTHER_CLUSTER.reason));
+      return;
+    }
     const connection = call.unit?.connection ?? this.#links.current;
     const unconfirmed = connection === null ? 0 : (this.#port.unconfirmed?.(connection.id) ?? 0);
     const slowness = connection?.meter.slowness(at, unconfirmed) ?? null;
@@ -654,6 +679,11 @@ export class Engine {
         ? ''
         : `No answer came in time, and the link to ${connection!.address} ${slowness}. Allow more time with the option \`timeout\`, or use smaller values.`;
     this.#giveUp(call, 'TIMEOUT', reason);
+  }
+
+  #reachesOnlyOtherCluster(): boolean {
+    if (!this.#identity.hasMetOtherCluster) return false;
+    return ![...this.#links.all].some(({ isTrusted, isSilent }) => isTrusted && !isSilent);
   }
 
   /** Fails a call now. Its requests in flight are left to end by themselves. */

@@ -5,7 +5,8 @@
  * Two clusters can have the same name. A session id is a log index, so in a different log (another
  * "history") the same id may belong to another client. The client therefore uses a new connection
  * only after the member's status shows two things: a known incarnation (the random id of a data
- * directory), and a log that reaches the highest index that the client has seen committed.
+ * directory) or history, and a log that reaches the highest index that the client has seen
+ * committed.
  */
 import type { MemberStatus } from '#wire';
 import { incarnationsOf } from '#wire';
@@ -13,10 +14,16 @@ import type { Connection, Standing } from './connection.ts';
 
 /**
  * A leader that lacks committed entries may have been rolled back, or may be deposed without
- * knowing it yet. The client gives it this many ms to step down before concluding that the entries
+ * knowing it yet. The client gives it this many ms to step down before suspecting that the entries
  * are lost.
  */
 const DEPOSED_MS = 5000;
+
+/**
+ * What a status shows about its member. `rolled back` is proved. `suspect` is a guess, which a
+ * deposed leader or a follower that is cut off can also cause.
+ */
+export type Finding = Exclude<Standing, 'unknown'> | 'suspect' | 'rolled back';
 
 /** The committed entries, up to `index`, that a member must have before it is fully trusted. */
 interface RequiredEntries {
@@ -35,6 +42,11 @@ interface RequiredEntries {
 export class Identity {
   /** The incarnations (ids of data directories) of present and former members. */
   readonly #incarnations = new Set<string>();
+  /** The ids of the histories that those members have reported. None below feature level 5. */
+  readonly #histories = new Set<string>();
+  #hasAskedForHistory = false;
+  /** Whether the client's cluster is the member of `seedraft dev`. */
+  #isDev = false;
   #required = new WeakMap<Connection, RequiredEntries>();
   /** The highest index that the client has seen committed, and when it first saw it. */
   #committed = 0;
@@ -57,7 +69,9 @@ export class Identity {
    */
   #disconnectedAt = Infinity;
   /** False while the client has met only members that wait to bootstrap or to join. */
-  isSettled = false;
+  #isSettled = false;
+  /** Whether another cluster has answered since the client last heard from its own. */
+  hasMetOtherCluster = false;
 
   get isKnown(): boolean {
     return this.#incarnations.size > 0;
@@ -92,21 +106,19 @@ export class Identity {
       required.mayHave = true;
     // A member sends an update when the leader or the membership changes. So if the leader is the
     // same as before, the membership has changed.
-    const hasChanged = leader === connection.leader || !this.isSettled;
+    const hasChanged = leader === connection.leader || !this.#isSettled;
     return this.isKnown && (hasChanged || connection.standing === 'behind');
   }
 
   /**
    * Classifies a member by its status. If the member belongs to the client's cluster, the client
-   * remembers the incarnations (ids of data directories) in that status.
+   * remembers the incarnations and the history in that status, which it requested at `askedAt`.
    */
-  judge(at: number, connection: Connection, status: MemberStatus): Standing | 'rolled back' {
-    const reported = incarnationsOf(status);
-    if (this.isKnown && !reported.some((one) => this.#incarnations.has(one))) return 'stranger';
+  judge(at: number, askedAt: number, connection: Connection, status: MemberStatus): Finding {
+    if (this.isKnown && !this.#recognises(status)) return 'stranger';
     this.#learn(status);
-    const startedAt = at - status.uptime;
     if (!connection.isTrusted) this.#disconnectedAt = Math.min(this.#disconnectedAt, this.#heardAt);
-    if (startedAt <= this.#disconnectedAt) this.#disconnectedAt = Infinity;
+    if (at - status.uptime <= this.#disconnectedAt) this.#disconnectedAt = Infinity;
     this.onHeard(at);
 
     const required = this.#required.get(connection);
@@ -128,20 +140,68 @@ export class Identity {
     if (isLeader && lacked === undefined && status.lastIndex < required.index)
       this.#lackedInTerm.set(term, required.index);
     // This leader started, and so was elected, after the entries were committed. Raft guarantees
-    // that it has them, unless the log was rolled back.
-    if (isLeader && startedAt > required.seenAt) return 'rolled back';
+    // that it has them, unless the log was rolled back. The uptime counts back from the request,
+    // since a delayed reply would make an old leader seem young.
+    if (isLeader && askedAt - status.uptime > required.seenAt) return 'rolled back';
     required.mayHave = !isLeader && leader !== 0;
     const isLacked = isLeader || (leader !== 0 && leaderCommitIndex < required.index);
     // A leader has since reported that it has the entries, so this member was only out of date.
     if (this.#confirmed.at >= required.lackedSince && this.#confirmed.index >= required.index)
       required.lackedSince = Infinity;
     required.lackedSince = isLacked ? Math.min(required.lackedSince, at) : Infinity;
-    return at - required.lackedSince >= DEPOSED_MS ? 'rolled back' : 'behind';
+    return at - required.lackedSince >= DEPOSED_MS ? 'suspect' : 'behind';
+  }
+
+  /**
+   * A known history identifies members that have replaced all known ones. A restored state has the
+   * history of its backup until it jumps, so the member must also have the client's entries. A
+   * parent history proves nothing, since a restore forks as a move can.
+   */
+  #recognises(status: MemberStatus): boolean {
+    if (incarnationsOf(status).some((one) => this.#incarnations.has(one))) return true;
+    return this.#hasKnownHistory(status) && status.commitIndex >= this.#committed;
+  }
+
+  #hasKnownHistory({ history }: MemberStatus): boolean {
+    return history !== undefined && this.#histories.has(history.id);
+  }
+
+  /**
+   * Whether a stranger's status shows another cluster. A member of the client's own cluster can be
+   * a stranger for a moment: while it joins or catches up, or before the first leader has recorded
+   * the incarnations.
+   */
+  isOfOtherCluster(status: MemberStatus): boolean {
+    const { members } = status.configuration;
+    return (
+      !this.#hasKnownHistory(status) &&
+      members.some(({ incarnation }) => incarnation === status.incarnation) &&
+      !members.some(({ role, incarnation }) => role === 'voter' && incarnation === '')
+    );
+  }
+
+  /**
+   * Whether the client may forget what it knows, and take this member's cluster for its own. It may
+   * if it has met no working cluster yet, or if `seedraft dev` has replaced its data directory.
+   */
+  mayStartAfresh(status: MemberStatus): boolean {
+    return !this.#isSettled || (this.#isDev && status.isDev === true);
+  }
+
+  /**
+   * Returns whether to request the status again, now that a leader has answered. It is true at most
+   * once, for a client that connected before its new cluster had a history.
+   */
+  takeHistoryRequest(): boolean {
+    if (this.#hasAskedForHistory || !this.isKnown) return false;
+    this.#hasAskedForHistory = true;
+    return this.#histories.size === 0;
   }
 
   /** Records when a frame arrived from a member of the client's cluster. */
   onHeard(at: number): void {
     this.#heardAt = at;
+    this.hasMetOtherCluster = false;
   }
 
   /**
@@ -156,8 +216,9 @@ export class Identity {
   }
 
   /** Forgets the old cluster and log, and treats this member's cluster as the client's own. */
-  adopt(status: MemberStatus): void {
+  startAfresh(status: MemberStatus): void {
     this.#incarnations.clear();
+    this.#histories.clear();
     this.#required = new WeakMap();
     this.#committed = 0;
     this.#lackedInTerm.clear();
@@ -168,12 +229,14 @@ export class Identity {
 
   #learn(status: MemberStatus): void {
     for (const incarnation of incarnationsOf(status)) this.#incarnations.add(incarnation);
-    this.isSettled ||= hasBegun(status);
+    if (status.history?.id) this.#histories.add(status.history.id);
+    this.#isDev = status.isDev === true;
+    this.#isSettled ||= hasBegun(status);
   }
 }
 
 /** Whether a member has taken part in a working cluster. */
-export function hasBegun({ lastIndex, leader }: MemberStatus): boolean {
+function hasBegun({ lastIndex, leader }: MemberStatus): boolean {
   return lastIndex > 0 || leader !== 0;
 }
 

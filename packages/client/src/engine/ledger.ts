@@ -100,9 +100,13 @@ export class Ledger {
       return `${ask.address} gave no answer in time; check that this member runs and is reachable, and whether its log says that it hangs; or allow more time.`;
     }
     const own = MESSAGES[code as keyof typeof MESSAGES] ?? `The member replied ${code}.`;
-    if (code !== 'TIMEOUT' || this.#lastErrors.size === 0) return own;
+    return code === 'TIMEOUT' ? this.withLastErrors(own) : own;
+  }
+
+  withLastErrors(message: string): string {
+    if (this.#lastErrors.size === 0) return message;
     const errors = [...this.#lastErrors].map(([address, error]) => `${address}: ${error}`);
-    return `${own} Last errors: ${errors.join('; ')}`;
+    return `${message} Last errors: ${errors.join('; ')}`;
   }
 
   /**

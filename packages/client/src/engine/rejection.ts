@@ -8,6 +8,18 @@ export interface Rejection {
   readonly reason: string;
 }
 
+export const OTHER_CLUSTER: Rejection = {
+  code: 'WRONG_CLUSTER',
+  reason:
+    "Another cluster answers in place of this client's own. If members were started on other data directories by mistake, start them on their own again. To use the other cluster, connect again.",
+};
+
+export const ROLLED_BACK: Rejection = {
+  code: 'WRONG_CLUSTER',
+  reason:
+    'The cluster has lost entries that this client saw committed, so its data directories were rolled back. To use the older data, connect again.',
+};
+
 /**
  * Returns the rejection that a goodbye stands for, or null if the member may accept the client
  * later.

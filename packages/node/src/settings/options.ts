@@ -228,7 +228,10 @@ export interface NodeOptions {
   readonly scheduledBackups?: NodeBackups | undefined;
   /** @internal `serve` sets this when the machine is a definition. */
   readonly codeTracer?: CodeTracer;
-  /** @internal `dev` sets this, so that callers and visitors get the text of errors too. */
+  /**
+   * @internal `dev` sets this, so that callers and visitors get the text of errors too, and clients
+   * follow the member to other data.
+   */
   readonly isDev?: boolean;
   /** @internal Evaluates the modules of a definition anew, and returns a machine of those. */
   readonly reloadMachine?: (() => Promise<StateMachine>) | undefined;

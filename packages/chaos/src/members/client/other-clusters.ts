@@ -21,6 +21,7 @@ const CLIENTS = 5;
  */
 const TIMEOUT = 20_000;
 const CASE_TIMEOUT = 30_000;
+const LOCK_TTL = 12_000;
 /** Clients with this long backoff reconnect only after other clients have opened new sessions. */
 const LATE = { backoff: { initial: 4000, max: 4000 } };
 
@@ -65,7 +66,7 @@ async function followersOf(client: Client): Promise<string[]> {
   return MEMBERS.filter((_, at) => at + 1 !== leader);
 }
 
-/** Each client writes a key of its own. An outcome is `stored`, `unknown` or an error's code. */
+/** Each client writes a key of its own. An outcome is `stored` or an error's code. */
 const writeEach = (clients: readonly Client[], prefix: string): Promise<string[]> =>
   Promise.all(
     clients.map((client, at) =>
@@ -74,24 +75,25 @@ const writeEach = (clients: readonly Client[], prefix: string): Promise<string[]
         .put(`${prefix}-${at}`, at)
         .then(
           ({ status }) => status,
-          ({ code, outcome }: SeedraftError) =>
-            code === 'SESSION_EXPIRED' && outcome === 'unknown' ? outcome : code,
+          ({ code }: SeedraftError) => code,
         ),
     ),
   );
 
-async function assertStored(
+/** Checks that each write has the expected outcome, and that only `stored` has left a key. */
+async function assertOutcomes(
   hosts: readonly string[],
   prefix: string,
   outcomes: readonly string[],
-  mayBeUnknown = false,
+  expected: 'stored' | 'WRONG_CLUSTER',
 ): Promise<void> {
   const kv = (await clientOf(hosts)).kv();
   for (const [at, outcome] of outcomes.entries()) {
-    if (outcome === 'unknown' && mayBeUnknown) continue;
-    if (outcome !== 'stored') throw new Error(`a write failed with ${outcome}`);
-    if ((await kv.get(`${prefix}-${at}`)) === null)
+    const isPresent = (await kv.get(`${prefix}-${at}`)) !== null;
+    if (outcome === 'stored' && !isPresent)
       throw new Error('a write was acknowledged, but its key is absent');
+    if (isPresent && expected !== 'stored') throw new Error('a client has written to other data');
+    if (outcome !== expected) throw new Error(`a write failed with ${outcome}`);
   }
 }
 
@@ -117,7 +119,7 @@ async function meetStranger(): Promise<void> {
   await outcomes;
   const { items } = await theirs!.kv().scan('later');
   if (items.length > 0) throw new Error(`${items.length} of ${CLIENTS} clients wrote there`);
-  await assertStored(leader, 'later', await outcomes);
+  await assertOutcomes(leader, 'later', await outcomes, 'stored');
 }
 
 /** All disks are lost, and the cluster is created again. */
@@ -126,16 +128,18 @@ async function createAgain(): Promise<void> {
   await start(clusterOn(hosts));
   const clients = await writersOf(hosts, 1);
   const holder = await clientOf(hosts);
-  const lock = await holder.lock('held', { ttl: 9000 });
+  const lock = await holder.lock('held', { ttl: LOCK_TTL });
   const watch = holder.kv().watch('watched');
   await watch.next();
 
   await stop(hosts);
   await start(clusterOn(hosts));
   await writersOf(hosts, 2);
-  await assertStored(hosts, 'later', await writeEach(clients, 'later'));
-  if ((await watch.next()).value?.type !== 'reset') throw new Error('a watch yields no reset');
-  await within(TIMEOUT, () => {
+  await assertOutcomes(hosts, 'later', await writeEach(clients, 'later'), 'WRONG_CLUSTER');
+  const end = await watch.next().catch(({ code }: SeedraftError) => code);
+  if (end !== 'WRONG_CLUSTER') throw new Error('a watch does not fail with WRONG_CLUSTER');
+  // The next renewal ends the lock, well before its ttl.
+  await within(LOCK_TTL / 2, () => {
     if (!lock.signal.aborted) throw new Error('a lock of the lost cluster is still held');
   });
 }
@@ -153,7 +157,7 @@ async function startWithCopy(hosts: readonly string[]): Promise<SpareCluster> {
 
 /**
  * Rolls the disks back while clients are idle. By the time that they write again, the new log is
- * longer than the old one.
+ * longer than the old one, so they cannot notice the rollback.
  */
 async function rollBackWhileIdle(): Promise<void> {
   const hosts = pick([MEMBERS, [pick(MEMBERS)]]);
@@ -163,7 +167,7 @@ async function rollBackWhileIdle(): Promise<void> {
   await wait(100);
   await start(copy);
   await writersOf(hosts, 2);
-  await assertStored(hosts, 'later', await writeEach(clients, 'later'));
+  await assertOutcomes(hosts, 'later', await writeEach(clients, 'later'), 'stored');
 }
 
 /**
@@ -182,8 +186,8 @@ async function rollBackUnderWrites(): Promise<void> {
   await start(copy);
   await writersOf(MEMBERS, 2);
 
-  await assertStored(MEMBERS, 'open', await open, true);
-  await assertStored(MEMBERS, 'later', await writeEach(clients, 'later'));
+  await assertOutcomes(MEMBERS, 'open', await open, 'WRONG_CLUSTER');
+  await assertOutcomes(MEMBERS, 'later', await writeEach(clients, 'later'), 'WRONG_CLUSTER');
 }
 
 /**
@@ -192,9 +196,9 @@ async function rollBackUnderWrites(): Promise<void> {
  */
 const CASES = [
   ['another cluster has taken the address of a member', 'strayed', meetStranger],
-  ['the cluster was created again', 'foreignSession', createAgain],
+  ['the cluster was created again', 'strayed', createAgain],
   ['the volumes were rolled back under idle clients', 'foreignSession', rollBackWhileIdle],
-  ['the volumes were rolled back under open writes', 'foreignSession', rollBackUnderWrites],
+  ['the volumes were rolled back under open writes', 'strayed', rollBackUnderWrites],
 ] as const;
 
 export async function meetOtherClusters(): Promise<void> {
