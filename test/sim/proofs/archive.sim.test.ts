@@ -89,6 +89,10 @@ test.each([
   for (const note of seeds === SEEDS ? all : ['failure']) expect(seen).toContain(`archive:${note}`);
 });
 
+test('restores hold through faults: a calm store whose clock jumps', () => {
+  for (const seed of SEEDS) expect(play(undefined, CALM, seed)).toMatchObject({ verdict: 'pass' });
+});
+
 test.each([
   [
     'refuses only writes, reads or deletions',
