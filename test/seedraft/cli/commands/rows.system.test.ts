@@ -50,18 +50,19 @@ test('rows of the greatest depth come back as they were imported', async () => {
   await refuses('rows import empty deeper', /deeper:1: row.*more than 512 levels/);
 });
 
-test('a repeated key counts once, and whatever is not stored as written is named', async () => {
-  const { seedraft } = await terminalWithMember({ machine });
-  const changed = '{"key":"a","row":1234567890123456.78}\n{"key":"\\":","row":{"b":1,"b":2}}';
-  const { stdout, stderr } = await seedraft('rows import empty -', {
-    stdin: lines(300) + lines(3) + changed,
-  });
-  expect(stdout).toBe('302 rows of empty are set\n');
-  expect(stderr.trimEnd().split('\n')).toEqual([
-    expect.stringMatching(/^warning: standard input:301: the key 0 is repeated.*kind: 2\.$/),
-    expect.stringContaining(':304: 1234567890123456.78 is rounded to 1234567890123456.8.'),
-    expect.stringContaining(':305: a property is repeated'),
-  ]);
+test('a file of which anything would not be stored as written is refused whole', async () => {
+  const { text, write, refuses } = await terminalWithMember({ machine });
+  for (const [line, message] of [
+    [lines(1), /rows:301: An earlier line has the key 0 too/],
+    ['{"key":"a","row":1234567890123456.78}', /rows:301: .*digits.* as 1234567890123456\.8\./],
+    ['{"key":"a","row":{"b":1,"b":2}}', /rows:301: An object has a property twice/],
+  ]) {
+    write('rows', lines(300) + line);
+    await refuses('rows import empty rows', message);
+  }
+  expect(await text('rows export empty')).toBe('');
+  write('rows', `${lines(300)}{"key":"\\":","row":1234567890123456.8}`);
+  expect(await text('rows import empty rows')).toBe('301 rows of empty are set\n');
 });
 
 test('a batch has at most 250 rows and 256 KiB', async () => {
@@ -74,12 +75,12 @@ test('a batch has at most 250 rows and 256 KiB', async () => {
     // The first command only checks the table.
     return new Set(commands.mock.calls.map(([command]) => command)).size - 1;
   };
-  const sized = (length) => line(1, 'x'.repeat(length - line(1, '').trimEnd().length));
-  const half = sized(128 * 1024);
+  const half = (key, more = 0) =>
+    line(key, 'x'.repeat(128 * 1024 + more - line(key, '').trimEnd().length));
   expect(await batches(lines(250))).toBe(1);
   expect(await batches(lines(251))).toBe(2);
-  expect(await batches(half.repeat(4))).toBe(2);
-  expect(await batches(half + sized(128 * 1024 + 1))).toBe(2);
+  expect(await batches(half(1) + half(2) + half(3) + half(4))).toBe(2);
+  expect(await batches(half(1) + half(2, 1))).toBe(2);
 });
 
 test.each([

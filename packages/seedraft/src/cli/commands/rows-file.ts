@@ -1,10 +1,11 @@
 /** Reads the JSON lines that `rows import` takes. */
 import { parseJson } from '#api';
 import { contentOf, type KvValue } from '#kv';
-import { assertStorable, fromJson, isKey, type Key } from '#machine';
+import { assertStorable, encodeKey, fromJson, isKey, type Key } from '#machine';
 import { sanitizeLine } from '#support/escape';
 import { UsageError } from '#support/exit-codes';
 import { readLines } from '#support/read-lines';
+import { SeenTexts } from '#support/seen-texts';
 
 export interface FileRow {
   readonly line: number;
@@ -14,9 +15,6 @@ export interface FileRow {
   /** Whether the line is for the key-value store rather than a table, and if so its TTL in ms. */
   readonly isValue: boolean;
   readonly ttl: number | undefined;
-  /** The first number in it that has lost digits, as it was written. */
-  readonly rounded: string | undefined;
-  readonly repeatsProperty: boolean;
 }
 
 const FORM = 'Write each row on one line, as {"key": "ada", "row": {"balance": 5}}';
@@ -30,6 +28,7 @@ export async function* rowsIn(
   name: string,
   hasValues?: boolean,
 ): AsyncGenerator<FileRow, undefined> {
+  const keys = new SeenTexts();
   let isValue = hasValues;
   for await (const { number: line, text } of readLines(file, name)) {
     if (text.trim() === '') continue;
@@ -37,6 +36,11 @@ export async function* rowsIn(
     try {
       row = parseLine(text, line, isValue);
       isValue = row.isValue;
+      const [key] = row.entry;
+      if (!keys.add(encodeKey(key)))
+        throw new Error(
+          `An earlier line has the key ${JSON.stringify(key)} too. Remove one of them`,
+        );
     } catch (error) {
       throw new UsageError(
         `${name}:${line}: ${sanitizeLine((error as Error).message).replace(/\.?$/, '.')}`,
@@ -63,15 +67,18 @@ function parseLine(text: string, line: number, hasValues: boolean | undefined): 
   if (!isKey(key)) throw new Error('The key must be a string, a number, or a list of those');
   assertStorable(row, 'state', () => property);
   if (isValue) assertStoreAccepts(row);
-  const repeatsProperty = countProperties(text) > countProperties(JSON.stringify(json));
+  if (countProperties(text) > countProperties(JSON.stringify(json)))
+    throw new Error('An object has a property twice. Remove the one that is wrong');
+  if (parsed.rounded !== undefined)
+    throw new Error(
+      `The number ${parsed.rounded.slice(0, 40)} would lose digits. Write it as a string, or as ${Number(parsed.rounded)}`,
+    );
   return {
     line,
     length: text.length,
     entry: [key, row],
     isValue,
     ttl: json.ttl as number | undefined,
-    rounded: parsed.rounded,
-    repeatsProperty,
   };
 }
 

@@ -2,11 +2,10 @@
 import { statSync } from 'node:fs';
 import { type Client, SeedraftError } from '#client';
 import type { KvResult } from '#kv';
-import { encodeImport, encodeKey, RejectedError, resultOf, sendUntilRun } from '#machine';
+import { encodeImport, RejectedError, resultOf, sendUntilRun } from '#machine';
 import { didYouMean } from '#nearest';
 import { sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
-import { SeenTexts } from '#support/seen-texts';
 import type { CliCommand } from '../command.ts';
 import { note } from '../output.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';
@@ -66,10 +65,8 @@ class Import {
   readonly #client: Client;
   readonly #table: string;
   readonly #timeout: number;
-  /** The keys of the rows that are set. */
-  readonly #keys = new SeenTexts();
-  /** For each kind of warning: its first line, and the number of further ones. */
-  readonly #warnings = new Map<string, { line: number; message: string; more: number }>();
+  /** The number of rows that are set. */
+  #rows = 0;
   #lastLine = 0;
   #hasKeys = false;
 
@@ -81,16 +78,14 @@ class Import {
 
   async run(file: string, name: string): ReturnType<Parameters<typeof withClient>[1]> {
     await this.#assertTable();
-    const counts = (): object => ({ table: this.#table, rows: this.#keys.size });
+    const counts = (): object => ({ table: this.#table, rows: this.#rows });
     try {
-      await this.#setAll(rowsIn(file, name, this.#hasKeys)).finally(() =>
-        this.#printWarnings(name),
-      );
-      if (this.#hasKeys && this.#keys.size === 0)
+      await this.#setAll(rowsIn(file, name, this.#hasKeys));
+      if (this.#hasKeys && this.#rows === 0)
         throw new UsageError(`the key-value store has no tables, and ${name} has no keys.`);
       return { text: this.#areSet(` of ${sanitizeLine(this.#table)}`), json: counts() };
     } catch (error) {
-      if (this.#keys.size > 0)
+      if (this.#rows > 0)
         note(
           `${this.#areSet('')}, up to line ${this.#lastLine}; importing them again does no harm.`,
         );
@@ -105,32 +100,8 @@ class Import {
     }
   }
 
-  #noteSet({ line, entry: [key], rounded, repeatsProperty }: FileRow): void {
-    this.#lastLine = line;
-    const warn = (kind: string, message: string): void => {
-      const first = this.#warnings.get(kind);
-      if (first === undefined) this.#warnings.set(kind, { line, message, more: 0 });
-      else first.more += 1;
-    };
-    if (!this.#keys.add(encodeKey(key)))
-      warn('key', `the key ${JSON.stringify(key)} is repeated, and its last row is kept.`);
-    if (repeatsProperty) warn('property', 'a property is repeated, and its last value is kept.');
-    if (rounded !== undefined)
-      warn(
-        'number',
-        `${rounded.slice(0, 40)} is rounded to ${Number(rounded)}. To keep all digits, write it as a string.`,
-      );
-  }
-
-  #printWarnings(name: string): void {
-    for (const { line, message, more } of this.#warnings.values()) {
-      const others = more === 0 ? '' : ` Further lines of this kind: ${more}.`;
-      note(`warning: ${name}:${line}: ${sanitizeLine(message)}${others}`);
-    }
-  }
-
   #areSet(of: string): string {
-    return this.#keys.size === 1 ? `1 row${of} is set` : `${this.#keys.size} rows${of} are set`;
+    return this.#rows === 1 ? `1 row${of} is set` : `${this.#rows} rows${of} are set`;
   }
 
   async #assertTable(): Promise<void> {
@@ -178,7 +149,8 @@ class Import {
     if (batch.length === 0) return;
     const rejection = await this.#send(batch);
     if (rejection === null) {
-      for (const row of batch) this.#noteSet(row);
+      this.#rows += batch.length;
+      this.#lastLine = batch.at(-1)!.line;
       return;
     }
     const { code, details = 'the cluster is busy' } = rejection;
