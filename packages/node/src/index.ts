@@ -4,7 +4,7 @@
  * use `createNode` of `seedraft` instead.
  */
 
-export { GuardedClass, isUsersClass } from './driver/guarded-class.ts';
+export { GuardedClass } from './driver/guarded-class.ts';
 export type { NodeMetrics } from './health/status.ts';
 export { type Address, formatAddress, parseAddress } from './net/address.ts';
 export { connectionLimit } from './net/connection-limit.ts';

@@ -3,10 +3,10 @@
  * log and problems. A joining node needs these to request an id; the member is then built on them.
  */
 import type { Socket } from 'node:net';
-import { ownsDirectory, type StateMachine, streamsRestore } from '#replica';
+import { isUsersClass, ownsDirectory, type StateMachine, streamsRestore } from '#replica';
 import { encodeClient, encodeRefusal } from '#wire';
 import type { ReplicaDriver } from './driver/driver.ts';
-import { GuardedClass, isUsersClass } from './driver/guarded-class.ts';
+import { GuardedClass } from './driver/guarded-class.ts';
 import { watchHeadroom } from './driver/headroom.ts';
 import { StoreInbox } from './driver/store-inbox.ts';
 import { TableSupervisor } from './driver/supervisor.ts';
@@ -113,9 +113,7 @@ export class NodeEnvironment {
   /** Called once the data directory is locked. Throws if a class cannot open its directory. */
   async openMachine(): Promise<void> {
     const { machine, options } = this;
-    if (!(machine instanceof GuardedClass)) return;
-    machine.noteUse();
-    if (!ownsDirectory(machine)) return;
+    if (!(machine instanceof GuardedClass) || !ownsDirectory(machine)) return;
     this.#hasMachineFiles = true;
     machine.open(await resetMachineFiles(options.directory));
   }

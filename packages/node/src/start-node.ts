@@ -4,6 +4,7 @@
  */
 
 import { faultOfNode } from '#node-version';
+import { BREACHES, type StateMachine, unwrapped } from '#replica';
 import { validateNewMember } from './join/advertised-addresses.ts';
 import { findCluster, type Joining } from './join/join.ts';
 import { openMember } from './join/open-member.ts';
@@ -39,6 +40,9 @@ export async function startNode(options: NodeOptions): Promise<Starting> {
   }
 }
 
+/** A second member would apply its log on top of the state that such a machine has already. */
+const usedMachines = new WeakSet<StateMachine>();
+
 class StartingNode {
   readonly #environment: NodeEnvironment;
   node: Member | null = null;
@@ -69,6 +73,7 @@ class StartingNode {
     const environment = this.#environment;
     const { signal, state } = environment.options;
     if (typeof environment.machine?.apply !== 'function') return NOT_A_MACHINE;
+    if (usedMachines.has(unwrapped(environment.machine))) return MACHINE_WAS_USED;
     if (state === 'disk' && environment.machine.disk === undefined) return NOT_FOR_DISKS;
 
     if (environment.supervisor !== null && environment.options.skipEntries?.length)
@@ -91,6 +96,7 @@ class StartingNode {
     if (refusal !== null) return signal?.aborted ? INTERRUPTED : refusal;
     if (this.#failed !== null) return storeFailed(this.#failed);
 
+    usedMachines.add(unwrapped(environment.machine));
     const node = new Member(environment, opened);
     this.node = node;
     if (state === 'disk' || opened.recovered.rows === undefined) return null;
@@ -158,6 +164,12 @@ const INTERRUPTED: StorageRefusal = {
   outcome: 'refused',
   code: 'INTERRUPTED',
   sentence: 'Stopped by a signal during the start. It can be started again with the same command.',
+};
+
+const MACHINE_WAS_USED: StorageRefusal = {
+  outcome: 'refused',
+  code: 'INVALID_OPTIONS',
+  sentence: `${BREACHES.sameMachine}, as in machine: () => new Bank().`,
 };
 
 function cannotOpen(thrown: Error): StorageRefusal {

@@ -47,6 +47,7 @@ export {
   isGenerator,
   isIterator,
   isThenable,
+  isUsersClass,
   ownsDirectory,
   streamsRestore,
   unwrapped,

@@ -1,6 +1,6 @@
 /** A state machine that a tool runs, with the guards of a member and a temporary directory. */
-import { GuardedClass, isUsersClass } from '#node';
-import { ownsDirectory, type StateMachine } from '#replica';
+import { GuardedClass } from '#node';
+import { isUsersClass, ownsDirectory, type StateMachine } from '#replica';
 import { createTemporaryDirectory, removeTemporaryDirectory } from '#store';
 
 export class TemporaryMachine {

@@ -7,6 +7,7 @@ import path from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { KvMachine, put } from '#kv';
 import { GuardedClass } from '#node';
+import { HIGHEST_LEVEL } from '#replica';
 import { RowCompactor } from '../../../packages/store/src/level/row-compactor.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { NodeCluster, startMember, temporaryFolder } from '../../tools/members.ts';
@@ -69,7 +70,6 @@ describe('a member stops', () => {
 });
 
 describe('a member warns once, and goes on', () => {
-  const reused = { total: 0 };
   test.each([
     [
       'restore returned a promise',
@@ -87,15 +87,6 @@ describe('a member warns once, and goes on', () => {
         apply([, by]) {
           this.total += by;
           return new Map();
-        },
-      },
-    ],
-    [
-      'Return a copy',
-      {
-        apply([, by]) {
-          this.total += by;
-          return Object.assign(reused, { total: this.total });
         },
       },
     ],
@@ -128,7 +119,49 @@ describe('a member warns once, and goes on', () => {
   });
 });
 
+test('a member refuses an object that another member has used', async () => {
+  const counter = new Counter();
+  const data = await withSnapshot(() => counter);
+  await expect(start(() => counter, data)).rejects.toMatchObject({
+    code: 'INVALID_OPTIONS',
+    message: expect.stringContaining('the same machine twice'),
+  });
+  expect(await (await start(() => new Counter(), data)).node.query(null)).toBe(42);
+});
+
 describe('a member does not misread', () => {
+  test('results that are a part of the state', async () => {
+    const account = { history: [], bytes: Buffer.alloc(1) };
+    let notify = () => {};
+    const methods = {
+      apply(amount, { index }) {
+        account.history.push(amount);
+        account.bytes[0] = amount;
+        notify(index, account);
+        return account;
+      },
+      query: () => account,
+      watch(_, listener) {
+        notify = listener;
+        return () => {};
+      },
+    };
+    const { node } = await start(counterWith(methods));
+    await expect.poll(() => node.status().level).toBe(HIGHEST_LEVEL);
+    const changes = [];
+    node.watch(
+      null,
+      (_, change) => changes.push(change),
+      () => {},
+    );
+    const before = await node.query(null);
+    const session = { sessionId: 0, sequence: 0, firstIncomplete: 0 };
+    const { value } = await node.request({ type: 'Batch', ...session, commands: [1, 2] });
+    const first = { history: [1], bytes: Buffer.of(1) };
+    expect([before.history, value[0], value[1].history]).toEqual([[], first, [1, 2]]);
+    expect(changes[0]).toEqual(first);
+  });
+
   test('a restore that returns its object, which has a method `next`', async () => {
     const methods = {
       next() {

@@ -1,10 +1,10 @@
 /**
  * A user's class as a member or a tool runs it. A breach of the rules after which the state could
  * be wrong is a MachineError. Any other that is cheap to see gets one warning, since the class may
- * have worked like that for years. Nothing is frozen or copied.
+ * have worked like that for years. Nothing is frozen.
  */
 import { inspect, types } from 'node:util';
-import { hash64, tryEncode } from '#codec';
+import { tryEncode } from '#codec';
 import {
   type ApplyContext,
   BREACHES,
@@ -23,16 +23,8 @@ import {
 
 type Optional = Required<StateMachine>;
 
-/** A check encodes a result, so only this many are checked, for each method and kind of check. */
+/** A check encodes a result, so only this many are checked, for each method. */
 const CHECKED_RESULTS = 100;
-
-const used = new WeakSet<StateMachine>();
-
-/** Whether this is neither the key-value store nor a definition, which check themselves. */
-export function isUsersClass(machine: StateMachine): boolean {
-  const isBuiltIn = machine?.isKeyValueStore || machine?.definedMachine || machine?.evaluation;
-  return typeof machine?.apply === 'function' && !isBuiltIn;
-}
 
 export class GuardedClass implements StateMachine {
   readonly [WRAPPED]: StateMachine;
@@ -45,7 +37,7 @@ export class GuardedClass implements StateMachine {
   readonly #machine: StateMachine;
   readonly #log: (sentence: string) => void;
   readonly #warned = new Set<string>();
-  readonly #results = { apply: new ResultCheck('apply'), query: new ResultCheck('query') };
+  readonly #checkedResults = { apply: 0, query: 0 };
   /** The status of a member is also read while the class must not be asked. */
   #phase: 'closed' | 'restoring' | 'open';
   #size = 0;
@@ -78,12 +70,6 @@ export class GuardedClass implements StateMachine {
     } catch (thrown) {
       this.#warn(`ownDirectory.close threw ${String(thrown)}`);
     }
-  }
-
-  /** Called when a member begins to apply its log to this object. */
-  noteUse(): void {
-    if (used.has(this.#machine)) this.#warn(BREACHES.sameMachine);
-    used.add(this.#machine);
   }
 
   apply(command: unknown, context: ApplyContext): unknown {
@@ -160,9 +146,11 @@ export class GuardedClass implements StateMachine {
   #checked(method: 'apply' | 'query', result: unknown): unknown {
     // The replica stops at a promise, whose rejection must not end the whole process.
     if (isThenable(result)) ignore(result);
-    else {
-      const breach = this.#results[method].check(result);
-      if (breach !== null) this.#warn(breach, `result of ${method}`);
+    else if (result !== undefined && this.#checkedResults[method] < CHECKED_RESULTS) {
+      this.#checkedResults[method] += 1;
+      const encoded = tryEncode(result);
+      const what = `what ${method} returned`;
+      if (!encoded.ok) this.#warn(BREACHES.unencodable(what, encoded.code, encoded.reason), what);
     }
     return result;
   }
@@ -213,34 +201,5 @@ function blame<T>(method: string, index: number, action: () => T, Kind = Machine
   } catch (thrown) {
     if (thrown instanceof MachineError || thrown instanceof MemberStopped) throw thrown;
     throw new Kind(index, `${method} threw ${String(thrown)}`, { cause: thrown });
-  }
-}
-
-/** Finds results that cannot be encoded, and an object that is changed and returned again. */
-class ResultCheck {
-  readonly #method: string;
-  #results = 0;
-  #repeats = 0;
-  #last: unknown;
-  #lastHash: number | null = null;
-
-  constructor(method: string) {
-    this.#method = method;
-  }
-
-  check(result: unknown): string | null {
-    if (result === undefined) return null;
-    const isRepeated = typeof result === 'object' && result !== null && result === this.#last;
-    const before = isRepeated ? this.#lastHash : null;
-    this.#last = result;
-    this.#lastHash = null;
-    if ((isRepeated ? this.#repeats++ : this.#results++) >= CHECKED_RESULTS) return null;
-
-    const encoded = tryEncode(result);
-    const what = `what ${this.#method} returned`;
-    if (!encoded.ok) return BREACHES.unencodable(what, encoded.code, encoded.reason);
-    this.#lastHash = hash64(encoded.bytes).lo;
-    const isChanged = before !== null && before !== this.#lastHash;
-    return isChanged ? `${what} was changed and returned again: ${BREACHES.changedResult}` : null;
   }
 }

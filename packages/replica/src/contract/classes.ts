@@ -8,6 +8,12 @@ export function unwrapped(machine: StateMachine): StateMachine {
   return (machine as { readonly [WRAPPED]?: StateMachine })[WRAPPED] ?? machine;
 }
 
+/** Whether this is neither the key-value store nor a definition, which check themselves. */
+export function isUsersClass(machine: StateMachine): boolean {
+  const isBuiltIn = machine?.isKeyValueStore || machine?.definedMachine || machine?.evaluation;
+  return typeof machine?.apply === 'function' && !isBuiltIn;
+}
+
 export function ownsDirectory(machine: StateMachine): boolean {
   return typeof unwrapped(machine).ownDirectory?.open === 'function';
 }

@@ -3,11 +3,12 @@
  * turns an exception or a promise into a MachineError.
  */
 import type { Index } from '#core';
-import { isThenable } from '../contract/classes.ts';
+import { isThenable, isUsersClass } from '../contract/classes.ts';
 import type { ApplyContext, Definition, StateMachine, Tracer } from '../contract/ports.ts';
 import { MachineError, MemberStopped } from '../contract/stopped.ts';
 import type { StateOnDisk } from '../rows/state-on-disk.ts';
 import type { ClusterTime } from '../sessions/cluster-time.ts';
+import { detached } from './detached.ts';
 
 /** The result of a command that waits for its rows. */
 export const WAITS = Symbol('waits for rows');
@@ -17,7 +18,13 @@ export class MachineCalls {
   runningOperation: unknown;
   /** Whether the latest query of a user's machine has read the time. */
   hasReadTime = false;
+  /**
+   * Whether the cluster has reached `ISOLATION_LEVEL`. Below it, the results of a class's commands
+   * are not copied, because sessions must remember the same results as on members of 0.9.0.
+   */
+  isIsolated = false;
   readonly #machine: StateMachine;
+  readonly #isUsersClass: boolean;
   readonly #definition: Definition | undefined;
   readonly #time: ClusterTime;
   readonly #disk: StateOnDisk | null;
@@ -30,6 +37,7 @@ export class MachineCalls {
     tracer: Tracer | undefined,
   ) {
     this.#machine = machine;
+    this.#isUsersClass = isUsersClass(machine);
     this.#definition = machine.definedMachine;
     this.#time = time;
     this.#disk = disk;
@@ -65,6 +73,7 @@ export class MachineCalls {
         this.#definition === undefined
           ? this.#machine.apply(command, context)
           : this.#definition.apply(command, context, validation);
+      if (this.#isUsersClass && this.isIsolated) result = detached(result);
       this.#disk?.rows.unload();
     } catch (thrown) {
       if (thrown instanceof MachineError || thrown instanceof MemberStopped) throw thrown;
@@ -98,7 +107,7 @@ export class MachineCalls {
     try {
       const value = this.#machine.query(query, this.#queryContext(index));
       if (isThenable(value)) throw new MachineError(0, PROMISE);
-      return value === undefined ? null : value;
+      return (this.#isUsersClass ? detached(value) : value) ?? null;
     } finally {
       this.end();
       this.#disk?.rows.unload();

@@ -146,13 +146,13 @@ export class ReplicatedState {
     this.streamsRestore = streamsRestore(machine);
     this.#openSnapshots =
       this.streamsRestore || ownsDirectory(machine) ? new OpenSnapshots() : null;
-    this.#setLevel(1);
     this.watches = new Watches(machine, this);
     this.#highestLevel = highestLevel;
     this.time = time;
     this.configuration = configuration;
     this.#tracer = tracer;
     this.calls = new MachineCalls(machine, time, disk, tracer);
+    this.#setLevel(1);
     this.#execution = new Execution(
       this.calls,
       machine.evaluation,
@@ -315,7 +315,8 @@ export class ReplicatedState {
   #setLevel(level: number): void {
     this.level = level;
     this.definition?.setLevel(level);
-    this.#machine.setKeyIsolation?.(level >= ISOLATION_LEVEL);
+    this.calls.isIsolated = level >= ISOLATION_LEVEL;
+    this.#machine.setKeyIsolation?.(this.calls.isIsolated);
   }
 
   /** See `MachineCalls.query`. */

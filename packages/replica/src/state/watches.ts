@@ -6,7 +6,9 @@
  * lost.
  */
 import type { Index } from '#core';
+import { isUsersClass } from '../contract/classes.ts';
 import type { StateMachine } from '../contract/ports.ts';
+import { detached } from './detached.ts';
 
 /** Both methods are called in the middle of the member's work, and must not throw. */
 export interface Watcher {
@@ -56,8 +58,9 @@ export class Watches {
     const index = Math.max(this.#progress.index, this.#progress.startedIndex);
     // A live query begins with its current result.
     const isLive = this.#machine.evaluation !== undefined;
+    const isOfClass = isUsersClass(this.#machine);
     const stop = this.#subscribe(query, (at, change) => {
-      if (at > index || isLive) watcher.onChange(at, change);
+      if (at > index || isLive) watcher.onChange(at, isOfClass ? detached(change) : change);
     });
     if (stop === null) return null;
 
