@@ -70,7 +70,7 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
   'drill-in-a-joint-configuration': {
     file: 'sim/src/raft/operators.ts',
     find: 'if (world.faultEpoch !== faultEpoch) return;',
-    replace: "if (world.faultEpoch !== faultEpoch) throw violated('S23.level', msg`reached`);",
+    replace: '',
   },
   'drill-replaces-the-only-member': {
     file: 'sim/src/raft/drill/drill.ts',
