@@ -59,6 +59,20 @@ test('a follower gives the golden replies for plain values', async () => {
   ]);
 });
 
+test('EXPIRE with a condition and a time in the past deletes the key at once', async () => {
+  const script = `
+    local outcomes = ''
+    for _, expiry in ipairs({{}, {'EX', 100}}) do
+      for _, condition in ipairs({{'NX'}, {'XX'}, {'GT'}, {'LT'}, {'XX', 'LT'}}) do
+        redis.call('SET', KEYS[1], 'v', unpack(expiry))
+        local changed = redis.call('EXPIRE', KEYS[1], -1, unpack(condition))
+        outcomes = outcomes .. changed .. redis.call('EXISTS', KEYS[1]) .. ' '
+      end
+    end
+    return {ok = outcomes}`;
+  await expectAll([[['EVAL', script, '1', 'past'], '+10 01 01 10 01 01 10 01 10 10 \r\n']]);
+});
+
 test('TTLs count down without writes, and keys expire', async () => {
   await expectAll([
     [['SET', 'short', 'v', 'EX', '100'], OK],

@@ -122,21 +122,28 @@ function expireCommand(unit: ExpiryUnit, name: string, summary: string): RedisCo
     const when = conditionOf(args);
     const left = timeLeft(args[2], unit, name);
 
-    if (when === 'set and earlier') {
-      return readModifyWrite(session, key, (execute) => {
-        const found = expectResult(execute(describe(namespace, key)), 'described', 'missing');
-        if (found.status === 'missing' || found.expires === null) return 0;
-        const done = execute(expire(namespace, key, Math.max(1, left), 'earlier'));
-        return expectResult(done, 'lives', 'conflict').status === 'lives' ? 1 : 0;
-      });
-    }
-
     if (left <= 0 && when === undefined) {
       return write([remove(namespace, key)], ([result]) =>
         expectResult(result, 'deleted', 'missing').status === 'deleted' ? 1 : 0,
       );
     }
-    return write([expire(namespace, key, Math.max(1, left), when)], ([result]) =>
+    if (left <= 0 || when === 'set and earlier') {
+      return readModifyWrite(session, key, (execute) => {
+        const found = expectResult(execute(describe(namespace, key)), 'described', 'missing');
+        if (found.status === 'missing') return 0;
+        const hasExpiry = found.expires !== null;
+        if ((when === 'set' || when === 'set and earlier') && !hasExpiry) return 0;
+        if (left > 0) {
+          const done = execute(expire(namespace, key, left, 'earlier'));
+          return expectResult(done, 'lives', 'conflict').status === 'lives' ? 1 : 0;
+        }
+        // A time in the past is earlier than every expiry.
+        if (when === 'later' || (when === 'unset' && hasExpiry)) return 0;
+        expectResult(execute(remove(namespace, key)), 'deleted');
+        return 1;
+      });
+    }
+    return write([expire(namespace, key, left, when)], ([result]) =>
       expectResult(result, 'lives', 'missing', 'conflict').status === 'lives' ? 1 : 0,
     );
   });
