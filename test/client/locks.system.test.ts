@@ -37,6 +37,12 @@ test('a lock is no longer held once the wall clock shows that the host has slept
   await lock.release();
 });
 
+test('a timeout that is no number is refused, and takes no lock', async () => {
+  const one = await client();
+  await expect(one.lock('timed', { timeout: '1m' as never })).rejects.toThrow('give milliseconds');
+  await (await one.lock('timed', { timeout: 0 })).release();
+});
+
 test('a lock goes from one holder to the next, with a greater token', async () => {
   const [a, b] = [await client(), await client()];
   const first = await a.lock('job');

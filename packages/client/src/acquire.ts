@@ -196,8 +196,7 @@ class Waiter {
 function timeoutOf({ timeout }: LockOptions, otherwise: number): number {
   const milliseconds = Number(timeout ?? otherwise);
   if (!Number.isNaN(milliseconds)) return milliseconds;
-  process.emitWarning(`timeout: give milliseconds, not ${timeout}; waiting for ${otherwise} ms`);
-  return otherwise;
+  throw new TypeError(`timeout: give milliseconds, such as 60000, not ${timeout}`);
 }
 
 async function within(ms: number, work: Promise<void>): Promise<void> {
