@@ -53,6 +53,7 @@ const INPUTS = [
     Persisted: { seq: 0 },
     Applied: { index: 0 },
     PeerDown: { id: 2 },
+    Fitness: { isFit: false },
     Arriving: { from: 2, rate: 20 },
     TransferLeadership: { target: 0 },
     ChangeMembership: {

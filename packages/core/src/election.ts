@@ -28,9 +28,9 @@ import type { RaftState } from './state.ts';
 import { configurationInForce, isQuorumGranted, isVoterInForce } from './tracker.ts';
 
 /**
- * A member that recently stepped down because its links were overloaded waits this many election
- * timeouts, so that others can win first. Then it campaigns anyway, because it may be the only
- * member that can win.
+ * A member whose state is unfit, or that recently stepped down because its links were overloaded,
+ * waits this many election timeouts, so that others can win first. Then it campaigns anyway,
+ * because it may be the only member that can win.
  */
 const DEFERRED_TIMEOUTS = 2;
 
@@ -43,7 +43,7 @@ export function onElectionTimeout(raft: RaftState): void {
     resetElectionTimer(raft);
     return;
   }
-  const defers = isBackingOff(raft) && raft.leaderlessTimeouts <= DEFERRED_TIMEOUTS;
+  const defers = letsOthersLead(raft) && raft.leaderlessTimeouts <= DEFERRED_TIMEOUTS;
   if (defers || !mayCampaign(raft)) {
     becomeFollower(raft, raft.currentTerm, 0, 'the leader fell silent');
     resetElectionTimer(raft);
@@ -51,6 +51,10 @@ export function onElectionTimeout(raft: RaftState): void {
   }
   const isLeaderDown = raft.leader !== 0 && raft.lastLeaderContact === -Infinity;
   startElection(raft, isLeaderDown ? 'the leader seems down' : 'the election timeout elapsed');
+}
+
+function letsOthersLead(raft: RaftState): boolean {
+  return isBackingOff(raft) || (!raft.isStateFit && voterIds(raft).some((id) => id !== raft.id));
 }
 
 /**
@@ -87,18 +91,18 @@ export function handlePeerDown(raft: RaftState, id: MemberId): void {
 }
 
 /**
- * Whether this member may start an election by itself: not as a learner, and not while it is unfit
- * to lead.
+ * Whether this member may start an election by itself: not as a learner, and not while its log
+ * or its disk keeps it from leading.
  */
 export function mayCampaign(raft: RaftState): boolean {
-  return raft.electable && isFit(raft);
+  return raft.electable && canLead(raft);
 }
 
 /**
- * Whether this member is fit to lead: no acknowledged entries are missing, and its disk is neither
+ * Whether this member can lead: no acknowledged entries are missing, and its disk is neither
  * full nor slow.
  */
-function isFit(raft: RaftState): boolean {
+function canLead(raft: RaftState): boolean {
   return raft.repairUntil === 0 && !isDiskSlow(raft) && !raft.diskFull;
 }
 
@@ -112,7 +116,7 @@ function isInTheWay(
   raft: RaftState,
   { lastLogIndex, lastLogTerm }: RequestVote | PreVote,
 ): boolean {
-  if (raft.electable || raft.role !== 'follower' || !isFit(raft)) return false;
+  if (raft.electable || raft.role !== 'follower' || !canLead(raft)) return false;
   if (memberOf(configurationInForce(raft), raft.id) === undefined) return false;
   return !isBoundToALeader(raft) && !isUpToDate(raft, lastLogIndex, lastLogTerm);
 }

@@ -11,7 +11,7 @@ import { broadcastBeat } from './replication.ts';
 import { becomeFollower } from './role.ts';
 import type { RaftState } from './state.ts';
 import { quorumOf } from './tracker.ts';
-import { onLastingOverload } from './transfer.ts';
+import { offerWhileUnfit, onLastingOverload } from './transfer.ts';
 
 /**
  * F2 RS.L.1: heartbeats during idle periods prevent election timeouts. First checks whether this
@@ -28,7 +28,8 @@ export function onHeartbeatTimeout(raft: RaftState): void {
   beginRound(raft);
   broadcastBeat(raft, 'heartbeat');
   confirmRounds(raft);
-  considerPreferredLeader(raft);
+  if (raft.isStateFit) considerPreferredLeader(raft);
+  else offerWhileUnfit(raft);
 }
 
 function hasLostQuorum(raft: RaftState): boolean {

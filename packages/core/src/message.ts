@@ -327,6 +327,14 @@ export interface PeerDown extends Local {
   readonly type: 'PeerDown';
   readonly id: MemberId;
 }
+/**
+ * Whether the state machine can serve; it can until the driver says otherwise. A member whose state
+ * is unfit, because it is wrong or is being restored, leads only while no fit voter can.
+ */
+export interface Fitness extends Local {
+  readonly type: 'Fitness';
+  readonly isFit: boolean;
+}
 /** The persist effect numbered `seq`, and every one before it, is durable. */
 export interface Persisted extends Local {
   readonly type: 'Persisted';
@@ -415,6 +423,7 @@ export type Message =
   | TransferLeadership
   | Campaign
   | PeerDown
+  | Fitness
   | Persisted
   | PersistFailed
   | Applied

@@ -3,11 +3,11 @@
  * that fails may cost an election, so attempts that do not last become rare.
  */
 import type { MemberId } from './configuration.ts';
-import type { Index, Term } from './message.ts';
+import type { Index, Term, TimeoutNowReply } from './message.ts';
 import type { Progress } from './progress.ts';
 import type { RaftState } from './state.ts';
 import { configurationIndexInForce } from './tracker.ts';
-import { beginTransfer, checkTarget, priorityOf } from './transfer.ts';
+import { beginTransfer, checkTarget, priorityOf, UNFIT } from './transfer.ts';
 
 /**
  * The latest handover to a preferred member, by this member or another. It outlasts the term, since
@@ -63,6 +63,20 @@ export function noteHandover(raft: RaftState, to: MemberId, term: Term): void {
   if (priorityOf(raft, to) <= priorityOf(raft, raft.id)) return;
   const isKnown = raft.offers.some((offer) => offer.to === to && offer.term === term);
   if (!isKnown) noteOffer(raft, to, term, true);
+}
+
+/**
+ * Takes back the doubling of the wait for a member that has declined because its state is unfit.
+ * That has cost no election, and the lead should return soon after a long restore.
+ */
+export function noteRefusal(raft: RaftState, { from, reason }: TimeoutNowReply): void {
+  if (reason !== UNFIT || raft.transfer?.target !== from) return;
+  const shortest = FIRST_WAIT * raft.config.electionTimeoutMax;
+  raft.offers = raft.offers.map((offer) => {
+    if (offer.to !== from || offer.isLearned) return offer;
+    const length = Math.max(shortest, offer.length >> 1);
+    return { ...offer, length, until: offer.until - offer.length + length };
+  });
 }
 
 /**

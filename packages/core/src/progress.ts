@@ -75,10 +75,7 @@ export class Progress {
   sentAt: number = -Infinity;
   /** The measured speed of the link to this follower, from its first Receipt on. */
   link: MeasuredLink | null = null;
-  /**
-   * True if this follower has a higher priority than the leader, but declined a leadership transfer
-   * because it was not ready.
-   */
+  /** True if this follower has declined to take over in this term. */
   hasDeclined = false;
 
   /** Catch-up rounds of a learner (dissertation 4.2.1). */

@@ -31,7 +31,7 @@ import type {
 import { type Limits, type RaftOptions, validateConfig } from './options.ts';
 import { beginStep, reply, takeEffects } from './outbox.ts';
 import { digestState, forkState, plainState, restoreState } from './plain.ts';
-import { noteHandover } from './preference.ts';
+import { noteHandover, noteRefusal } from './preference.ts';
 import * as proposal from './proposal.ts';
 import * as read from './read.ts';
 import { handleArriving, handleReceipt } from './receipts.ts';
@@ -242,6 +242,9 @@ function dispatch(raft: RaftState, message: Message): void {
     case 'PeerDown':
       election.handlePeerDown(raft, message.id);
       break;
+    case 'Fitness':
+      raft.isStateFit = message.isFit;
+      break;
     case 'Arriving':
       handleArriving(raft, message);
       break;
@@ -354,6 +357,7 @@ function receiveCurrent(raft: RaftState, rpc: PeerMessage): void {
       transfer.handleTimeoutNow(raft, rpc);
       break;
     case 'TimeoutNowReply':
+      noteRefusal(raft, rpc);
       transfer.handleTimeoutNowReply(raft, rpc);
       break;
     case 'ReadIndex':

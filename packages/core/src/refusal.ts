@@ -18,7 +18,8 @@ const MESSAGES = {
   NOT_VOTER: 'The member is not a voter; promote it first.',
   LEASE_DISABLED: 'Lease reads are not enabled; set leaseReads, or read with ReadIndex.',
   LEASE_EXPIRED: 'The lease ran out; read with ReadIndex.',
-  LAGGING: 'The member is silent or too far behind; wait until it has caught up.',
+  LAGGING:
+    'The member is silent or too far behind, or its state cannot serve; wait until it has caught up, and see `npx seedraft status`.',
   TRANSFER_TIMEOUT: 'The target did not take over in time; check it, and try again.',
   TOO_MANY_HOPS: 'The request was passed on too often; send it to the leader directly.',
   ENTRY_TOO_LARGE: 'The command is larger than maxEntryBytes; split it or raise the limit.',

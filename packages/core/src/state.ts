@@ -116,6 +116,8 @@ export interface Transfer {
   readonly deadline: number;
   /** The time at which TimeoutNow was last sent, or -Infinity. */
   readonly sentAt: number;
+  /** The voters that have declined, if any voter may take over. Null if only `target` may. */
+  readonly declined: readonly MemberId[] | null;
 }
 
 /** The slot of this member itself in a voter list; other slots are positions in `peers`. */
@@ -140,6 +142,8 @@ export class RaftState {
   now: number;
   /** Figure 2, volatile state. */
   lastApplied: Index = 0;
+  /** See `Fitness`. */
+  isStateFit = true;
 
   // ---- role.ts: the term, the role, and the election timer
   /** Figure 2, persistent state. */
@@ -266,6 +270,8 @@ export class RaftState {
   leaseSurrendered = false;
   /** The reaction to a slow disk is not repeated before this time. */
   diskCheckAt: number = -Infinity;
+  /** A leader whose state is unfit does not offer the lead again before this time. */
+  unfitOfferAt: number = -Infinity;
 
   // ---- preference.ts: voters with a higher priority
   /** When the leader next looks for a preferred voter. */

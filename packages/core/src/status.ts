@@ -111,6 +111,8 @@ function whyNotLeader(raft: RaftState): string {
   if (raft.repairUntil > 0) return `Entries it once held are missing up to ${raft.repairUntil}.`;
   if (raft.diskFull) return 'Its disk is full.';
   if (isDiskSlow(raft)) return 'Its disk has kept a write for longer than an election timeout.';
+  if (raft.role === 'follower' && !raft.isStateFit)
+    return 'Its state is unfit, so others go first.';
   if (raft.role === 'follower') return 'Its election timeout has not elapsed yet.';
   if (raft.role === 'candidate' && raft.durableTerm !== raft.currentTerm) {
     return 'Its own vote is not durable yet.';

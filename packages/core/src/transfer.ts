@@ -1,7 +1,7 @@
 /**
  * Leadership transfer (dissertation 3.10): lets the target catch up, then tells it to start an
  * election, or gives up in bounded time. Also how a leader that must step down (removed, stuck
- * disk, overloaded links) hands over.
+ * disk, overloaded links, unfit state) hands over.
  *
  * Invariants:
  * - A transfer sends TimeoutNow only to a target that has the whole log.
@@ -19,6 +19,9 @@ import { becomeFollower } from './role.ts';
 import type { RaftState } from './state.ts';
 import { configurationInForce, findProgress, isQuorumGranted, isResponsive } from './tracker.ts';
 
+/** The refusal of a member whose state is unfit. Members of 0.9.0 know no closer code. */
+export const UNFIT: RefusalCode = 'LAGGING';
+
 export function handleTransferLeadership(raft: RaftState, order: TransferLeadership): void {
   if (raft.role !== 'leader') {
     rejectTransfer(raft, order.id, raft.leader === 0 ? 'NO_LEADER' : 'NOT_LEADER');
@@ -34,7 +37,7 @@ export function handleTransferLeadership(raft: RaftState, order: TransferLeaders
   // until the timeout.
   if (raft.transfer !== null) failTransfer(raft, 'TRANSFERRING');
   if (target === raft.id) confirmTransfer(raft, order.id, target);
-  else beginTransfer(raft, order.id, target);
+  else beginTransfer(raft, order.id, target, order.target === 0);
 }
 
 /** A transfer blocks all writes, so it only begins if the target can take over soon. */
@@ -46,9 +49,16 @@ export function checkTarget(raft: RaftState, target: MemberId): RefusalCode | nu
   return isResponsive(raft, progress) && progress.state !== 'snapshot' ? null : 'LAGGING';
 }
 
-export function beginTransfer(raft: RaftState, id: number | null, target: MemberId): void {
+/** With `isForAnyVoter`, the next voter is asked if the target declines. */
+export function beginTransfer(
+  raft: RaftState,
+  id: number | null,
+  target: MemberId,
+  isForAnyVoter = false,
+): void {
   const deadline = raft.now + raft.config.transferTimeout;
-  raft.transfer = { id, term: raft.currentTerm, target, deadline, sentAt: -Infinity };
+  const declined = isForAnyVoter ? [] : null;
+  raft.transfer = { id, term: raft.currentTerm, target, deadline, sentAt: -Infinity, declined };
 }
 
 /**
@@ -127,6 +137,7 @@ function refusalOfTimeoutNow(raft: RaftState, rpc: TimeoutNow): RefusalCode | nu
   if (!raft.electable) return 'NOT_VOTER';
   if (raft.leader !== 0 && raft.leader !== rpc.from) return 'NOT_LEADER';
   if (raft.repairUntil > 0 || isDiskSlow(raft)) return 'NOT_READY';
+  if (!raft.isStateFit) return UNFIT;
   const isPreferred = priorityOf(raft, raft.id) > priorityOf(raft, rpc.from);
   if (isPreferred && isBackingOff(raft)) return 'NOT_READY';
   return raft.diskFull ? 'NO_SPACE' : null;
@@ -144,10 +155,33 @@ export function refuseTimeoutNow(raft: RaftState, rpc: TimeoutNow, reason: Refus
 
 export function handleTimeoutNowReply(raft: RaftState, rpc: TimeoutNowReply): void {
   if (raft.role !== 'leader' || raft.transfer?.target !== rpc.from) return;
-  const isPreferred = priorityOf(raft, rpc.from) > priorityOf(raft, raft.id);
+  const { transfer } = raft;
   const progress = findProgress(raft, rpc.from);
-  if (isPreferred && rpc.reason === 'NOT_READY' && progress !== null) progress.hasDeclined = true;
-  if (raft.transfer.sentAt > -Infinity) failTransfer(raft, rpc.reason);
+  if (progress !== null) progress.hasDeclined = true;
+  if (transfer.sentAt === -Infinity) return;
+
+  const declined = transfer.declined && [...transfer.declined, rpc.from];
+  const next = declined && bestReadySuccessor(raft, declined);
+  if (next) raft.transfer = { ...transfer, target: next.id, sentAt: -Infinity, declined };
+  else {
+    // Refusals are prompt and cost little, and a voter may become fit at any moment.
+    raft.unfitOfferAt = raft.now + raft.config.electionTimeoutMin;
+    failTransfer(raft, rpc.reason);
+  }
+}
+
+/**
+ * Runs at each heartbeat of a leader whose state is unfit. It stays leader until a voter takes over,
+ * since all may be unfit. A transfer holds back changes of members, so one that times out is
+ * followed by a pause.
+ */
+export function offerWhileUnfit(raft: RaftState): void {
+  if (raft.transfer !== null || raft.now < raft.unfitOfferAt) return;
+  const successor = bestReadySuccessor(raft, []);
+  if (successor === null) return;
+  const { transferTimeout, electionTimeoutMax } = raft.config;
+  raft.unfitOfferAt = raft.now + transferTimeout + 2 * electionTimeoutMax;
+  beginTransfer(raft, null, successor.id, true);
 }
 
 // --- hand-over
@@ -167,11 +201,18 @@ export function priorityOf(raft: RaftState, id: MemberId): number {
  * minutes. If there are none, it considers the rest. The highest matchIndex wins. Ties go to the
  * higher priority, then to the lowest id.
  */
-function bestSuccessor(raft: RaftState): Progress | null {
-  const willing = raft.peers.filter(
+function bestSuccessor(raft: RaftState, peers: readonly Progress[] = raft.peers): Progress | null {
+  const willing = peers.filter(
     ({ hasDeclined, matchIndex }) => !hasDeclined && matchIndex >= raft.commitIndex,
   );
-  return bestAmong(raft, willing) ?? bestAmong(raft, raft.peers);
+  return bestAmong(raft, willing) ?? bestAmong(raft, peers);
+}
+
+/** The best of the voters for which a transfer may begin, apart from those that have `declined`. */
+function bestReadySuccessor(raft: RaftState, declined: readonly MemberId[]): Progress | null {
+  const isReady = ({ id }: Progress): boolean =>
+    !declined.includes(id) && checkTarget(raft, id) === null;
+  return bestSuccessor(raft, raft.peers.filter(isReady));
 }
 
 function bestAmong(raft: RaftState, peers: readonly Progress[]): Progress | null {
@@ -216,7 +257,7 @@ export function onSlowDisk(raft: RaftState): void {
     return;
   }
   const successor = raft.transfer === null ? bestSuccessor(raft) : null;
-  if (successor?.matchIndex === raft.log.lastIndex) beginTransfer(raft, null, successor.id);
+  if (successor?.matchIndex === raft.log.lastIndex) beginTransfer(raft, null, successor.id, true);
 }
 
 /**

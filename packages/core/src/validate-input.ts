@@ -52,6 +52,9 @@ export function validateInput(message: Message): void {
     case 'PeerDown':
       expectNumber(message.id, 'The id of PeerDown');
       break;
+    case 'Fitness':
+      expectFlag(message.isFit, 'The isFit of Fitness');
+      break;
     case 'Arriving':
       expectNumber(message.from, 'The from of Arriving');
       expectNumber(message.rate, 'The rate of Arriving');

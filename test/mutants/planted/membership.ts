@@ -103,7 +103,7 @@ export const membership: readonly Mutant[] = [
     id: 'IN-THE-WAY',
     title: 'a learner that must refuse a needed vote never campaigns',
     file: 'packages/core/src/election.ts',
-    find: "  if (raft.electable || raft.role !== 'follower' || !isFit(raft)) return false;",
+    find: "  if (raft.electable || raft.role !== 'follower' || !canLead(raft)) return false;",
     replace: '  if (raft.now >= 0) return false;',
     expectedRule: 'L1',
     scenarios: ['regressions/learner-in-the-way'],
