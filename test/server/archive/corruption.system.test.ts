@@ -52,7 +52,12 @@ test('a replay goes around a backup with a wrong digest, and a member schedules 
   expect(await restore('ignored', '--ignore-digests')).toMatchObject({ code: 0, isRight: true });
 
   for (const key of backups().slice(0, -1)) store.objects.delete(key);
-  expect(await restore('as-it-is')).toEqual({ code: 0, stderr: warns, isRight: false });
+  expect(await restore('unasked')).toMatchObject({ code: 64, stderr: warns });
+  expect(await restore('as-it-is', '--ignore-digests')).toEqual({
+    code: 0,
+    stderr: warns,
+    isRight: false,
+  });
 
   const database = await openDatabase(locationOf(file('n1'), newestIn(file('n1'))), 'existing');
   const { rows } = await database.read('m', 'n', 100);

@@ -56,7 +56,7 @@ export interface BackupFlags extends ConnectFlags, S3Flags {
 
 const STDOUT = '-';
 const WRONG_DIGEST_REMEDY =
-  'Use an earlier backup, or take one from a member that does not report STATE_CORRUPT, with --at. `restore` accepts this one with a warning';
+  'Use an earlier backup, or take one from a member that does not report STATE_CORRUPT, with --at. `restore` takes this one only with --ignore-digests';
 
 export function addBackup(program: CliCommand): void {
   program

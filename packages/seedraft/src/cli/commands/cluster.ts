@@ -37,7 +37,11 @@ import { note, out } from '../output.ts';
 import { describeJump } from '../shared/jump-flag.ts';
 import { type HeldBackup, holdBackup, refuseS3Flags } from '../shared/local-backup.ts';
 import { givenMachine, type MachineFlag } from '../shared/machine-flag.ts';
-import { type ArchiveFlags, addMomentOptions } from '../shared/open-archive.ts';
+import {
+  type ArchiveFlags,
+  addIgnoreDigestsOption,
+  addMomentOptions,
+} from '../shared/open-archive.ts';
 import { addEndpointOption, addLatestOption } from '../shared/s3-flags.ts';
 import { addPauseOption, describePausedIn, type PauseFlag } from '../shared/switches.ts';
 
@@ -102,6 +106,7 @@ export function addCluster(program: CliCommand): void {
     .use(addLatestOption)
     .use(addPauseOption)
     .use(addMomentOptions)
+    .use(addIgnoreDigestsOption)
     .option(
       '--state <where>',
       'where members keep their state: memory, or disk if it is larger than memory',
@@ -135,7 +140,10 @@ async function up(flags: UpFlags): Promise<number> {
   const unfit = unfitApi(protocols, machine !== null);
   if (unfit !== null) throw new UsageError(`--api: ${unfit}.`);
 
-  const held = flags.restore === undefined ? null : await holdBackup(flags.restore, flags);
+  const held =
+    flags.restore === undefined
+      ? null
+      : await holdBackup(flags.restore, { ...flags, isForRestore: true });
   try {
     if (held !== null) assertOpens(held.backup, machine);
     const paused = held && { ...held, backup: withPaused(held.backup, machine, flags.pause) };

@@ -23,7 +23,11 @@ import { addJumpOption, describeJump, type JumpFlag, parseJump } from '../shared
 import { type HeldBackup, holdBackup } from '../shared/local-backup.ts';
 import { givenMachine, type MachineFlag, machineWords } from '../shared/machine-flag.ts';
 import { metricsPortOf } from '../shared/metrics-port.ts';
-import { type ArchiveFlags, addMomentOptions } from '../shared/open-archive.ts';
+import {
+  type ArchiveFlags,
+  addIgnoreDigestsOption,
+  addMomentOptions,
+} from '../shared/open-archive.ts';
 import { addEndpointOption, addLatestOption } from '../shared/s3-flags.ts';
 import { addPauseOption, describePausedIn, type PauseFlag } from '../shared/switches.ts';
 
@@ -50,10 +54,7 @@ export function addRestore(program: CliCommand): void {
     .use(addEndpointOption)
     .use(addLatestOption)
     .use(addMomentOptions)
-    .option(
-      '--ignore-digests',
-      'replay the archive although members with corrupt rows recorded its digests',
-    )
+    .use(addIgnoreDigestsOption)
     .option('--data <dir>', 'the directory to create; must be empty', 'seedraft-data')
     .requiredOption(
       '--members <id=peer/client>',
@@ -101,7 +102,7 @@ async function restore(file: string, flags: RestoreFlags): Promise<number> {
   const machine = await givenMachine(flags);
   const occupied = refuseOccupied(flags.data);
   if (occupied) throw new UsageError(`${occupied.code}: ${occupied.sentence}.`);
-  const held = await holdBackup(file, flags);
+  const held = await holdBackup(file, { ...flags, isForRestore: true });
   try {
     if (machine !== null) assertOpens(held.backup, machine);
     const paused = withPaused(held.backup, machine, flags.pause);

@@ -41,14 +41,25 @@ function usableBackup(file: string): BackupFile {
   );
 }
 
-/** Returns the backup in a form that members load, and warns if its digest is wrong. */
-function withWarning(given: BackupFile, name: string): BackupFile {
+/** Returns the backup in a form that members load. See `onWrongDigest`. */
+function withCheckedDigest(given: BackupFile, name: string, flags: DigestFlags): BackupFile {
   const { verdict, backup } = checkDigest(given);
-  if (verdict === 'wrong') warnOfDigest(name);
+  if (verdict === 'wrong') onWrongDigest(name, flags);
   return backup;
 }
 
-function warnOfDigest(name: string): void {
+interface DigestFlags extends Pick<ArchiveFlags, 'ignoreDigests'> {
+  /** Whether members are to serve the state. */
+  readonly isForRestore?: boolean;
+}
+
+/** Anybody may look into a corrupt backup, but members serve one only at the operator's word. */
+function onWrongDigest(name: string, { isForRestore, ignoreDigests }: DigestFlags): void {
+  if (isForRestore && !ignoreDigests) {
+    throw new UsageError(
+      `BACKUP_DAMAGED: ${describeWrongDigest(name)}. Use an earlier backup, or add --ignore-digests to restore this one as it is.`,
+    );
+  }
   note(`warning: ${describeWrongDigest(name)}. It is used as it is.`);
 }
 
@@ -60,7 +71,7 @@ export interface HeldBackup {
   release(): void;
 }
 
-type Flags = ArchiveFlags & MachineFlag;
+type Flags = ArchiveFlags & MachineFlag & DigestFlags;
 
 /** Makes a private directory. It holds a whole state, so it is also removed at an interruption. */
 export function temporaryFolder(): { readonly folder: string; release(): void } {
@@ -93,7 +104,7 @@ export async function holdBackup(
 ): Promise<HeldBackup> {
   if (!isS3(source)) {
     refuseS3Flags(flags, 'an s3:// prefix');
-    return { backup: withWarning(usableBackup(source), source), release: () => {} };
+    return { backup: withCheckedDigest(usableBackup(source), source, flags), release: () => {} };
   }
   if (flags.to !== undefined && flags.latest) throw new UsageError('give either --to or --latest.');
   const location = await openLocation(source, flags);
@@ -144,7 +155,9 @@ async function fromS3(
       `this backup is used alone, although the archive goes on to entry ${history.listed.lastIndex}. To include it, add --latest or --to`,
     );
   try {
-    return { backup: withWarning(await download(backups, key, folder), backups.url(key)) };
+    return {
+      backup: withCheckedDigest(await download(backups, key, folder), backups.url(key), flags),
+    };
   } catch (error) {
     const earlier = history?.backups.findLast((one) => one.key !== key);
     if (!earlier || !isFlaw(error) || !(error instanceof S3Failure)) throw error;
@@ -197,7 +210,7 @@ export async function prepareReplay(
   history: StoredHistory,
   from: number,
   to: number,
-  flags: MachineFlag & Pick<ArchiveFlags, 'ignoreDigests'>,
+  flags: MachineFlag & DigestFlags,
   folder: string,
 ): Promise<ReplayJob> {
   const { backup: base, chain } = history.catalog.plan(to, from);
@@ -224,7 +237,7 @@ export async function prepareReplay(
     // The log has the right values, so a replay from an earlier backup gives the right state.
     if (hasPlan(history, base.index - 1, to))
       throw new S3Failure('BACKUP_DAMAGED', describeWrongDigest(backups.url(key)));
-    warnOfDigest(backups.url(key));
+    onWrongDigest(backups.url(key), flags);
     segments = withoutDigests(segments);
     return backup;
   });

@@ -26,6 +26,13 @@ export function addHistoryOption(command: CliCommand): CliCommand {
   return command.option('--history <id>', 'which history, if the prefix has several');
 }
 
+export function addIgnoreDigestsOption(command: CliCommand): CliCommand {
+  return command.option(
+    '--ignore-digests',
+    'restore a backup or replay an archive as it is, although members with corrupt rows wrote it',
+  );
+}
+
 export function addMomentOptions(command: CliCommand): CliCommand {
   return command
     .option(
