@@ -307,7 +307,7 @@ describe('the comparison of states', () => {
     },
   );
 
-  test('only reports a difference without a majority, also in an idle cluster, until it ends', () => {
+  test('reports a difference without a majority, also in an idle cluster, until it ends', () => {
     const { cluster, machines, deaths } = clusterOf({ all: wallet() }, { members: 2 });
     cluster.run(2000);
     machines[2].state.total = 1;

@@ -68,6 +68,22 @@ test('a snapshot of rows includes the entries that were applied during an earlie
   ]);
 });
 
+test('a restarted member declines the lead until it has applied its backlog', () => {
+  const { cluster } = withDeletedKey();
+  const transfer = () => cluster.call(1, { type: 'TransferLeadership', target: 2 });
+  cluster.crash(2);
+  // Each of these waits for a read of rows.
+  for (const key of KEYS) cluster.write(['deletePrefix', 'n', key]);
+  cluster.engines[2].delay = 20;
+  cluster.start(2);
+  const [leader, { raft }] = [cluster.replica(1), cluster.replica(2)];
+  cluster.until(() => raft.deliveredIndex === leader.appliedIndex);
+  expect(raft.lastApplied).toBeLessThan(raft.deliveredIndex);
+  expect(transfer().code).toBe('LAGGING');
+  cluster.until(() => raft.lastApplied === raft.deliveredIndex);
+  expect(transfer().value).toBe(2);
+});
+
 describe('a deleted key that is back', () => {
   test.each([[[2]], [[1]], [[2, 3]], [[1, 2]]])('on members %j is removed again', (wrong) => {
     const { cluster, entry } = withDeletedKey();
@@ -87,6 +103,7 @@ describe('a deleted key that is back', () => {
   test('on all members stays until the rows of one are accepted', () => {
     const { cluster, entry } = withDeletedKey();
     for (const id of [1, 2, 3]) cluster.bringBack(id, entry);
+    expect(cluster.write(['put', 'n', 'later', 1]).type).toBe('Ok');
     cluster.verify(cluster.leader());
     cluster.wait(60_000);
     const term = cluster.replica(1).raft.currentTerm;
@@ -96,10 +113,11 @@ describe('a deleted key that is back', () => {
       [1, 2, 3],
       [0, 0, 0],
     ]);
-    expect(cluster.write(['put', 'n', 'later', 1]).type).toBe('Ok');
+    expect(cluster.write(['put', 'n', 'later', 2]).code).toBe('NOT_READY');
+    expect(values(cluster, 'gone')).toEqual(Array(3).fill('NOT_READY'));
     expect(cluster.backUp(2).capture.isCorrupt).toBe(true);
 
-    cluster.enter(cluster.follower(), (replica, at) => replica.acceptRows(at));
+    cluster.enter(cluster.follower(), (replica, at) => replica.acceptState(at));
     untilRepaired(cluster, 3);
     expect(values(cluster, 'gone')).toEqual(Array(3).fill('old gone'));
     expect(values(cluster, 'later')).toEqual([1, 1, 1]);
@@ -114,11 +132,51 @@ describe('a deleted key that is back', () => {
     cluster.wait(30_000);
     expect([cluster.corrupt, clears(cluster)]).toEqual([[1], [0]]);
 
-    cluster.enter(1, (replica, at) => replica.acceptRows(at));
+    cluster.enter(1, (replica, at) => replica.acceptState(at));
     untilRepaired(cluster, 1);
     expect(cluster.write(['count', 'n']).value.count).toBe(31);
     cluster.verify(1);
     expect(cluster.reports).toEqual([1]);
+  });
+
+  test('on both members of two is served by neither, also after restarts, until one is accepted', () => {
+    const { cluster, entry } = withDeletedKey({ members: 2 });
+    for (const id of [1, 2]) cluster.bringBack(id, entry);
+    cluster.verify(1);
+    cluster.until(() => cluster.corrupt.length === 2);
+    for (const id of [1, 2]) {
+      cluster.crash(id);
+      cluster.start(id);
+      expect(cluster.value(id, 'gone')).toBe('NOT_READY');
+    }
+    cluster.wait(5000);
+    expect(values(cluster, 'gone')).toEqual(['NOT_READY', 'NOT_READY']);
+
+    cluster.enter(cluster.leader(), (replica, at) => replica.acceptState(at));
+    untilRepaired(cluster, 2);
+    expect(values(cluster, 'gone')).toEqual(['old gone', 'old gone']);
+    expect(cluster.engines.flatMap(({ verdicts }) => verdicts)).toEqual([]);
+  });
+
+  test('is served again after a restart whose check passes', () => {
+    const { cluster, entry } = withDeletedKey({ members: 1 });
+    cluster.bringBack(1, entry);
+    cluster.verify(1);
+    cluster.crash(1);
+    cluster.engines[1].rows.delete(entry[0][0]);
+    cluster.start(1);
+    expect(cluster.corrupt).toEqual([1]);
+    cluster.until(() => cluster.corrupt.length === 0);
+    expect(values(cluster, 'key7')).toEqual(['old key7']);
+  });
+
+  test('keeps its member from succeeding a leader that hands over to anybody', () => {
+    const { cluster, entry } = withDeletedKey();
+    cluster.bringBack(2, entry);
+    cluster.passes = ({ type }) => type !== 'FetchSnapshot';
+    cluster.verify(2);
+    cluster.settle();
+    expect(cluster.call(1, { type: 'TransferLeadership', target: 0 }).value).toBe(3);
   });
 
   test('and written again spoils the digests of a majority, which must not stop the sound member', () => {
@@ -161,7 +219,7 @@ describe('a deleted key that is back', () => {
     expect(values(cluster, 'gone')).toEqual([undefined, undefined]);
   });
 
-  test('is kept, and its member serves again, if the source dies during the transfer', () => {
+  test('is kept, but not served, if the source dies during the transfer', () => {
     const { cluster, entry } = withDeletedKey({ members: 2 });
     cluster.bringBack(2, entry);
     cluster.passes = ({ type, offset }) => type !== 'FetchSnapshot' || offset < 512;
@@ -171,7 +229,7 @@ describe('a deleted key that is back', () => {
     cluster.crash(1);
 
     cluster.until(() => !cluster.replica(2).corruption.isSuspended);
-    expect([cluster.value(2, 'key7'), clears(cluster)]).toEqual(['old key7', [0, 0]]);
+    expect([cluster.value(2, 'key7'), clears(cluster)]).toEqual(['NOT_READY', [0, 0]]);
     cluster.passes = () => true;
     cluster.start(1);
     untilRepaired(cluster, 1);
@@ -248,10 +306,11 @@ describe('a deleted key that is back', () => {
   test('is accepted on a disk whose writes take longer than a heartbeat', () => {
     const { cluster, entry } = withDeletedKey({ members: 1 });
     cluster.bringBack(1, entry);
-    cluster.verify(1);
+    cluster.leader();
     cluster.engines[1].delay = 50;
-    cluster.write(['put', 'n', 'later', 1]);
-    cluster.enter(1, (replica, at) => replica.acceptRows(at));
+    expect(cluster.write(['put', 'n', 'later', 1]).type).toBe('Ok');
+    cluster.enter(1, (replica, at) => replica.rowsMisread(at));
+    cluster.enter(1, (replica, at) => replica.acceptState(at));
     untilRepaired(cluster, 1);
     expect(clears(cluster)).toEqual([1]);
   });
@@ -516,6 +575,34 @@ describe('tables', () => {
     expect([rowsOf(cluster.backUp(1)), clears(cluster)]).toEqual([sound, [0]]);
   });
 
+  test('a leader with corrupt rows runs no timer and no query, until they are accepted', () => {
+    let runs = 0;
+    const timed = defineMachine({
+      state: () => ({ runs: 0, dueAt: 0, notes: table() }),
+      commands: { stop: (state) => Object.assign(state, { dueAt: undefined }).runs },
+      queries: { runs: (state) => state.runs },
+      timers: {
+        beat: {
+          at: (state) => state.dueAt,
+          run(state, { time }) {
+            state.dueAt = time + 100;
+            state.runs += 1;
+            runs += 1;
+          },
+        },
+      },
+    });
+    const cluster = new RowsCluster({ members: 1, machine: timed });
+    cluster.until(() => runs > 0);
+    cluster.enter(1, (replica, at) => replica.rowsMisread(at));
+    const before = runs;
+    cluster.wait(3000);
+    expect([runs, cluster.query(1, 'runs')]).toEqual([before, 'NOT_READY']);
+    cluster.enter(1, (replica, at) => replica.acceptState(at));
+    cluster.until(() => runs > before);
+    expect(cluster.query(1, 'runs')).toBeGreaterThan(0);
+  });
+
   test('an expired session that is back does not stop the member', () => {
     const { cluster } = withOldPages(1);
     cluster.call(1, { type: 'OpenSession', timeout: 500 });
@@ -562,7 +649,7 @@ describe('tables', () => {
     expect(cluster.replica(1).corruption).toEqual({ isSuspended: true, source: 0 });
     expect(cluster.backUp(1).capture.isCorrupt).toBe(true);
 
-    cluster.enter(1, (replica, at) => replica.acceptRows(at));
+    cluster.enter(1, (replica, at) => replica.acceptState(at));
     untilRepaired(cluster, 0);
     write({ from: 0, to: 1, text: 'c' });
     expect([0, 250, 299].map((key) => cluster.query(1, 'read', key))).toEqual(['c', 'a', 'a']);

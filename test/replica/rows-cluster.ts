@@ -20,6 +20,8 @@ class MapEngine {
   delay = 0.5;
   isFull = false;
   writes = 0;
+  /** What the member has found out about these rows. */
+  verdicts = [];
   #lastView = 0;
   later = (_) => {};
 
@@ -79,6 +81,10 @@ export class RowsCluster extends TestCluster {
       raft: { forwardProposals: true, snapshotChunkBytes: 512, ...options.raft },
       own: (id, given) => ({
         comparesStates: true,
+        verdicts: {
+          kept: engines[id].verdicts,
+          keep: (verdicts) => Boolean(Object.assign(engines[id], { verdicts })),
+        },
         wallClock: () => START + Math.floor(self.cluster?.now ?? 0),
         transport: {
           ...given.transport,
@@ -130,10 +136,11 @@ export class RowsCluster extends TestCluster {
     return this.call(id, { type: 'Command', ...NO_SESSION, command });
   }
 
-  /** Returns a member's own value of a key. */
+  /** Returns a member's own value of a key, or the code of its refusal. */
   value(id, key) {
     const query = ['get', 'n', key];
-    return this.call(id, { type: 'Query', mode: 'stale', query }).value.item?.value;
+    const reply = this.call(id, { type: 'Query', mode: 'stale', query });
+    return reply.type === 'Ok' ? reply.value.item?.value : reply.code;
   }
 
   /** Returns the result of a definition's query at a member, or the code of its refusal. */

@@ -73,6 +73,7 @@ test("a client's watch ends with one reply, whatever ends it", () => {
   };
   const replica = {
     watches,
+    whyWrong: null,
     lag: { admitWatch: () => true },
     appliedIndex: 0,
     raft: { leader: 1 },

@@ -23,6 +23,7 @@ import { stateCapacity } from './settings/memory-limits.ts';
 import type { LeasePromise } from './storage/lease-promise.ts';
 import { ReplayFile } from './storage/replay-file.ts';
 import type { OpenedStorage } from './storage/storage.ts';
+import { VerdictFiles } from './storage/verdict-files.ts';
 
 /** What the parts need from their member. None of the functions is called during construction. */
 export interface WiringContext {
@@ -225,6 +226,7 @@ function replicaOptions(
     seed,
     machine: servedMachine(environment, environment.options.codeTracer?.around),
     comparesStates: true,
+    verdicts: new VerdictFiles(options.directory, identity),
     wallClock: () => Date.now(),
     skipEntries: options.skipEntries ?? [],
     archive:

@@ -33,7 +33,7 @@ export class Applier {
     this.#snapshots = components.snapshots;
     this.#clients = components.clients;
     this.#backlog = new Backlog(components.member);
-    if (components.repair) components.repair.onResumed = (): void => this.#resume();
+    components.replacement.onResumed = (): void => this.#resume();
   }
 
   /** Applies newly committed entries, or leaves them in the backlog. */
@@ -65,11 +65,13 @@ export class Applier {
 
   /** Called when a snapshot has replaced the state. */
   onRestored(): void {
-    this.#components.repair?.end();
+    const wasReplacing = this.#member.state.awaitsRepair;
+    this.#components.replacement.end();
     this.#clients.onRestored();
     this.#components.comparison.onRestored();
     this.onStateChanged();
     if (this.#isReady()) this.#apply(this.#backlog);
+    if (wasReplacing) this.#snapshots.restored();
   }
 
   onEntriesRead(from: Index, entries: readonly Entry[]): void {

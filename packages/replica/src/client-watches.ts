@@ -42,8 +42,9 @@ export class ClientWatches {
       this.#refuse(requestId, 'OVERLOADED');
       return;
     }
-    if (!this.#replica.lag.admitWatch()) {
-      this.#end(requestId, { ...this.#refusal('NOT_READY'), reason: BEHIND });
+    const reason = this.#replica.whyWrong ?? (this.#replica.lag.admitWatch() ? null : BEHIND);
+    if (reason !== null) {
+      this.#end(requestId, { ...this.#refusal('NOT_READY'), reason });
       return;
     }
 

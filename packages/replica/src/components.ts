@@ -14,12 +14,15 @@ import type {
   Store,
   Tracer,
   Transport,
+  VerdictStore,
 } from './contract/ports.ts';
 import { Tables } from './evaluation/tables.ts';
 import { hasCheckableRows } from './guards/comparable.ts';
+import { Replacement } from './guards/replacement.ts';
 import { ReplayCheck } from './guards/replay-check.ts';
 import { RowRepair } from './guards/row-repair.ts';
 import { StateComparison } from './guards/state-comparison.ts';
+import { Verdicts } from './guards/verdicts.ts';
 import { Lag } from './lag.ts';
 import { Member } from './member.ts';
 import { Bootstrap } from './membership/bootstrap.ts';
@@ -75,6 +78,8 @@ export interface ReplicaOptions extends ClientLimits {
   readonly wallClock?: () => number;
   /** @internal Members compare the digests of their states. Default: false. */
   readonly comparesStates?: boolean;
+  /** @internal Without it, a restart forgets that the state is wrong. */
+  readonly verdicts?: VerdictStore;
   /** @internal The ids of entries whose commands are not run. */
   readonly skipEntries?: readonly string[];
   /** @internal Archives the log. This needs `wallClock`, and raises the feature level to 5. */
@@ -96,6 +101,8 @@ export interface Components {
   readonly comparison: StateComparison;
   /** Present if keys or tables are on disk. */
   readonly repair: RowRepair | null;
+  readonly replacement: Replacement;
+  readonly verdicts: Verdicts;
   readonly archiver: Archiver | null;
   readonly lag: Lag;
 }
@@ -132,7 +139,8 @@ export function createComponents(options: ReplicaOptions): Components {
     replayLog === undefined || tables !== null ? null : new ReplayCheck(member, machine, replayLog);
   const isComparing = options.comparesStates === true;
   const { disk } = member.state;
-  const repair = disk?.isCheckable ? new RowRepair(member, snapshots, jump) : null;
+  const replacement = new Replacement(member, snapshots, jump);
+  const repair = disk?.isCheckable ? new RowRepair(member, snapshots, replacement) : null;
   const comparison = new StateComparison(
     member,
     machine,
@@ -141,6 +149,7 @@ export function createComponents(options: ReplicaOptions): Components {
     replay,
     isComparing,
     repair,
+    replacement,
   );
   if (disk !== null) {
     disk.onCorruption = (mayBeStray): void => {
@@ -164,6 +173,8 @@ export function createComponents(options: ReplicaOptions): Components {
     replay,
     comparison,
     repair,
+    replacement,
+    verdicts: new Verdicts(member, comparison.dispute, repair, options.verdicts),
     archiver,
     lag: new Lag(member, () => clients.onLag()),
   };

@@ -1,7 +1,7 @@
 /**
  * Lists the temporary states that a member can see by itself (contract/temporary-states.ts). It
  * leaves out those that may last, and those that another problem reports: a bootstrap, an
- * election, a full disk, stalled commits, corrupt rows and the archive.
+ * election, a full disk, stalled commits, a wrong state and the archive.
  */
 import { memberOf } from '#core';
 import type { Components } from './components.ts';
@@ -10,10 +10,10 @@ import { RETAIN_ELECTION_TIMEOUTS } from './snapshots/sender.ts';
 
 /** `slowTransferAt` is the last time that a part of a large message arrived. */
 export function* heldStates(components: Components, slowTransferAt: number): Generator<HeldState> {
-  const { member, snapshots, tasks, repair, lag, clients, tables } = components;
+  const { member, snapshots, tasks, lag, clients, tables } = components;
   const { id, raft, state } = member;
   const { disk } = state;
-  if (tasks.writes.dueAt < Infinity || disk?.isRefused || repair?.corruption) return;
+  if (tasks.writes.dueAt < Infinity || disk?.isRefused || state.isWrong) return;
 
   const bytes = snapshots.progress;
   if (snapshots.taker.isTaking)

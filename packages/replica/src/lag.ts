@@ -30,6 +30,8 @@ export class Lag {
   #waited = 0;
   #isOverdue = false;
   #checkedAt = 0;
+  /** What a leader had committed when this member first heard one. */
+  #firstCommitIndex: Index = 0;
   /**
    * The time that a large message takes to arrive does not count as lag. This holds for only one
    * message per awaited entry, or else a member on a slow link could fall behind without limit.
@@ -39,6 +41,13 @@ export class Lag {
   constructor(member: Member, onOverdue: () => void) {
     this.#onOverdue = onOverdue;
     this.#member = member;
+  }
+
+  /** Whether the member would need long for the stored entries that wait for its state machine. */
+  get hasBacklog(): boolean {
+    const { state, raft } = this.#member;
+    const isStarting = state.index < Math.min(this.#firstCommitIndex, this.leaderCommitIndex);
+    return state.index < raft.deliveredIndex && (this.#isBehind || isStarting);
   }
 
   /** Returns whether a client may begin a watch. If not, counts the refusal. */
@@ -75,6 +84,7 @@ export class Lag {
     // entries up to that index may no longer exist.
     const known = rpc.term === this.#leaderTerm ? this.leaderCommitIndex : 0;
     this.leaderCommitIndex = Math.max(known, index);
+    this.#firstCommitIndex ||= index;
     this.#leaderTerm = rpc.term;
   }
 

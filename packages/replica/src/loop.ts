@@ -19,6 +19,8 @@ export class Loop {
   readonly #member: Member;
   readonly #applier: Applier;
   #isBusy = false;
+  /** What the core was last told. */
+  #isFit = true;
   /** The error that ended the loop, which then stays busy for ever. */
   #fatalError: unknown = null;
 
@@ -64,7 +66,7 @@ export class Loop {
   }
 
   #handle(input: Input): void {
-    const { member, tables, lag } = this.#components;
+    const { member, tables, lag, verdicts } = this.#components;
     if (input.at > member.now) member.now = input.at;
     const isTaken =
       tables !== null &&
@@ -73,12 +75,14 @@ export class Loop {
     if (!isTaken) this.#dispatch(input);
     tables?.afterInput();
     lag.afterInput(input);
+    verdicts.afterInput();
   }
 
   #dispatch(input: Input): void {
     const { member, clients, snapshots, tasks } = this.#components;
     switch (input.type) {
       case 'Receive':
+        if (input.rpc.type === 'TimeoutNow') this.#reportFitness(input.at);
         this.#noteAnswer(input);
         this.#step(this.#markRefusal(restampForwarded(member, input)));
         break;
@@ -115,6 +119,20 @@ export class Loop {
     }
   }
 
+  /**
+   * Tells the core whether the state can serve. It needs that only for a tick and for an offer of
+   * the lead. A leader's backlog does not count, since its load would follow it to the next leader.
+   */
+  #reportFitness(at: number): void {
+    const { member, snapshots, jump, lag } = this.#components;
+    // A jump installs a snapshot of the state that the member has already.
+    const isRestoring = !snapshots.isReady && !jump.isPending;
+    const isFit = !member.state.isWrong && !isRestoring && (member.isLeader || !lag.hasBacklog);
+    if (isFit === this.#isFit) return;
+    this.#isFit = isFit;
+    this.#step({ type: 'Fitness', at, isFit });
+  }
+
   /** Tells those who wait for a follower how far it has got. */
   #noteAnswer({ rpc, at }: Receive): void {
     const { member, snapshots, tasks } = this.#components;
@@ -131,9 +149,10 @@ export class Loop {
   #markRefusal(input: Receive): Receive {
     const { rpc } = input;
     if (rpc.type !== 'ForwardProposal') return input;
-    const { jump, limits } = this.#components;
-    if (!jump.isPending && !limits.refuses(rpc)) return input;
-    const refusal = jump.isPending ? 'NOT_READY' : 'LOG_LIMIT';
+    const { member, jump, limits } = this.#components;
+    const isUnready = jump.isPending || member.state.isWrong;
+    if (!isUnready && !limits.refuses(rpc)) return input;
+    const refusal = isUnready ? 'NOT_READY' : 'LOG_LIMIT';
     return { type: 'Receive', at: input.at, rpc: Object.assign({}, rpc, { refusal } as const) };
   }
 
@@ -144,18 +163,19 @@ export class Loop {
   }
 
   #tick(input: Tick): void {
-    const { bootstrap, tasks, comparison, repair, tables, archiver } = this.#components;
+    const { bootstrap, tasks, comparison, replacement, tables, archiver } = this.#components;
     this.#components.clients.queries.runDue(input.at);
     if (bootstrap.isUnderWay) {
       if (bootstrap.dueAt <= input.at) bootstrap.introduce(input.at);
       return;
     }
+    this.#reportFitness(input.at);
     this.#step(input);
     this.#applier.runDue();
     tasks.runDue(input.at);
     this.#components.clients.admin.guard?.runDue(input.at);
     comparison.runDue(input.at);
-    repair?.runDue(input.at);
+    replacement.runDue(input.at);
     tables?.runDue(input.at);
     archiver?.runDue(input.at);
   }

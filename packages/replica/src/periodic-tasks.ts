@@ -50,6 +50,7 @@ export class PeriodicTasks {
     const dueAt = Math.min(this.writes.dueAt, this.#snapshots.dueAt, rows);
     if (!this.#member.isLeader) return dueAt;
     if (this.#jump.isPending) return Math.min(dueAt, this.#jump.dueAt);
+    if (this.#member.state.isWrong) return Math.min(dueAt, this.incarnations.dueAt);
     return Math.min(dueAt, this.tickEntries.dueAt, this.incarnations.dueAt, this.raiseLevel.dueAt);
   }
 
@@ -63,14 +64,17 @@ export class PeriodicTasks {
       if (this.#jump.dueAt <= at) member.put(this.#jump.propose(at, member.nextId()));
       return;
     }
-    if (this.tickEntries.dueAt <= at) {
+    // An entry with a time would run timers on a wrong state.
+    const { isWrong } = member.state;
+    if (!isWrong && this.tickEntries.dueAt <= at) {
       member.put(this.tickEntries.propose(at, member.nextId()));
     }
     if (this.incarnations.dueAt <= at) {
       const change = this.incarnations.bind(at, member.nextId(), member.raft.configuration);
       if (change !== null) member.put(change);
     }
-    if (this.raiseLevel.dueAt <= at) member.put(this.raiseLevel.propose(at, member.nextId()));
+    if (!isWrong && this.raiseLevel.dueAt <= at)
+      member.put(this.raiseLevel.propose(at, member.nextId()));
   }
 
   /** Updates the deadlines after entries were applied. */

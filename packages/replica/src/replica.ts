@@ -29,6 +29,7 @@ import { writeFailed } from './contract/stopped.ts';
 import type { HeldState } from './contract/temporary-states.ts';
 import type { Corruption } from './guards/row-repair.ts';
 import type { Difference } from './guards/state-comparison.ts';
+import { whyWrong } from './guards/wrong-state.ts';
 import { heldStates } from './held-states.ts';
 import type { Lag } from './lag.ts';
 import { Loop } from './loop.ts';
@@ -126,7 +127,7 @@ export class Replica {
 
   /** When to call `tick` next, on the local clock in ms; Infinity if never. */
   get deadline(): number {
-    const { bootstrap, tasks, comparison, repair, tables, archiver } = this.#components;
+    const { bootstrap, tasks, comparison, replacement, tables, archiver } = this.#components;
     const readsAt = this.#components.clients.queries.dueAt;
     if (bootstrap.isUnderWay) return Math.min(bootstrap.dueAt, readsAt);
     const dueAt = Math.min(
@@ -135,7 +136,7 @@ export class Replica {
       tasks.dueAt,
       this.#components.clients.admin.guard?.dueAt ?? Infinity,
       comparison.dueAt,
-      repair?.dueAt ?? Infinity,
+      replacement.dueAt,
       archiver?.dueAt ?? Infinity,
     );
     return tables === null ? dueAt : Math.min(dueAt, tables.dueAt, this.#applier.dueAt);
@@ -149,6 +150,16 @@ export class Replica {
   /** @internal Null unless the rows of a state on disk have failed a check. */
   get corruption(): Corruption | null {
     return this.#components.repair?.corruption ?? null;
+  }
+
+  /** @internal Null unless voters differ, and no majority has this member's state. */
+  get dispute(): { readonly source: MemberId } | null {
+    return this.#state.isDisputed ? { source: this.#components.replacement.source } : null;
+  }
+
+  /** @internal Why the member answers nothing from its state, or null if it does. */
+  get whyWrong(): string | null {
+    return whyWrong(this.#state);
   }
 
   /** @internal The last index at which another member had the same state, or 0. */
@@ -247,9 +258,9 @@ export class Replica {
    * it back at once declines, or it would go back and forth.
    */
   #considerLead(at: number, rpc: TimeoutNow): void {
-    const { repair, tables, member } = this.#components;
+    const { tables, member } = this.#components;
     const { from: to, term } = rpc;
-    if (repair?.corruption || tables?.wouldHandOverTo(to)) {
+    if (tables?.wouldHandOverTo(to)) {
       const reason = 'NOT_READY';
       member.transport.send({ type: 'TimeoutNowReply', from: this.id, to, term, reason });
     } else this.#loop.enter({ type: 'Receive', at, rpc });
@@ -294,11 +305,11 @@ export class Replica {
   }
 
   #onFetch(at: number, incarnation: string, message: FetchSnapshot | InstallSnapshot): void {
-    const { snapshots, repair } = this.#components;
+    const { snapshots, replacement } = this.#components;
     if (!this.peers.isBound(message.from, incarnation)) return;
     this.#loop.run(at, () => {
       if (message.type === 'FetchSnapshot') snapshots.serve(message);
-      else repair?.receive(message);
+      else replacement.receive(message);
     });
   }
 
@@ -480,9 +491,13 @@ export class Replica {
     this.#loop.run(at, () => this.#state.disk!.noteCorruption());
   }
 
-  /** @internal Makes corrupt rows the state of this member, if they are not being replaced. */
-  acceptRows(at: number): void {
-    this.#loop.run(at, () => this.#components.repair?.accept());
+  /** @internal Lets a corrupt or disputed state go on as it is, unless it is being replaced. */
+  acceptState(at: number): void {
+    const { repair, comparison } = this.#components;
+    this.#loop.run(at, () => {
+      repair?.accept();
+      comparison.accept();
+    });
   }
 
   bootstrapWritten(at: number): void {

@@ -8,6 +8,11 @@ export function problemsOf({ problems }: MemberStatus): readonly Problem[] {
 export const corruptionIn = ({ problems }: MemberStatus): Problem | undefined =>
   problems.find(({ code }) => code === 'STATE_CORRUPT');
 
+/** The problem for which a member answers nothing from its state, if any. */
+export const wrongStateIn = (status: MemberStatus): Problem | undefined =>
+  corruptionIn(status) ??
+  status.problems.find(({ code, subject }) => code === 'STATE_DIVERGED' && +subject === status.id);
+
 /** Whether a member that has this problem stores or commits no entries. */
 export const blocksWrites = ({ code }: Problem): boolean =>
   code === 'DISK_FULL' || code === 'DISK_SLOW' || code === 'COMMITS_STALLED';

@@ -176,10 +176,12 @@ function peerTuple(m: Exclude<MemberMessage, Frequent>): unknown[] {
       return [n, from, to, term, m.held, m.asks];
     case 'About':
       return aboutTuple(m);
-    case 'StateDigest':
-      return [n, from, to, term, m.index, m.version, m.digest].concat(
-        m.check === undefined ? [] : CHECKS.indexOf(m.check),
-      );
+    case 'StateDigest': {
+      const tuple = [n, from, to, term, m.index, m.version, m.digest];
+      const check = m.check === undefined ? null : CHECKS.indexOf(m.check);
+      if (m.isAccepted) return [...tuple, check, true];
+      return check === null ? tuple : [...tuple, check];
+    }
     case 'FetchSnapshot':
       return [n, from, to, term, m.index, m.snapshot && shape.snapshotTuple(m.snapshot), m.offset];
     case 'Receipt':
@@ -245,9 +247,9 @@ function readPeer(value: unknown): MemberMessage {
 
   const extra = all.length - length;
   const optional =
-    type === 'About'
+    type === 'About' || type === 'StateDigest'
       ? 2
-      : Number(type === 'AppendEntries' || type === 'InstallSnapshot' || type === 'StateDigest');
+      : Number(type === 'AppendEntries' || type === 'InstallSnapshot');
   const isLonger = extra > 0 && extra <= optional;
   const t = isLonger ? all : field.tuple(value, length, type);
 
@@ -338,7 +340,11 @@ function readDigest(t: readonly unknown[], from: number, to: number, term: numbe
   const digest = field.text(t[6], 'digest');
   if (!/^([0-9a-f]{16})?$/.test(digest)) field.refuse('a digest is not 16 hex digits');
   const message = { type: 'StateDigest', from, to, term: 0, index, version, digest } as const;
-  return t.length > 7 ? { ...message, check: field.choice(t[7], CHECKS, 'check') } : message;
+  if (t.length === 7) return message;
+  if (t.length === 8) return { ...message, check: field.choice(t[7], CHECKS, 'check') };
+  if (t[8] !== true) field.refuse('isAccepted is not true');
+  const accepted = { ...message, isAccepted: true } as const;
+  return t[7] === null ? accepted : { ...accepted, check: field.choice(t[7], CHECKS, 'check') };
 }
 
 function readAbout(t: readonly unknown[], from: number, to: number, term: number): About {

@@ -76,16 +76,12 @@ async function bringBack({ nodes, edit }, wrong) {
 async function restored(file, options = {}) {
   const data = path.join(temporaryFolder(), 'restored');
   const [{ peerAddress: address, clientAddress }] = await planMembers(1);
-  const restore = await seedraft(
-    'restore',
-    file,
-    '--data',
-    data,
-    '--cluster',
-    'copy',
-    '--members',
-    `1=${address}/${clientAddress}`,
-  );
+  const words = ['restore', file, '--data', data, '--cluster', 'copy'];
+  words.push('--members', `1=${address}/${clientAddress}`);
+  const refused = await seedraft(...words);
+  expect([refused.code, existsSync(data)]).toEqual([64, false]);
+  expect(refused.stderr).toContain('--ignore-digests');
+  const restore = await seedraft(...words, '--ignore-digests');
   expect(restore.stderr).toMatch(/^warning: the state in .* does not match its digest/);
   expect(restore.code).toBe(0);
   expect(restore.stdout).not.toContain(readBackup(file).about.stateDigest);
@@ -113,7 +109,7 @@ test('two wrong members of three find it out, and take the rows of the third', a
 test('a lone member keeps its rows, is backed up and restored, and accepts them when told', async () => {
   const cluster = await startCluster(1);
   const { nodes, folder, dataOf } = cluster;
-  const order = path.join(dataOf(0), 'accept-rows');
+  const order = path.join(dataOf(0), 'accept-state');
   // An order from before the report must have no effect.
   writeFileSync(order, '');
   await bringBack(cluster, [0]);
@@ -132,7 +128,12 @@ test('a lone member keeps its rows, is backed up and restored, and accepts them 
   const copy = await restored(file);
   expect((await copy.query(['count', 'default'])).count).toBe(2);
 
-  expect(problemOf(nodes[0]).sentence).toContain('It keeps them. No other member');
+  expect(problemOf(nodes[0]).sentence).toContain(
+    'It keeps them and serves no commands or reads. No other member',
+  );
+  await nodes[0].stop();
+  await cluster.start(0);
+  expect(problemOf(nodes[0])).toBeDefined();
   const status = await seedraft('status', '--endpoints', nodes[0].clientAddress);
   expect(status).toMatchObject({ code: 1, stdout: expect.stringContaining('STATE_CORRUPT') });
   writeFileSync(order, '');
@@ -142,6 +143,29 @@ test('a lone member keeps its rows, is backed up and restored, and accepts them 
     const { stdout } = await seedraft('backup', '--check', file, '--json');
     expect(JSON.parse(stdout)).toMatchObject({ whole: true, isDigestVerified: true });
   }
+});
+
+test('two members that have diverged serve nothing, also after a restart, until one is accepted', async () => {
+  const machine = defineMachine({
+    state: () => ({ ids: [] }),
+    commands: { draw: ({ ids }) => ids.push(crypto.randomUUID()) && ids.at(-1) },
+    queries: { ids: ({ ids }) => ids },
+  });
+  const { nodes, start, dataOf } = await startCluster(2, { machine, state: 'memory' });
+  const verdictOf = (node) =>
+    node.status().problems.find((one) => one.code === 'STATE_DIVERGED' && +one.subject === node.id);
+  await nodes[0].commands.draw();
+  const chosen = await nodes[1].queries.ids();
+  await until('both verdicts', () => nodes.every(verdictOf));
+  await nodes[1].stop();
+  await start(1);
+  const order = path.join(dataOf(1), 'accept-state');
+  expect(verdictOf(nodes[1]).sentence).toContain(`create the file ${order} while it runs`);
+  await expect(nodes[0].queries.ids(undefined, { timeout: 300 })).rejects.toThrow(/STATE_DIVERGED/);
+
+  writeFileSync(order, '');
+  await until('the end of both verdicts', () => !nodes.some(verdictOf));
+  expect(await Promise.all(nodes.map((node) => node.queries.ids()))).toEqual([chosen, chosen]);
 });
 
 test('a lone member with a stale page of a table is backed up, and that backup is restored', async () => {
@@ -167,7 +191,7 @@ test('a lone member with a stale page of a table is backed up, and that backup i
   expect(stop.code).toBe('STATE_DAMAGED');
 
   await start(0);
-  expect(problemOf(nodes[0]).sentence).toContain('serves no requests');
+  expect(problemOf(nodes[0]).sentence).toContain('serves no commands or reads');
   const file = path.join(folder, 'wrong.backup');
   expect((await seedraft('backup', file, '--stale', '--at', nodes[0].clientAddress)).code).toBe(0);
   expect((await seedraft('backup', '--check', file)).code).toBe(1);

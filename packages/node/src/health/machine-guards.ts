@@ -6,6 +6,7 @@ import type { NodeEnvironment } from '../node-environment.ts';
 import type { StopReason } from '../runtime/fatal-error.ts';
 import { STUCK_AFTER_SECONDS, type Watched } from '../runtime/watchdog.ts';
 import { REPLAY_FILE } from '../storage/replay-file.ts';
+import { acceptFileOf } from './accept-order.ts';
 
 /** Above this size a snapshot of a definition takes a good part of an election timeout. */
 const LARGE_STATE_BYTES = 5 * 1024 * 1024;
@@ -24,7 +25,10 @@ export function describeLargeState({ machine }: NodeEnvironment): string | null 
   return `The state has more than ${LARGE_STATE_BYTES / 2 ** 20} MiB. A definition pauses its member for each snapshot, backup and comparison, which can cost the leader. Delete data, raise --election-timeout, or write the machine as a class.`;
 }
 
-/** The problems of members whose state differs from this one's, by their id. */
+/**
+ * The problems of members whose state differs from this one's, by their id. The member's own id
+ * stands for a disputed state.
+ */
 export function describeDifferences(
   replica: Replica,
   environment: NodeEnvironment,
@@ -38,10 +42,23 @@ export function describeDifferences(
     }
     const message = isOutvoted
       ? `The state of ${name} differs from that of a majority, so it has stopped. ${causes} ${replacing(replica, id, 'its data directory')}`
-      : `The states of ${name} and ${nameOf(replica, replica.id)} differ, and no majority with the same code tells which is right. ${causes} Take a backup of each with \`npx seedraft backup FILE --stale --endpoints ADDRESS\`, and replace the wrong one: see 'Diverged members' in docs/operating/disaster-recovery.md`;
+      : `The states of ${name} and ${nameOf(replica, replica.id)} differ, and no majority with the same code tells which is right. ${causes} See 'Diverged members' in docs/operating/disaster-recovery.md`;
     return [`${id}`, message] as const;
   });
-  return new Map(messages);
+  const disputed = describeDispute(replica, environment);
+  return new Map(disputed === null ? messages : [...messages, [`${replica.id}`, disputed]]);
+}
+
+function describeDispute(replica: Replica, environment: NodeEnvironment): string | null {
+  const { dispute, id } = replica;
+  if (dispute === null) return null;
+  const verdict = `No majority has the state of ${nameOf(replica, id)}, so it serves no commands or reads.`;
+  if (dispute.source !== 0)
+    return `${verdict} The state is being replaced by that of ${nameOf(replica, dispute.source)}.`;
+  return (
+    `${verdict} ${causesFor(environment)} Start any voter that is down. If that does not end it, remove the cause, and back up each member with \`npx seedraft backup FILE --stale --endpoints ADDRESS\`. ` +
+    `Then choose one member, whose state replaces the others. For this one, create the file ${acceptFileOf(environment)} while it runs. See 'Diverged members' in docs/operating/disaster-recovery.md`
+  );
 }
 
 function replacing({ raft }: Replica, id: MemberId, directory: string): string {

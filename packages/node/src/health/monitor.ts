@@ -11,8 +11,9 @@ import type { NodeEnvironment } from '../node-environment.ts';
 import type { Peers } from '../peers/peers.ts';
 import type { Cancel } from '../runtime/clock.ts';
 import { CommitMemory, describeDropped } from '../storage/commit-memory.ts';
+import { watchAcceptOrder } from './accept-order.ts';
 import { expiringCertificate } from './certificate-expiry.ts';
-import { watchCorruption } from './corruption.ts';
+import { describeCorruption } from './corruption.ts';
 import { Leaderless } from './leaderless.ts';
 import { describeDifferences, describeLargeState } from './machine-guards.ts';
 import { MigrationLog } from './migration-log.ts';
@@ -88,7 +89,11 @@ export class Monitor {
     problems.watch('WATCHES_REFUSED', () => (replica.lag.affectsWatches ? WATCHES_REFUSED : null));
     problems.watch('ADDRESS_DOUBTFUL', () => doubtfulAddresses(raft.configuration));
     problems.watch('MEMBER_TOO_OLD', () => describeTooOld(replica));
-    problems.watch('STATE_CORRUPT', watchCorruption(environment, replica));
+    const takeAcceptOrder = watchAcceptOrder(environment, replica);
+    problems.watch('STATE_CORRUPT', () => {
+      takeAcceptOrder();
+      return describeCorruption(environment, replica);
+    });
     problems.watch('STATE_DIVERGED', () => describeDifferences(replica, environment));
     problems.watch('STATE_LARGE', () => describeLargeState(environment));
     if (environment.supervisor !== null) {

@@ -8,6 +8,7 @@ import path from 'node:path';
 import { messageOf } from '#codec';
 import { InvariantError } from '#core';
 import { MachineError, MemberStopped } from '#replica';
+import { DurableFiles } from '#store/level';
 
 export interface StopReason {
   readonly code: string;
@@ -52,7 +53,9 @@ export function writeReport(directory: string, report: Record<string, unknown>):
   }
   try {
     // The report contains entries, so only the owner may read it.
-    writeFileSync(file, `${JSON.stringify(report, null, 1)}\n`, { mode: 0o600 });
+    writeFileSync(file, `${JSON.stringify(report, null, 1)}\n`, { mode: 0o600, flush: true });
+    // The report of a divergence forbids the next start, also after a power cut.
+    new DurableFiles().syncDirectory(directory);
     return file;
   } catch {
     // The disk may be the reason for the stop.

@@ -109,7 +109,6 @@ export class AdminRequests {
 
   onTransferReply(id: number, result: TransferOutcome): void {
     const transfer = this.#transfers.get(id);
-    // A member with corrupt rows begins a transfer without a request.
     if (transfer === undefined) return;
     const { requestId, target } = transfer;
     this.#transfers.delete(id);

@@ -6,15 +6,16 @@ import type { Entry, Proposal, ProposalOutcome, Reply } from '#core';
 import type { ReplayLog } from '../contract/ports.ts';
 import type { AskedRequest, ClientReply } from '../contract/request.ts';
 import type { Tables } from '../evaluation/tables.ts';
+import { wrongStateRefusal } from '../guards/wrong-state.ts';
 import type { Member } from '../member.ts';
 import type { IndexJump } from '../membership/index-jump.ts';
 import type { KnownPeers } from '../membership/known-peers.ts';
 import type { RaiseLevel } from '../membership/raise-level.ts';
 import type { Snapshots } from '../snapshots/snapshots.ts';
-import type { Outcome } from '../state/execution.ts';
+import { type Outcome, RESULT_LOST } from '../state/execution.ts';
 import { AdminRequests } from './admin-requests.ts';
 import { CommandWindow } from './command-window.ts';
-import { Commands } from './commands.ts';
+import { Commands, isMalformedCommand } from './commands.ts';
 import { Proposals } from './proposals.ts';
 import { Queries } from './queries.ts';
 import { WHOLE_STATE } from './reads.ts';
@@ -47,12 +48,10 @@ export interface ClientLimits {
 const BEHIND =
   'This member stays behind the cluster; ask another one, and check its disk and links.';
 
-const REPAIRING =
-  'The state of this member is corrupt, and is being replaced. Ask another member, or try again later.';
-const UNUSABLE =
-  'The state of this member is corrupt: see STATE_CORRUPT in `npx seedraft status`. Ask another member, or back this one up with --stale.';
-/** These requests need no state, so a member with corrupt rows serves them. */
+/** These requests need no state, so a member whose state is wrong serves them. */
 const WITHOUT_STATE: readonly string[] = ['ChangeMembership', 'TransferLeadership'];
+
+const UNKNOWN: Outcome = { refused: null, value: RESULT_LOST };
 
 export class Clients {
   readonly queries: Queries;
@@ -140,18 +139,9 @@ export class Clients {
   ): ClientReply | null {
     const isRead = request.type === 'Query' || request.type === 'Capture';
     if (!isRead && this.#jump.isPending) return refusal(this.#member, 'NOT_READY');
-    const { awaitsRepair, disk } = this.#member.state;
-    if ((awaitsRepair || disk?.isUnusable) && !WITHOUT_STATE.includes(request.type)) {
-      const isStaleBackup = request.type === 'Capture' && request.mode === 'stale';
-      if (isStaleBackup && !awaitsRepair && disk!.saved)
-        return this.queries.captureSaved(requestId);
-      const { leader } = this.#member.raft;
-      return {
-        type: 'Refused',
-        code: 'NOT_READY',
-        leader,
-        reason: awaitsRepair ? REPAIRING : UNUSABLE,
-      };
+    if (this.#member.state.isWrong && !WITHOUT_STATE.includes(request.type)) {
+      const reply = this.#answerWhileWrong(requestId, request);
+      if (reply !== null) return reply;
     }
 
     switch (request.type) {
@@ -175,6 +165,19 @@ export class Clients {
     }
   }
 
+  /** A wrong state can still be copied. Returns null if the request takes its usual way. */
+  #answerWhileWrong(requestId: number, request: AskedRequest['request']): ClientReply | null {
+    const { awaitsRepair, disk } = this.#member.state;
+    const isCopy = request.type === 'Capture' || request.type === 'Snapshot';
+    // No other member would take it either.
+    if (isMalformedCommand(request)) return refusal(this.#member, 'BAD_REQUEST');
+    if (!isCopy || awaitsRepair) return wrongStateRefusal(this.#member);
+    if (!disk?.isUnusable) return null;
+    return request.type === 'Capture' && request.mode === 'stale' && disk.saved
+      ? this.queries.captureSaved(requestId)
+      : wrongStateRefusal(this.#member);
+  }
+
   /** Handles the core's final outcome of a request. */
   onReply(reply: Reply): void {
     if (reply.type === 'ProposalReply') this.#onProposalReply(reply.id, reply.result);
@@ -186,15 +189,21 @@ export class Clients {
     if (this.queries.onProposalReply(id, result)) return;
     const { raft, state } = this.#member;
     const { commitIndex, leader } = raft;
+    if (state.isWrong) this.#proposals.forgetEarly();
     const answer = this.#proposals.decided(id, result, state.index, commitIndex, leader);
     const atLimit = this.#commands.onDecided(id, answer?.reply);
     const invalid = this.admin.onDecided(id, answer?.reply);
     if (answer !== null) this.#answer(answer.requestId, atLimit ?? invalid ?? answer.reply);
   }
 
-  /** Answers the request that waited for this entry to be applied. */
+  /**
+   * Answers the request that waited for this entry to be applied. The result of a command on a
+   * wrong state counts as unknown.
+   */
   onApplied(entry: Entry, outcome: Outcome): void {
-    const answer = this.#proposals.applied(entry, outcome, this.#member.raft.leader);
+    const { state, raft } = this.#member;
+    const known = state.isWrong && entry.kind === 'command' ? UNKNOWN : outcome;
+    const answer = this.#proposals.applied(entry, known, raft.leader);
     if (answer !== null) this.#answer(answer.requestId, answer.reply);
   }
 

@@ -2,7 +2,7 @@
 import { crc32c } from '#codec';
 import type { MemberId, Proposal } from '#core';
 import { type CommandRequest, encodeRequest } from '../contract/envelope.ts';
-import { type ClientReply, refusalMessage } from '../contract/request.ts';
+import { type AskedRequest, type ClientReply, refusalMessage } from '../contract/request.ts';
 import type { Member } from '../member.ts';
 import type { KnownPeers } from '../membership/known-peers.ts';
 import type { RaiseLevel } from '../membership/raise-level.ts';
@@ -98,6 +98,11 @@ export class Commands {
       'elsewhere and store where it is.';
     return { type: 'Refused', code: 'ENTRY_TOO_LARGE', leader: this.#member.raft.leader, reason };
   }
+}
+
+export function isMalformedCommand(request: AskedRequest['request']): boolean {
+  const isCommand = ['Command', 'Batch', 'OpenSession', 'CloseSession'].includes(request.type);
+  return isCommand && encodeRequest(request as CommandRequest, 0) === null;
 }
 
 function commandsOf(request: CommandRequest): readonly unknown[] {

@@ -118,6 +118,11 @@ export class Proposals {
     return this.#endUnseen((at) => at > index);
   }
 
+  /** Makes the results unknown that were computed before their proposals were decided. */
+  forgetEarly(): void {
+    this.#early.clear();
+  }
+
   #endUnseen(isOver: (index: Index) => boolean): readonly Answer[] {
     if (this.#committed.size === 0) return NONE;
     const ended: Answer[] = [];

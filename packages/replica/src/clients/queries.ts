@@ -11,6 +11,7 @@ import type { ClientReply, ReplyRoom } from '../contract/request.ts';
 import { MachineError, MemberStopped, SnapshotThrew } from '../contract/stopped.ts';
 import { Budget, type Work } from '../evaluation/budget.ts';
 import type { Tables } from '../evaluation/tables.ts';
+import { wrongStateRefusal } from '../guards/wrong-state.ts';
 import type { Member } from '../member.ts';
 import type { IndexJump } from '../membership/index-jump.ts';
 import type { Snapshots } from '../snapshots/snapshots.ts';
@@ -324,6 +325,11 @@ export class Queries {
     const isWhole = query === WHOLE_STATE;
     // There is no state that could be restored.
     if (isWhole && !state.isComplete) return refusal(this.#member, 'NOT_READY');
+    if (!isWhole && state.isWrong) {
+      // The read may have waited for its rows.
+      if (read === this.#held) state.disk!.rows.unload();
+      return wrongStateRefusal(this.#member);
+    }
     if (!isWhole && state.disk !== null) {
       const waits = this.#catchQueryError(() => (state.calls.hasRowsFor(query) ? READY : null));
       if (waits !== READY) return waits;

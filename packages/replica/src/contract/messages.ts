@@ -79,6 +79,8 @@ export interface StateDigest {
   readonly digest: string;
   /** Present for keys and tables. */
   readonly check?: CheckStatus;
+  /** Present if an operator has chosen this state. Members of 0.9.0 cannot read it. */
+  readonly isAccepted?: true;
 }
 
 /**
@@ -88,7 +90,7 @@ export interface StateDigest {
 export type CheckStatus = 'unchecked' | 'passed' | 'failed';
 
 /**
- * A member with corrupt rows asks another one for a chunk of a snapshot. The answer is an
+ * A member with a wrong state asks another one for a chunk of a snapshot. The answer is an
  * InstallSnapshot with the term 0, which Raft never sees.
  */
 export interface FetchSnapshot {

@@ -337,6 +337,21 @@ export interface ReplayLog {
   add(record: ReplayRecord): void;
 }
 
+/**
+ * @internal What a member has found out about its state. `corrupt`: its rows have failed a check.
+ * `disputed`: voters differ, and no majority has this state. `accepted`: an operator has chosen
+ * this state, and no majority has it yet.
+ */
+export type Verdict = 'corrupt' | 'disputed' | 'accepted';
+
+/** @internal Keeps verdicts across restarts. */
+export interface VerdictStore {
+  /** Those that were in force at the end of the previous start. */
+  readonly kept: readonly Verdict[];
+  /** Replaces all verdicts durably, before it returns. Returns false if that has failed. */
+  keep(verdicts: readonly Verdict[]): boolean;
+}
+
 /** Describes a machine of `defineMachine`. */
 export interface MachineInfo {
   readonly name: string | null;

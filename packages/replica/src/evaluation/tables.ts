@@ -6,6 +6,7 @@ import { decodeProposal, TICK } from '../contract/envelope.ts';
 import type { Evaluation } from '../contract/evaluation.ts';
 import type { About } from '../contract/messages.ts';
 import type { MachineInfo } from '../contract/ports.ts';
+import { whyWrong } from '../guards/wrong-state.ts';
 import type { Member } from '../member.ts';
 import { type IndexJump, MIN_JUMP } from '../membership/index-jump.ts';
 import type { KnownPeers } from '../membership/known-peers.ts';
@@ -126,7 +127,8 @@ export class Tables {
 
   /** A query can follow the entries that a start replays before any check of the indexes does. */
   #afterCheck(query: (budget: number) => void): void {
-    if (this.#deployment.isChecking) this.#deployment.continueDryRun(this.#budget.left);
+    if (!this.#member.state.isWrong && this.#deployment.isChecking)
+      this.#deployment.continueDryRun(this.#budget.left);
     const { left } = this.#budget;
     if (left > 0) query(left);
   }
@@ -135,8 +137,10 @@ export class Tables {
     return this.#hasRows && !this.#budget.isSpent ? this.#deployment.dryRunAt : Infinity;
   }
 
+  /** Whether the user's code may run on the rows. */
   get #hasRows(): boolean {
-    return this.#options.snapshots.isReady && !this.#member.state.isHeld;
+    const { state } = this.#member;
+    return this.#options.snapshots.isReady && !state.isHeld && !state.isWrong;
   }
 
   /** A leader has the current state once it has applied an entry of its own term. */
@@ -186,7 +190,7 @@ export class Tables {
   }
 
   get whyNoQueries(): string | null {
-    return this.#deployment.whyNoQueries;
+    return whyWrong(this.#member.state) ?? this.#deployment.whyNoQueries;
   }
 
   /** On the local clock. */

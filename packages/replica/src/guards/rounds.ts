@@ -2,13 +2,13 @@
 import { type Configuration, isVoterIn, type MemberId } from '#core';
 import type { StateDigest } from '../contract/messages.ts';
 
-export type Report = Pick<StateDigest, 'version' | 'digest' | 'check'>;
+export type Report = Pick<StateDigest, 'version' | 'digest' | 'check' | 'isAccepted'>;
 export type Round = ReadonlyMap<MemberId, Report>;
 
 /** The digest of a member that applies no entries, and so has none at the index of the round. */
 export const NO_DIGEST = '0000000000000000';
 
-const votersIn = (configuration: Configuration): readonly MemberId[] =>
+export const votersIn = (configuration: Configuration): readonly MemberId[] =>
   configuration.members.map(({ id }) => id).filter((id) => isVoterIn(configuration, id));
 
 /** The digest of a majority of the voters, among the reports that count; or null. */

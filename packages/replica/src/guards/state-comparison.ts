@@ -1,14 +1,15 @@
 /**
  * Members compare their states, like etcd's corruption check. From time to time the leader names
  * the last index of its log. Each member computes its digest when it has applied that entry, and
- * sends it to all others. A member that a majority of the voters contradicts stops; any other
- * difference is only reported. Nothing is written to the log, so this needs no feature level.
+ * sends it to all others. A member that a majority of the voters contradicts stops. Without a
+ * majority, dispute.ts decides who may serve. Nothing is written to the log, so this needs no feature level.
  *
  * Corrupt rows can spoil the digests of a majority. So with keys and tables, a difference first
  * makes the members check their rows (row-repair.ts), and only those that pass have a say.
  */
 import { hexOf } from '#codec';
 import { type Index, type MemberId, memberOf } from '#core';
+import { ISOLATION_LEVEL } from '../contract/levels.ts';
 import type { StateDigest } from '../contract/messages.ts';
 import type { StateMachine } from '../contract/ports.ts';
 import { MemberStopped } from '../contract/stopped.ts';
@@ -16,6 +17,8 @@ import type { Member } from '../member.ts';
 import type { KnownPeers } from '../membership/known-peers.ts';
 import type { Snapshots } from '../snapshots/snapshots.ts';
 import { comparableDigest, hasCheckableRows, haveOneShape, versionOf } from './comparable.ts';
+import { Dispute } from './dispute.ts';
+import type { Replacement } from './replacement.ts';
 import type { ReplayCheck } from './replay-check.ts';
 import { majorityIn, NO_DIGEST, type Report } from './rounds.ts';
 import type { RowRepair } from './row-repair.ts';
@@ -41,12 +44,14 @@ const IDLE_INTERVAL = 10_000;
 const KEPT_ROUNDS = 64;
 
 export class StateComparison {
+  readonly dispute: Dispute;
   readonly #member: Member;
   readonly #machine: StateMachine;
   readonly #peers: KnownPeers;
   readonly #snapshots: Snapshots;
   readonly #replay: ReplayCheck | null;
   readonly #repair: RowRepair | null;
+  readonly #replacement: Replacement;
   readonly #hasRows: boolean;
   readonly #isEnabled: boolean;
   readonly #version: number;
@@ -72,7 +77,8 @@ export class StateComparison {
     snapshots: Snapshots,
     replay: ReplayCheck | null,
     isEnabled: boolean,
-    repair: RowRepair | null = null,
+    repair: RowRepair | null,
+    replacement: Replacement,
   ) {
     this.#member = member;
     this.#machine = machine;
@@ -80,6 +86,8 @@ export class StateComparison {
     this.#snapshots = snapshots;
     this.#replay = replay;
     this.#repair = repair;
+    this.#replacement = replacement;
+    this.dispute = new Dispute(member, replacement, (report) => this.#counts(report));
     this.#hasRows = hasCheckableRows(machine);
     this.#isEnabled = isEnabled && machine.digest !== undefined;
     this.#version = this.#isEnabled ? versionOf(machine) : 0;
@@ -118,6 +126,7 @@ export class StateComparison {
   receive(message: StateDigest): void {
     if (!this.#isEnabled) return;
     const { from, index, version, digest } = message;
+    if (message.isAccepted) this.dispute.onAccepted(from);
     if (digest === '') this.#onRequest(index);
     else if (haveOneShape(version, this.#version)) this.#note(from, index, message);
   }
@@ -132,7 +141,9 @@ export class StateComparison {
     // An idle cluster asks for the same index again, and a member may have died since it answered.
     if (this.#hasRows && index === this.#askedIndex) this.#rounds.delete(index);
     this.#askedIndex = index;
-    if (state.isSuspended && state.disk!.isCorrupt) this.#send(index, NO_DIGEST);
+    this.dispute.onRequest();
+    if (state.isWrong) this.#hurry();
+    if (state.isSuspended && state.disk?.isCorrupt) this.#send(index, NO_DIGEST);
     else this.#await(index);
   }
 
@@ -145,9 +156,21 @@ export class StateComparison {
     if (index === state.index && this.#snapshots.isReady && !state.isHeld) this.report();
   }
 
+  /** Lets a disputed state serve, and tells the others before any of them can have copied it. */
+  accept(): void {
+    if (!this.dispute.accept()) return;
+    if (this.#isEnabled) this.#await(this.#member.state.index);
+    // A replay of the entries so far might give yet another state.
+    this.#snapshots.compaction.dropApplied();
+    this.#snapshots.takeIfDue();
+  }
+
   /** Called when a snapshot has replaced the state. */
   onRestored(): void {
-    if (this.awaitedIndex > 0 && this.awaitedIndex === this.#member.state.index) this.report();
+    const { id, state } = this.#member;
+    // The digests of a disputed state say nothing about the one that has replaced it.
+    if (state.isDisputed) for (const round of this.#rounds.values()) round.delete(id);
+    if (this.awaitedIndex > 0 && this.awaitedIndex === state.index) this.report();
   }
 
   /** Computes and sends the digest. Called when the awaited index is the applied one. */
@@ -174,12 +197,20 @@ export class StateComparison {
     const { id: from, raft, transport } = this.#member;
     for (const { id: to } of raft.configuration.members) {
       if (to === from || !this.#peers.isConnected(to)) continue;
-      transport.send({ type: 'StateDigest', from, to, term: 0, index, ...report });
+      const isAccepted =
+        this.dispute.isAccepted &&
+        report.digest !== '' &&
+        report.check !== 'failed' &&
+        (this.#peers.get(to)?.level ?? 0) >= ISOLATION_LEVEL;
+      const message = { type: 'StateDigest', from, to, term: 0, index, ...report } as const;
+      transport.send(isAccepted ? { ...message, isAccepted } : message);
     }
   }
 
   #note(id: MemberId, index: Index, report: Report): void {
     const round = this.#rounds.get(index) ?? new Map<MemberId, Report>();
+    // An idle cluster repeats its index, and the other reports may be of members that have stopped.
+    const isRepeat = id === this.#member.id && round.has(id);
     this.#rounds.set(index, round.set(id, report));
     if (this.#rounds.size > KEPT_ROUNDS) this.#rounds.delete(Math.min(...this.#rounds.keys()));
 
@@ -187,15 +218,19 @@ export class StateComparison {
     if (report.check === 'failed' && id !== self) this.#corrupt.add(id);
     else this.#corrupt.delete(id);
     const own = round.get(self);
-    if (own?.check === 'failed') this.#repair!.onDigest(id, round);
-    else if (own !== undefined && this.#repair?.status !== 'failed')
+    this.#replacement.onDigest(id, report);
+    if (own?.check === 'failed') this.#repair!.onRound(round);
+    else if (own !== undefined && this.#repair?.status !== 'failed') {
+      this.dispute.onReport(isRepeat ? null : id, index, round);
       this.#compare(index, round, own);
+    }
+    if (this.dispute.isOpen) this.#hurry();
     if (!this.#hasRows) return;
 
-    const isDisputed = this.differences.length > 0;
-    if (isDisputed || report.check === 'failed') this.#hurry();
+    const differs = this.differences.length > 0;
+    if (differs || report.check === 'failed') this.#hurry();
     const isAnyCorrupt = [...this.#corrupt].some((other) => memberOf(raft.configuration, other));
-    if (isDisputed || isAnyCorrupt) this.#repair?.checkNow();
+    if (differs || isAnyCorrupt) this.#repair?.checkNow();
     else this.#repair?.onAgreement();
   }
 
@@ -220,10 +255,12 @@ export class StateComparison {
         });
       }
     }
+    const isOutvoted = majority !== null && majority !== own && this.#counts(report);
+    if (!isOutvoted || this.#replacement.source !== 0 || this.dispute.isChosen(round, majority))
+      return;
+    this.dispute.condemn(index);
     // Not at once, so that the others still get its digest, and can name it.
-    if (majority !== null && majority !== own && this.#counts(report)) {
-      this.#stop ??= { at: now + config.heartbeatInterval, index };
-    }
+    this.#stop ??= { at: now + config.heartbeatInterval, index };
   }
 
   /** Makes the next comparison due soon, since a repair or a verdict waits for it. */

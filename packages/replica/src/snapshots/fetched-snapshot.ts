@@ -1,6 +1,6 @@
 /**
  * Fetches a snapshot from another member, one chunk at a time, and yields its bytes. Raft sends no
- * snapshot to a member whose log is complete, however wrong its rows are.
+ * snapshot to a member whose log is complete, however wrong its state is.
  */
 import { crc32c } from '#codec';
 import type { InstallSnapshot, MemberId, SnapshotMetadata } from '#core';

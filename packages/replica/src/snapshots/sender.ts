@@ -62,6 +62,8 @@ export class SnapshotSender {
     const isOnDisk = state.disk !== null;
     // The core repeats chunks for as long as a follower is down. Heartbeats notice its return.
     if (!this.#receivingFollowers().includes(message.to)) return true;
+    // A copy of a disputed state would make a majority for it.
+    if (state.isDisputed) return true;
 
     const isNewest = id === raft.snapshot?.id;
     if (size > 0 && ((isNewest && !isOnDisk) || this.#own.hasBytes(id)))

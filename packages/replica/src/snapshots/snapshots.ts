@@ -112,7 +112,7 @@ export class Snapshots {
     if (!this.sender.send(message)) this.takeIfDue();
   }
 
-  /** Sends a chunk to a member that repairs its rows. */
+  /** Sends a chunk to a member that replaces its state. */
   serve(request: FetchSnapshot): void {
     if (this.isReady && !this.sender.serve(request)) this.takeIfDue();
   }
@@ -134,18 +134,26 @@ export class Snapshots {
   // --- replacing the state or the log
 
   /**
-   * Stores a snapshot at a committed index, and replaces the rows with it once it is durable. The
+   * Stores a snapshot at a committed index, and replaces the state with it once it is durable. The
    * log stays as it is. The state must be suspended at that index or before it. Returns false if
    * another snapshot is under way.
    */
-  replaceRows(snapshot: SnapshotMetadata, pieces: () => LatePieces): boolean {
+  replaceState(snapshot: SnapshotMetadata, pieces: () => LatePieces): boolean {
     if (this.taker.isTaking || this.isReplacing) return false;
     this.taker.copy(snapshot, pieces);
     return true;
   }
 
-  /** Undoes `replaceRows`. Returns false if it is too late: the log may have been compacted. */
-  keepRows(): boolean {
+  /** Called when a snapshot has replaced the state. The core must learn of a copy in memory. */
+  restored(): void {
+    const { base } = this.#own;
+    const { raft, state } = this.#member;
+    if (state.disk === null && base !== null && base.id !== raft.snapshot?.id)
+      this.compaction.compactTo(base);
+  }
+
+  /** Undoes `replaceState`. Returns false if it is too late: the log may have been compacted. */
+  keepState(): boolean {
     this.taker.stopCopying();
     return !this.isReplacing;
   }

@@ -28,7 +28,7 @@ export class SnapshotTaker {
   isWanted = false;
   /** When to try a snapshot that must not wait for further entries, on the local clock. */
   retryAt = Infinity;
-  /** True while the snapshot being taken is one that is to replace the rows. */
+  /** True while the snapshot being taken is one that is to replace the state. */
   isCopying = false;
   readonly #member: Member;
   readonly #own: OwnSnapshots;
@@ -137,7 +137,7 @@ export class SnapshotTaker {
     this.#begin();
   }
 
-  /** Begins to store the pieces of a snapshot that is to replace the rows. */
+  /** Begins to store the pieces of a snapshot that is to replace the state. */
   copy(snapshot: SnapshotMetadata, pieces: () => LatePieces): void {
     this.isCopying = true;
     this.#own.beginCopy(snapshot, pieces(), this.#compaction.entriesToKeep());

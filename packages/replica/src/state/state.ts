@@ -118,8 +118,10 @@ export class ReplicatedState {
   configurationIndex: Index = 0;
   /** True if the initial configuration may come from a lost snapshot instead of index 0. */
   isBootstrapDoubted = false;
-  /** True while a snapshot is being obtained that is to replace corrupt rows. */
+  /** True while a snapshot is being obtained that is to replace a wrong state. */
   awaitsRepair = false;
+  /** True while voters differ, and no majority has this state (guards/dispute.ts). */
+  isDisputed = false;
   /**
    * Set while a state on disk is half changed: an entry waits for rows, or a snapshot is being
    * loaded. Holds the entry's results so far, and the digest from before the change.
@@ -230,7 +232,12 @@ export class ReplicatedState {
     return this.#restoring !== null;
   }
 
-  /** Whether no entry may be applied, because the rows are corrupt. A begun entry ends first. */
+  /** Whether the member knows that the state is wrong, or may be. It then answers nothing from it. */
+  get isWrong(): boolean {
+    return this.isDisputed || this.awaitsRepair || this.disk?.isCorrupt === true;
+  }
+
+  /** Whether no entry may be applied, because the state is wrong. A begun entry ends first. */
   get isSuspended(): boolean {
     return (this.awaitsRepair && this.#partial === null) || this.disk?.isUnusable === true;
   }

@@ -35,6 +35,7 @@ interface Progress {
   /** The last entry that has begun to change the state. It may be half applied. */
   readonly startedIndex: Index;
   readonly isRestoring?: boolean;
+  readonly isWrong?: boolean;
 }
 
 export class Watches {
@@ -60,15 +61,17 @@ export class Watches {
     const isLive = this.#machine.evaluation !== undefined;
     const isOfClass = isUsersClass(this.#machine);
     const stop = this.#subscribe(query, (at, change) => {
-      if (at > index || isLive) watcher.onChange(at, isOfClass ? detached(change) : change);
+      if ((at > index || isLive) && !this.#progress.isWrong)
+        watcher.onChange(at, isOfClass ? detached(change) : change);
     });
     if (stop === null) return null;
 
     const watch: Watch = {
       index,
       isCurrent: () =>
+        !this.#progress.isWrong &&
         this.#machine.evaluation?.live.progress.isCurrent(query as object, this.#progress.index) ===
-        true,
+          true,
       cancel: () => {
         if (this.#open.delete(watch)) stop();
       },
@@ -79,7 +82,7 @@ export class Watches {
 
   /**
    * Cancels all watches, and calls each watcher's `onLost`. This happens when the state is
-   * replaced, or the member lags or stops. Watchers may start a new watch immediately.
+   * replaced or wrong, or the member lags or stops. Watchers may start a new watch immediately.
    */
   loseAll(): void {
     for (const [watch, watcher] of [...this.#open]) {
@@ -92,8 +95,8 @@ export class Watches {
 
   /** A throw counts as an unknown query: it may be the query's fault, and has changed nothing. */
   #subscribe(query: unknown, notify: Watcher['onChange']): (() => void) | null {
-    // The end of the restore loses this watch, before any change.
-    if (this.#progress.isRestoring) return () => {};
+    // This watch is lost before any change: at the end of the restore, or after the next input.
+    if (this.#progress.isRestoring || this.#progress.isWrong) return () => {};
     try {
       return this.#machine.watch?.(query, notify) ?? null;
     } catch {

@@ -12,7 +12,7 @@ import type { BackupMetrics } from '#replica';
 import { withLocalCommands } from '#support/shell';
 import type { ClusterReport } from '#viewer';
 import { describeLag } from '../lag.ts';
-import { blocksWrites, corruptionIn } from '../problems-of.ts';
+import { blocksWrites, wrongStateIn } from '../problems-of.ts';
 import type { Answer, FromThread, MonitoringPort, ToThread } from './http-thread.ts';
 import type { MonitoredMember } from './monitored-member.ts';
 
@@ -159,7 +159,7 @@ export function whyNotReady(node: RunningNode): string | null {
   const { leader, commitIndex, appliedIndex, configuration, id, damaged, founding, rows } = status;
   if (damaged !== null) return damaged;
   if (founding !== null) return founding;
-  const problem = status.problems.find(blocksWrites);
+  const problem = wrongStateIn(status) ?? status.problems.find(blocksWrites);
   if (problem !== undefined) return problem.sentence;
   if (leader === 0) return 'no leader is known';
   if (!configuration.members.some((member) => member.id === id)) {
@@ -168,10 +168,8 @@ export function whyNotReady(node: RunningNode): string | null {
   const lag = describeLag(status);
   if (lag !== null) return `catching up: ${lag}`;
   if (appliedIndex > commitIndex) return `revisions are jumping ahead to ${appliedIndex}`;
-  if (appliedIndex < commitIndex) {
-    const behind = `catching up: has applied ${appliedIndex} of ${commitIndex} committed entries`;
-    return corruptionIn(status)?.sentence ?? behind;
-  }
+  if (appliedIndex < commitIndex)
+    return `catching up: has applied ${appliedIndex} of ${commitIndex} committed entries`;
   if (typeof status.joining === 'string') return status.joining;
   // Until the member has the rows, it cannot tell whether its version fits them.
   if (rows?.version === 0) return 'waiting for the tables from the leader';
