@@ -18,6 +18,7 @@ import { replication } from './planted/replication.ts';
 import { situations } from './planted/situations.ts';
 import { slowLinks } from './planted/slow-links.ts';
 import { unobserved } from './planted/unobserved.ts';
+import { wrongStates } from './planted/wrong-states.ts';
 
 const number = ({ id }: Mutant): number => Number(/^M(\d+)/.exec(id)?.[1] ?? Infinity);
 
@@ -37,6 +38,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...unobserved,
   ...slowLinks,
   ...drivers,
+  ...wrongStates,
 ].sort((one, other) => {
   const [left, right] = [number(one), number(other)];
   return left === right ? 0 : left - right;

@@ -166,6 +166,11 @@ export interface RaftFaultWorld extends FaultWorld {
    * @internal Freezes the clients. Returns a function that resumes them, or undefined on failure.
    */
   freezeClients?(forgetsConnections: boolean): (() => void) | undefined;
+  /**
+   * @internal Gives a member evidence against its state. Returns a function that ends it, or null if
+   * the member cannot get that evidence now.
+   */
+  mislead?(id: MemberId, kind: 'corrupt' | 'disputed' | 'outvoted'): (() => void) | null;
   campaign(id: MemberId): void;
   /** Notifies member `id` that `gone` is down, whether that is true or not. */
   hears(id: MemberId, gone: MemberId): void;

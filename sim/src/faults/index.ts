@@ -58,6 +58,7 @@ import { swizzle } from './swizzle.ts';
 import { transfer } from './transfer.ts';
 import { update } from './update.ts';
 import { wipe } from './wipe.ts';
+import { wrongState } from './wrong-state.ts';
 
 /** The faults of a Raft cluster, by group, in the order of the documentation. */
 export const FAULTS: readonly Fault[] = [
@@ -128,9 +129,10 @@ export const DRAWN_FAULTS: readonly Fault[] = [
 
 /**
  * The faults that scenario files can name. `own` can occur only if a protocol declares it. No seed
- * draws `switches`, since users' rules may rely on timers that are on time.
+ * draws `switches`, since users' rules may rely on timers that are on time, nor
+ * `wrong-state`, which takes longer than most runs.
  */
-export const NAMED_FAULTS: readonly Fault[] = [...DRAWN_FAULTS, switches, own];
+export const NAMED_FAULTS: readonly Fault[] = [...DRAWN_FAULTS, switches, wrongState, own];
 
 const BY_NAME = new Map(NAMED_FAULTS.map((fault) => [fault.name, fault]));
 

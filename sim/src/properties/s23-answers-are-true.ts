@@ -41,6 +41,10 @@ export class AnswersAreTrue extends Rule implements Hooks {
       'forwarded commands rejected, transfers of leadership and changes of members answered as done',
     catches: [
       'ANY-NUMBER',
+      'DIVERGED-SERVES',
+      'CORRUPT-SERVES',
+      'VERDICT-FORGOTTEN',
+      'UPGRADE-DISPUTED',
       'FORWARD',
       'FALSE-REJECTION',
       'EARLY-TRANSFER',
@@ -134,8 +138,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
   }
 
   /**
-   * Checks a refusal to take over. The old leader accepts no writes until it receives one, and
-   * tries no other member.
+   * Checks a refusal to take over. The old leader accepts no writes until it receives one.
    */
   #checkRefusal(
     { shadow, raft, message, member, term }: CoreStep,
@@ -148,6 +151,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
       NOT_LEADER: raft.leader !== to || message.rpc.term < term,
       NO_SPACE: member.diskFaults === 'hindered',
       NOT_READY: true,
+      LAGGING: mayBeUnfit(member),
     };
     if (holds[reason]) return;
 
@@ -267,4 +271,13 @@ export class AnswersAreTrue extends Rule implements Hooks {
       msg`${shadow} says that leadership was transferred to ${ref.member(to)}, which does not lead in term ${ref.term(term)}`,
     );
   }
+}
+
+/** Whether the member's state is wrong, is being replaced, or lacks entries that wait for it. */
+function mayBeUnfit(member: CoreStep['member']): boolean {
+  const { replica } = member;
+  if (replica === null) return false;
+  const isBehind = replica.appliedIndex < replica.raft.deliveredIndex;
+  const steps = ['snapshot-partial', 'snapshot-sealing', 'snapshot-loading'] as const;
+  return replica.whyWrong !== null || isBehind || steps.some((step) => member.isAt?.(step));
 }

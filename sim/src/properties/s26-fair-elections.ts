@@ -71,6 +71,8 @@ export class FairElections extends Rule implements Hooks {
       'SLOW-LEADER-RETURNS',
       'HANDOVER-LOOP',
       'HANDOVER-FOR-ONE',
+      'CORRUPT-SUCCESSOR',
+      'RESTORING-LEADER',
     ],
   };
   readonly #electors: Elector[] = [];

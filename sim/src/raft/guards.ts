@@ -1,5 +1,12 @@
 /** The guards of a real member, on a simulated one. A run fails if one of them stops its member. */
-import type { ReplayLog, ReplayRecord, ReplicaOptions, StateMachine } from '#replica';
+import type {
+  ReplayLog,
+  ReplayRecord,
+  ReplicaOptions,
+  StateMachine,
+  Verdict,
+  VerdictStore,
+} from '#replica';
 import type { Plan } from '../plan/plan.ts';
 import { hasVersions } from '../plan/settings.ts';
 
@@ -15,15 +22,24 @@ export const GUARD_CODES: readonly string[] = [
  * sampled checks have them too: a run that fails must have the same events with every check.
  */
 export function hasGuards(plan: Plan): boolean {
-  return plan.workload.kind === 'own' || hasVersions(plan);
+  const isMisled = plan.faults.some(({ fault }) => fault === 'wrong-state');
+  return plan.workload.kind === 'own' || hasVersions(plan) || isMisled;
 }
 
-/** `records` are those on the member's disk. */
+/** `member` holds what a real one has in files. */
 export function guardsOf(
   machine: StateMachine,
-  records: ReplayRecord[],
-): Pick<ReplicaOptions, 'comparesStates' | 'replayLog'> {
-  if (machine.isKeyValueStore) return { comparesStates: true };
+  member: { readonly replayRecords: ReplayRecord[]; verdicts: readonly Verdict[] },
+): Pick<ReplicaOptions, 'comparesStates' | 'replayLog' | 'verdicts'> {
+  const verdicts: VerdictStore = {
+    kept: member.verdicts,
+    keep(current) {
+      member.verdicts = current;
+      return true;
+    },
+  };
+  if (machine.isKeyValueStore) return { comparesStates: true, verdicts };
+  const records = member.replayRecords;
   const replayLog: ReplayLog = { take: () => records, add: (record) => void records.push(record) };
-  return { comparesStates: true, replayLog };
+  return { comparesStates: true, replayLog, verdicts };
 }

@@ -21,6 +21,7 @@ import {
   type StateMachine,
   type Tracer,
   type Transport,
+  type Verdict,
 } from '#replica';
 import { MemberConnections, type Submission } from '../clients/connection.ts';
 import type { Disk } from '../disk/disk.ts';
@@ -93,6 +94,8 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   forgotten = 0;
   /** What a replay must repeat. A real member keeps it in a file. */
   replayRecords: ReplayRecord[] = [];
+  /** What it has found out about its state. A real member keeps that in files too. */
+  verdicts: readonly Verdict[] = [];
   boots = 0;
   settings: RaftConfig;
   /**
@@ -238,7 +241,8 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
       world.network.recycle(flight);
       this.checks.onReceive(message);
       this.#noteConnection(replica, at, message.from);
-      replica.receive(at, incarnation, message);
+      const isDigest = message.type === 'StateDigest';
+      replica.receive(at, incarnation, isDigest ? this.checks.wrongState.hear(message) : message);
       if (message.type === 'About') this.#host?.noteAnnouncement(message, at);
     } else if (kind === EventKind.Tick) {
       this.#host?.runDue(at);

@@ -17,6 +17,7 @@ import { hasVersions, newestLevel } from '../plan/settings.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
+import type { Evidence } from './checkers/wrong-state.ts';
 import type { LivenessHost } from './liveness.ts';
 import type { SimMember } from './member.ts';
 import { OldCopies } from './old-copies.ts';
@@ -162,6 +163,9 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
 
   disk(id: MemberId, fault: DiskFault): boolean {
     return this.#world.roster.injectDiskFault(this.#world.member(id), fault);
+  }
+  mislead(id: MemberId, kind: Evidence): (() => void) | null {
+    return this.#world.member(id).checks.wrongState.mislead(kind);
   }
   setBack(id: MemberId, age: Micros): boolean {
     return this.#oldCopies.setBack(this.#world.member(id), age);

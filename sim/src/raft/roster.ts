@@ -180,6 +180,7 @@ export class Roster {
     member.incarnation = bootstrap.incarnation;
     member.forgotten = 0;
     member.replayRecords = [];
+    member.verdicts = [];
     member.disk = this.#disk({
       host: member.diskEvents,
       knobs: this.#world.plan.disk,
@@ -266,6 +267,7 @@ export class Roster {
       );
     }
     member.rows = rows ? new CheckedRows(rows, member.name, isUsed) : null;
+    if (member.verdicts.includes('corrupt')) member.rows?.wanted();
 
     const { raft, level } = settingsAt(this.#world.plan, member.id, member.boots);
     member.level = member.isUpgraded ? newestLevel(this.#world.plan) : level;
@@ -297,7 +299,7 @@ export class Roster {
       ...memberLimits(this.#world.plan),
       highestLevel: member.level,
       raiseLevel: { after: this.#raiseLevelAfter(member) },
-      ...(hasGuards(this.#world.plan) && guardsOf(machine, member.replayRecords)),
+      ...(hasGuards(this.#world.plan) && guardsOf(machine, member)),
     });
     this.#world.acting = null;
     if (!member.hasAmnesia) {
@@ -356,7 +358,13 @@ export class Roster {
    * that its version lacks. In the second case it is restarted with the new version.
    */
   mayStop(member: SimMember, thrown: unknown): thrown is MemberStopped {
-    if (!(thrown instanceof MemberStopped) || GUARD_CODES.includes(thrown.code)) return false;
+    if (!(thrown instanceof MemberStopped)) return false;
+    const { wrongState } = member.checks;
+    if (thrown.code === 'STATE_DIVERGED' && wrongState.hasSeen.outvoted) {
+      wrongState.onOutvoted();
+      return true;
+    }
+    if (GUARD_CODES.includes(thrown.code)) return false;
     if (this.rollout?.excuses(member, thrown)) return true;
     if (!this.#versions?.isOutdated(member, thrown)) return member.diskFaultState.allowsStop;
     member.isUpgraded = true;

@@ -94,6 +94,7 @@ type OtherFault =
   | 'election-cut'
   | 'clients-frozen'
   | 'switches'
+  | 'wrong-state'
   | 'own';
 
 type OtherParameter =

@@ -33,6 +33,8 @@ export const BOUNDS = {
   steadyElections: 3,
   /** Longest election timeouts for which a read may wait for another member. */
   readTimeouts: 2,
+  /** In how many rounds digests may differ without a majority, before a member stops serving. */
+  disputedRounds: 5,
   /** How long a watch may lag behind a known commit, as a multiple of `electionTimeoutMax`. */
   watchTimeouts: 5,
   /**
@@ -169,6 +171,12 @@ const DEFINITIONS = {
   'S23.watch': safety(
     'A valid watch receives every change after its first event, once and in order; a malformed watch is refused.',
   ),
+  'S23.wrong-state': safety(
+    `A member answers no command or query while its rows have failed a check, after a majority has contradicted its digest, or once its digest has differed from another voter's in ${BOUNDS.disputedRounds} rounds without a majority.`,
+  ),
+  'S23.false-alarm': safety(
+    'A member with a sound state never stops serving because of the digests of others, also during an upgrade that changes them.',
+  ),
   'S23.read-timeout': efficiency(
     `A read waits for another member for at most ${BOUNDS.readTimeouts} election timeouts.`,
   ),
@@ -242,6 +250,9 @@ const DEFINITIONS = {
   ),
   'S26.link': efficiency(
     'On links that have low bandwidth or high latency but no faults, no election begins, unless several writes at once overload the leader.',
+  ),
+  'S26.unfit': efficiency(
+    'A member declines the lead while it loads a snapshot, or knows that its state is wrong.',
   ),
   'S26.overload': efficiency(
     `After a member has given up leadership because its links were overloaded, it waits at least ${BOUNDS.backoffTimeouts} maximum election timeouts. Until then, it neither gives up leadership for that reason again, nor uses its priority to become leader.`,

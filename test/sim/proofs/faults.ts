@@ -346,6 +346,11 @@ export const FAULT_PROOFS = {
     effect: ({ events }) => has(events, 'wrong read'),
   }),
   'old-copy': raft({ fault: { 'old-copy': 'follower', age: '400ms' }, effect: hasLostData }),
+  'wrong-state': raft({
+    fault: { 'wrong-state': 'n2', kind: 'outvoted', for: '1s' },
+    with: { workload: { for: '2s' } },
+    effect: ({ crashes }) => crashes.length > 0,
+  }),
   'old-store:log': oldStore('log'),
   'old-store:witness': oldStore('witness', {
     effect: ({ events }) => has(events, 'has another tail marker'),

@@ -436,6 +436,21 @@ export const RULE_PROOFS = {
     in: 'regressions/watches-beside-a-full-disk',
     onlyStore: ITS_COMMANDS,
   },
+  'S23.wrong-state': {
+    bug: 'VERDICT-FORGOTTEN',
+    in: scenario({
+      workload: { for: '3s', rate: 10 },
+      faults: [{ at: '500ms', 'wrong-state': 'n2', kind: 'outvoted', for: '2500ms' }],
+    }),
+  },
+  'S23.false-alarm': {
+    bug: patch(
+      'replica/src/guards/dispute.ts',
+      'if (!this.#hasDifferedInRound) return;',
+      'this.#member.state.isDisputed = true;',
+    ),
+    in: scenario({ cluster: { mixed: [{ level: 5 }] } }),
+  },
   'S23.read-timeout': {
     bug: patch(
       'core/src/read.ts',
@@ -576,6 +591,16 @@ export const RULE_PROOFS = {
   },
   'S25.link-queue': { bug: 'QUEUE-UNBOUNDED', in: 'links/slow-uplink', onlyStore: ITS_COMMANDS },
   'S25.majority': { bug: 'SLOW-LEADER-STAYS', in: 'links/slow-uplink', onlyStore: ITS_COMMANDS },
+  'S26.unfit': {
+    bug: 'CORRUPT-SUCCESSOR',
+    in: scenario({
+      workload: { for: '2500ms', rate: 10 },
+      faults: [
+        { at: '500ms', 'wrong-state': 'n2', kind: 'outvoted', for: '2s' },
+        ...['1500ms', '1700ms', '1900ms', '2100ms'].map((at) => ({ at, transfer: 'n2' })),
+      ],
+    }),
+  },
   'S26.overload': { bug: 'SLOW-LEADER-RETURNS', in: 'links/slow-uplink', onlyStore: ITS_COMMANDS },
   'S26.link': { bug: 'RECEIPT-UNHEARD', in: slowValue('5s'), onlyStore: ITS_COMMANDS },
   'S26.delay': {

@@ -4,7 +4,7 @@
  */
 
 import type { ChangeMembership, Effects, Message } from '#core';
-import type { ClientReply, MemberMessage } from '#replica';
+import type { AskedRequest, ClientReply, MemberMessage } from '#replica';
 import type { MemberConnections, Submission } from '../../clients/connection.ts';
 import type { ChangesByIndex } from '../../properties/watch-oracle.ts';
 import { EventKind } from '../../time/choices.ts';
@@ -21,6 +21,7 @@ import { SnapshotAudit } from './snapshot-audit.ts';
 import { StateAudit } from './state-audit.ts';
 import { WakeUps } from './wake-ups.ts';
 import { WatchAge } from './watch-age.ts';
+import { WrongState } from './wrong-state.ts';
 
 export class MemberChecks {
   readonly #member: SimMember;
@@ -29,6 +30,7 @@ export class MemberChecks {
   /** The member's open requests, by their ids. */
   readonly #requests: ReadonlyMap<number, Submission | Order>;
   readonly readWork: ReadWork;
+  readonly wrongState: WrongState;
   // Each boot gets new ones of these. The last three stay null in a run that does not need them.
   #progressRules: MemberProgressRules | null = null;
   #limits: Limits | null = null;
@@ -48,6 +50,7 @@ export class MemberChecks {
     this.#connections = connections;
     this.#requests = requests;
     this.readWork = new ReadWork(member);
+    this.wrongState = new WrongState(member, world);
   }
 
   /** Whether the write that installs a received snapshot is under way. */
@@ -63,6 +66,7 @@ export class MemberChecks {
     const isOn = (rule: string): boolean => rules?.includes(rule) ?? true;
     const isWatched = host !== null || (plan.workload.watchers ?? 0) > 0;
     this.#progressRules = new MemberProgressRules(member, plan);
+    this.wrongState.onBoot();
     this.#limits = new Limits(member, plan);
     this.#snapshotAudit = new SnapshotAudit(member, plan);
     this.#stateAudit = isOn('S22') ? new StateAudit(member) : null;
@@ -138,8 +142,8 @@ export class MemberChecks {
   /** Called when the member has done all that it will do before its next input. */
   onIdle(at: number): void {
     this.readWork.afterInput();
-    const isReplacing = this.#member.replica?.corruption?.isSuspended || this.isInstalling;
-    this.#wakeUps?.check(at, isReplacing);
+    this.wrongState.onIdle();
+    this.#wakeUps?.check(at, this.#member.replica?.whyWrong != null || this.isInstalling);
     this.#watchAge?.check(this.#connections);
     this.#stateAudit?.checkIfDue();
   }
@@ -160,6 +164,7 @@ export class MemberChecks {
   onSend(message: MemberMessage): void {
     if (message.type === 'InstallSnapshot' && !message.term)
       this.#snapshotAudit!.onSend(message.snapshot);
+    if (message.type === 'StateDigest') this.wrongState.onSend(message);
     if (message.to === 0)
       throw violated('S22.output', msg`${this.#member} sends ${message.type} to nobody`);
   }
@@ -172,6 +177,7 @@ export class MemberChecks {
       throw violated('S22.output', msg`${member} answers request ${requestId}, which is not open`);
 
     if ('client' in asked) this.readWork.onReply(asked, reply);
+    this.wrongState.onReply(asked.request as AskedRequest['request'], reply);
     this.#limits!.answered(requestId, reply, this.#requests.size);
     this.#wakeUps?.answered(requestId);
     if (member.rows?.isUsed && reply.type === 'Ok' && asked.request.type === 'Capture')
@@ -190,6 +196,7 @@ export class MemberChecks {
     this.#snapshotAudit?.onStep(effects);
     this.#wakeUps?.onStep(message, effects);
     this.#watchAge?.onStep(message);
+    this.wrongState.onStep(message, effects);
     if (message.type === 'ChangeMembership') this.#checkChange(message);
     else if (message.type === 'Receive' && message.rpc.type === 'ForwardProposal')
       this.#limits!.forwarded(message.rpc, (effects.persist?.entries.length ?? 0) > 0);
@@ -207,13 +214,15 @@ export class MemberChecks {
   }
 
   onRestore(): void {
+    this.wrongState.onRestore();
     this.#stateAudit?.hurry();
   }
 
   onCorruption(): void {
     const member = this.#member;
     member.rows?.wanted();
-    if (member.diskFaultState.allowsStop) return;
+    this.wrongState.onCorruption();
+    if (member.diskFaultState.allowsStop || this.wrongState.hasSeen.corrupt) return;
     throw new Violation(
       'S19',
       msg`the rows of ${member} fail their check, although its disk is sound`,
