@@ -5,6 +5,7 @@ import { Applier } from '../../packages/replica/src/applier.ts';
 test('a gap in the committed entries breaks an invariant', () => {
   const applier = new Applier({
     member: { state: { index: 4, disk: null } },
+    replacement: {},
     snapshots: { isReady: true, receiver: { committed() {} } },
   });
   expect(() => applier.commit([{ index: 6 }])).toThrow(
