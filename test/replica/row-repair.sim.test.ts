@@ -73,7 +73,7 @@ test('a restarted member declines the lead until it has applied its backlog', ()
   const transfer = () => cluster.call(1, { type: 'TransferLeadership', target: 2 });
   cluster.crash(2);
   // Each of these waits for a read of rows.
-  for (const key of KEYS) cluster.write(['deletePrefix', 'n', key]);
+  for (const key of KEYS) cluster.write(['scan', 'n', key, 1, null]);
   cluster.engines[2].delay = 20;
   cluster.start(2);
   const [leader, { raft }] = [cluster.replica(1), cluster.replica(2)];
