@@ -35,6 +35,7 @@ learnFile(
     SECRET_KEY_BASE=correct-horse-staple
     LICENCE=AB12C-DE34F-GH56I-JK78L
     MODEL=model-3-5-large-20241022
+    CLUSTER=MY_SHOP_production-eu-west-1a
     BUNDLE=${BUNDLE}`),
 );
 
@@ -108,6 +109,7 @@ test.for([
   ["connect('postgres://app:Zq7pw9Xk@db/shop')", true],
   ["activate('AB12C-DE34F-GH56I-JK78L')", true],
   ["const model = 'model-3-5-large-20241022';", false],
+  ["const cluster = 'MY_SHOP_production-eu-west-1a';", false],
   ["const app = 'my-shop-4f9a2c';", false],
 ])('whether %s holds a credential is %s', ([code, holds]) =>
   expect(holdsCredential(Buffer.from(code))).toBe(holds),

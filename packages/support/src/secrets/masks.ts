@@ -31,6 +31,10 @@ const MAX_DENSE = 1024;
 /** Where a preview has left something out. */
 const CUT = /['"]? ?(?:…|\.\.\.) ?['"]?/g;
 
+const WORD_OR_NUMBER = /^([A-Z]?[a-z]+|[A-Z]+|\d+)$/;
+/** A generated key has at least this many characters in other parts than words and numbers. */
+const MIN_RANDOM = 8;
+
 const looksRandom = (part: string): boolean =>
   /\d/.test(part) && /[a-z]/i.test(part) && !/\s/.test(part);
 
@@ -38,7 +42,10 @@ const looksRandom = (part: string): boolean =>
 export const isToken = (text: string): boolean =>
   /^[\w+=-][\w+/=-]{19,}$/.test(text) &&
   looksRandom(text) &&
-  !text.split(/[-_]/).every((part) => /^([a-z]+|\d+)$/.test(part));
+  text
+    .split(/[-_]/)
+    .filter((part) => !WORD_OR_NUMBER.test(part))
+    .join('').length >= MIN_RANDOM;
 
 /** Many secrets begin with a word, such as `test` or `secret`, that messages use too. */
 const isShortWord = (part: string): boolean => /^[A-Z]?[a-z]{1,7}$/.test(part);
