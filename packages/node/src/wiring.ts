@@ -260,12 +260,12 @@ function replicaOptions(
   };
 }
 
-/** Whether this member founds a cluster, which has no earlier version to roll back to. */
+/** Whether this member founds a cluster, which has never had a leader. */
 function isNewCluster({ identity, recovered: { core } }: WiringContext['storage']): boolean {
   return (
     isVoterIn(core.configuration, identity.id) &&
     core.snapshot === null &&
-    core.entries.every(({ kind }) => kind !== 'command')
+    core.entries.every(({ kind }) => kind === 'configuration')
   );
 }
 
