@@ -114,7 +114,7 @@ test('scripts that list or count keys finish while other keys keep coming', asyn
   let isBusy = true;
   const load = writers.map(async (writer, at) => {
     await writer.ask('SELECT', 4);
-    for (let n = 0; isBusy; n += 1) await writer.ask('SET', `other:${at}:${n}`, 1);
+    for (let n = 0; isBusy; n += 1) await writer.ask('SET', `other:${at}:${n}`, 1, 'PX', 300);
   });
   const purge = `local cursor, deleted = '0', 0
     repeat
@@ -123,10 +123,19 @@ test('scripts that list or count keys finish while other keys keep coming', asyn
       for _, key in ipairs(page[2]) do deleted = deleted + redis.call('del', key) end
     until cursor == '0'
     return deleted`;
+  const walk = `local cursor, kept = '0', 0
+    repeat
+      local page = redis.call('scan', cursor)
+      cursor = page[1]
+      for _, key in ipairs(page[2]) do if key:find('^kept') then kept = kept + 1 end end
+    until cursor == '0'
+    return kept`;
   await own!.ask('SELECT', 4);
+  await own!.ask('MSET', ...Array.from({ length: 1000 }, (_, at) => [`kept:${at}`, 1]).flat());
   for (let round = 0; round < 5; round += 1) {
     await own!.ask('MSET', 'cache:a', 1, 'cache:b', 1, 'cache:c', 1);
     expect(await own!.ask('EVAL', purge, 0)).toBe(':3\r\n');
+    expect(await own!.ask('EVAL', walk, 0)).toBe(':1000\r\n');
     expect(await own!.ask('EVAL', `return redis.call('dbsize')`, 0)).toMatch(/^:[1-9]/);
   }
   isBusy = false;

@@ -3,6 +3,7 @@
  */
 
 export { keysGuard } from './commands/guards.ts';
+export { splitPage } from './commands/reads.ts';
 export { smallWriteBytes } from './commands/small-write.ts';
 export * from './contract/builders.ts';
 export * from './contract/command.ts';

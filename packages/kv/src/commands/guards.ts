@@ -8,10 +8,8 @@ import {
 } from '../contract/command.ts';
 import type { KvResult } from '../contract/result.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { hashOfKey } from '../storage/table.ts';
 import { meets } from '../values/value.ts';
 import type { Answers } from './answers.ts';
-import { pageOfKeys } from './reads.ts';
 
 /** Keys with other prefixes that may join a guarded range, besides as many as it had. */
 const SPARE_KEYS = 100;
@@ -43,9 +41,11 @@ function holds([namespace, key, expected]: KvGuard, keys: Keyspace): boolean {
       return keys.count(namespace) === expected[1];
     case 'keys': {
       const [, from, before, limit, digest] = expected;
-      const page = pageOfKeys(keys, namespace, from, limit);
-      if ((page.cursor || END_OF_HASHES) < before) return false;
-      const inRange = page.keys.filter((one) => hashOfKey(one) < before);
+      const inRange: string[] = [];
+      for (const found of keys.table.byHash(namespace, from, limit, before)) {
+        if (found.hash >= before) break;
+        if (inRange.push(found.key) > limit) return false;
+      }
       return digestOfKeys(inRange, key) === digest;
     }
     default:

@@ -4,9 +4,9 @@
  */
 
 import type { KvDescribe, KvGetMany, KvQuery, KvScan } from '../contract/command.ts';
-import type { KvItem, KvResult } from '../contract/result.ts';
+import type { KvItem, KvKeysPage, KvResult } from '../contract/result.ts';
 import type { Keys } from '../keyspace/keyspace.ts';
-import { type Entry, NEVER } from '../storage/table.ts';
+import { type Entry, type HashedKey, hashOfKey, NEVER } from '../storage/table.ts';
 import { bloomFacts, bloomHas } from '../values/bloom.ts';
 import { countHlls } from '../values/hyperloglog.ts';
 import { assertType } from '../values/refusal.ts';
@@ -43,7 +43,7 @@ export function answer(query: KvQuery, env: QueryEnv): KvResult {
     case 'scan':
       return scan(query, env);
     case 'keys':
-      return pageOfKeys(keys, namespace, query[2], query[3]);
+      return pageOfKeys(keys.byHash(namespace, query[2], query[3]), query[3]);
     case 'count':
       return { status: 'counted', count: keys.count(namespace) };
     default:
@@ -122,19 +122,35 @@ function scan(query: KvScan, { keys, answers }: QueryEnv): KvResult {
   return { status: 'scanned', items, more: false };
 }
 
-/** A cursor is a hash, and a page never ends between two keys with the same hash. */
-export function pageOfKeys(
-  keys: Keys,
-  namespace: string,
-  cursor: number,
-  limit: number,
-): Extract<KvResult, { status: 'keys' }> {
+/**
+ * Takes a page from keys in the order of their hashes. A cursor is a hash, and a page never ends
+ * between two keys with the same hash.
+ */
+function pageOfKeys(sorted: Iterable<HashedKey>, limit: number): KvKeysPage {
   const page: string[] = [];
-  let last = cursor;
-  for (const { key, hash } of keys.byHash(namespace, cursor, limit)) {
+  let last = 0;
+  for (const { key, hash } of sorted) {
     if (page.length >= limit && hash !== last) return { status: 'keys', keys: page, cursor: hash };
     page.push(key);
     last = hash;
   }
   return { status: 'keys', keys: page, cursor: 0 };
+}
+
+/** Cuts a page that began at `from` into pages of `limit` keys, and returns them by their cursors. */
+export function splitPage(large: KvKeysPage, from: number, limit: number): Map<number, KvKeysPage> {
+  const pages = new Map<number, KvKeysPage>();
+  let taken = 0;
+  function* rest(): Iterable<HashedKey> {
+    for (let at = taken; at < large.keys.length; at += 1) {
+      yield { key: large.keys[at]!, hash: hashOfKey(large.keys[at]!) };
+    }
+  }
+  for (let cursor = from; ; ) {
+    const page = pageOfKeys(rest(), limit);
+    if (page.cursor === 0) return pages.set(cursor, { ...page, cursor: large.cursor });
+    pages.set(cursor, page);
+    taken += page.keys.length;
+    cursor = page.cursor;
+  }
 }

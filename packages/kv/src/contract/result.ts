@@ -59,8 +59,7 @@ export type KvResult =
   | { readonly status: 'items'; readonly items: readonly (KvItem | null)[] }
   /** scan. */
   | { readonly status: 'scanned'; readonly items: readonly KvItem[]; readonly more: boolean }
-  /** keys: continue with `cursor`; 0 means the end. */
-  | { readonly status: 'keys'; readonly keys: readonly string[]; readonly cursor: number }
+  | KvKeysPage
   /**
    * deleteMany, flush: the number of deleted keys; exists, count: the number of existing keys;
    * hllCount: the estimate.
@@ -100,6 +99,13 @@ export type KvResult =
   | { readonly status: 'contained'; readonly contained: readonly boolean[] }
   | KvBloomFacts
   | KvRefused;
+
+/** keys: continue with `cursor`; 0 means the end. */
+export interface KvKeysPage {
+  readonly status: 'keys';
+  readonly keys: readonly string[];
+  readonly cursor: number;
+}
 
 export type KvStepFailure =
   | { readonly status: 'conflict'; readonly current: KvItem | null }

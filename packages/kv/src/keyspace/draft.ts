@@ -3,8 +3,15 @@
  * steps on top. Neither the table nor a watcher learns of a change before `commit`, so a draft that
  * is dropped leaves no trace.
  */
+import { firstFrom } from '#codec';
 import type { KvChangeKind, KvRingChange } from '../contract/result.ts';
-import { type Content, type Entry, type HashedKey, hashOfKey } from '../storage/table.ts';
+import {
+  type Content,
+  compareHashes,
+  type Entry,
+  type HashedKey,
+  hashOfKey,
+} from '../storage/table.ts';
 import type { Keys, Keyspace } from './keyspace.ts';
 
 interface DraftNamespace {
@@ -15,6 +22,15 @@ interface DraftNamespace {
   isFlushed: boolean;
   /** The number of keys that steps have added since any flush, less those that they have deleted. */
   added: number;
+  /** Computed when a step lists keys, and null again after a change. */
+  listed: Listed | null;
+}
+
+interface Listed {
+  readonly changedKeys: readonly string[];
+  /** The keys that steps have written, in the two orders. */
+  readonly inOrder: readonly Entry[];
+  readonly byHash: readonly HashedKey[];
 }
 
 export class Draft implements Keys {
@@ -49,6 +65,7 @@ export class Draft implements Keys {
     const entry: Entry = { namespace, key, type, bytes, pages, revision: index, expires };
     if (this.find(name, key) === undefined) namespace.added += 1;
     namespace.changed.set(key, entry);
+    namespace.listed = null;
     this.#changes.push(() => this.#keyspace.write(kind, name, key, entry, expires, index, ring));
     return entry;
   }
@@ -57,6 +74,7 @@ export class Draft implements Keys {
     const namespace = this.#namespace(name);
     namespace.added -= 1;
     namespace.changed.set(key, undefined);
+    namespace.listed = null;
     this.#changes.push(() => this.#keyspace.remove(this.#keyspace.find(name, key)!, index));
   }
 
@@ -64,6 +82,7 @@ export class Draft implements Keys {
     const count = this.count(name);
     const namespace = this.#namespace(name);
     namespace.changed.clear();
+    namespace.listed = null;
     namespace.isFlushed = true;
     namespace.added = 0;
     this.#changes.push(() => this.#keyspace.flush(name, index));
@@ -78,58 +97,70 @@ export class Draft implements Keys {
     return added + (isFlushed ? 0 : this.#keyspace.count(name));
   }
 
-  inOrder(name: string, prefix: string, after: string | null, limit: number): Iterable<Entry> {
-    const { changed, isFlushed } = this.#namespace(name);
-    const written = writtenIn(changed).filter(
-      ({ key }) => key.startsWith(prefix) && (after === null || key > after),
-    );
+  *inOrder(name: string, prefix: string, after: string | null, limit: number): Iterable<Entry> {
+    const namespace = this.#namespace(name);
+    const { changedKeys, inOrder } = listedOf(namespace);
     const { table } = this.#keyspace;
-    const stored = isFlushed ? [] : table.inOrder(name, prefix, after, limit, [...changed.keys()]);
-    return merged(stored, written, changed, byKey);
+    const stored = namespace.isFlushed
+      ? []
+      : table.inOrder(name, prefix, after, limit, changedKeys);
+    const isBefore = ({ key }: Entry): boolean => key < prefix || (after !== null && key <= after);
+    for (const entry of merged(namespace, stored, inOrder, isBefore, compareKeys)) {
+      if (!entry.key.startsWith(prefix)) return;
+      yield entry;
+    }
   }
 
   byHash(name: string, cursor: number, limit: number): Iterable<HashedKey> {
-    const { changed, isFlushed } = this.#namespace(name);
-    const written = writtenIn(changed)
-      .map(({ key }) => ({ key, hash: hashOfKey(key) }))
-      .filter(({ hash }) => hash >= cursor);
+    const namespace = this.#namespace(name);
+    const { changed, isFlushed } = namespace;
     const stored = isFlushed ? [] : this.#keyspace.byHash(name, cursor, limit + changed.size);
-    return merged(stored, written, changed, (a, b) => a.hash - b.hash || byKey(a, b));
+    const { byHash } = listedOf(namespace);
+    return merged(namespace, stored, byHash, ({ hash }) => hash < cursor, compareHashes);
   }
 
   #namespace(name: string): DraftNamespace {
     let namespace = this.#namespaces.get(name);
     if (namespace === undefined) {
-      namespace = { name, changed: new Map(), isFlushed: false, added: 0 };
+      namespace = { name, changed: new Map(), isFlushed: false, added: 0, listed: null };
       this.#namespaces.set(name, namespace);
     }
     return namespace;
   }
 }
 
-function writtenIn(changed: DraftNamespace['changed']): Entry[] {
-  return [...changed.values()].filter((entry) => entry !== undefined);
+function listedOf(namespace: DraftNamespace): Listed {
+  if (namespace.listed !== null) return namespace.listed;
+  const written = [...namespace.changed.values()].filter((entry) => entry !== undefined);
+  namespace.listed = {
+    changedKeys: [...namespace.changed.keys()],
+    inOrder: written.sort(compareKeys),
+    byHash: written.map(({ key }) => ({ key, hash: hashOfKey(key) })).sort(compareHashes),
+  };
+  return namespace.listed;
 }
 
-function byKey(a: { readonly key: string }, b: { readonly key: string }): number {
+function compareKeys(a: Entry, b: Entry): number {
   return a.key < b.key ? -1 : 1;
 }
 
-/** Yields the written items and the stored ones that no step has changed, in the order `compare`. */
+/**
+ * Yields the stored items that no step has changed, and the written ones that are not `isBefore`
+ * the start. Both lists and the result are in the order of `compare`.
+ */
 function* merged<Item extends { readonly key: string }>(
+  { changed }: DraftNamespace,
   stored: Iterable<Item>,
-  written: Item[],
-  changed: DraftNamespace['changed'],
+  written: readonly Item[],
+  isBefore: (item: Item) => boolean,
   compare: (a: Item, b: Item) => number,
 ): Iterable<Item> {
-  written.sort(compare);
-  let next = 0;
+  let next = firstFrom(written.length, (at) => isBefore(written[at]!));
   for (const item of stored) {
-    if (changed.has(item.key)) continue;
     for (; next < written.length && compare(written[next]!, item) < 0; next += 1) {
       yield written[next]!;
     }
-    yield item;
+    if (!changed.has(item.key)) yield item;
   }
-  yield* written.slice(next);
+  for (; next < written.length; next += 1) yield written[next]!;
 }

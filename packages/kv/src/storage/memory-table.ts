@@ -13,6 +13,7 @@
  * contents have equal digests whatever their history.
  */
 import { firstFrom } from '#codec';
+import { MAX_SCAN_LIMIT } from '../contract/command.ts';
 import { Deletions } from './deletions.ts';
 import { ExpiryQueue } from './expiry.ts';
 import {
@@ -25,6 +26,7 @@ import {
 import {
   addsUp,
   type Content,
+  compareHashes,
   type HashedKey,
   hashOfEntry,
   hashOfKey,
@@ -138,12 +140,15 @@ export class MemoryTable implements Table {
     }
   }
 
-  *byHash(name: string, cursor: number): Iterable<HashedKey> {
+  *byHash(name: string, cursor: number, limit: number, before?: number): Iterable<HashedKey> {
     const namespace = this.#namespaces.get(name);
     if (namespace === undefined) return;
-    namespace.hashed ??= [...namespace.entries.keys()]
-      .map((key) => ({ key, hash: hashOfKey(key) }))
-      .sort((a, b) => a.hash - b.hash || (a.key < b.key ? -1 : 1));
+    // Every member checks a guard at the same time, so a short range must not sort all keys.
+    if (namespace.hashed === null && before !== undefined && limit <= MAX_SCAN_LIMIT) {
+      yield* sortedByHash(namespace, cursor, before);
+      return;
+    }
+    namespace.hashed ??= sortedByHash(namespace, 0, Infinity);
     const { hashed } = namespace;
     let at = firstFrom(hashed.length, (i) => hashed[i]!.hash < cursor);
     for (; at < hashed.length; at += 1) yield hashed[at]!;
@@ -241,6 +246,15 @@ export class MemoryTable implements Table {
     this.#size += size;
     this.#heapBytes += heapBytes;
   }
+}
+
+function sortedByHash({ entries }: Namespace, from: number, before: number): HashedKey[] {
+  const found: HashedKey[] = [];
+  for (const key of entries.keys()) {
+    const hash = hashOfKey(key);
+    if (hash >= from && hash < before) found.push({ key, hash });
+  }
+  return found.sort(compareHashes);
 }
 
 function forgetOrder(namespace: Namespace): void {

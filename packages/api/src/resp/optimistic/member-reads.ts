@@ -1,16 +1,9 @@
 /** Reads the data of a transaction from the local state, and caches it for the next run. */
-import {
-  count,
-  describe,
-  exists,
-  getMany,
-  type KvQuery,
-  type KvResult,
-  keys as keysFrom,
-} from '#kv';
+import { count, describe, exists, getMany, type KvQuery, type KvResult } from '#kv';
 import type { Gateway } from '../../gateway.ts';
 import { ask, resultOf } from '../kv/ask.ts';
 import { expectResult } from '../kv/results.ts';
+import { KeyListing } from './key-listing.ts';
 import { type KeyRef, keyId, type ReadData, type ReadKey } from './state.ts';
 import type { TimeLimit } from './time-limit.ts';
 
@@ -18,11 +11,13 @@ const MAX_KEYS_PER_QUERY = 1000;
 
 export class MemberReads implements ReadData {
   readonly found = new Map<string, ReadKey>();
-  readonly answers = new Map<string, KvResult>();
+  /** The answers to `count`, by namespace. */
+  readonly #counts = new Map<string, KvResult>();
+  readonly #listings = new Set<KeyListing>();
   readonly #gateway: Gateway;
   readonly #limit: TimeLimit;
   #isRefreshed = false;
-  /** The log indexes at which queries were answered. */
+  /** The log indexes at which all but the listings were read. */
   readonly #indexes = new Set<number>();
 
   constructor(gateway: Gateway, limit: TimeLimit) {
@@ -38,7 +33,8 @@ export class MemberReads implements ReadData {
 
   /** Whether all data is of one state, which is at least as new as the call of `refresh`. */
   get isCurrent(): boolean {
-    return this.#isRefreshed && this.#indexes.size <= 1;
+    const indexes = [...this.#indexes, ...Array.from(this.#listings, ({ index }) => index)];
+    return this.#isRefreshed && new Set(indexes).size <= 1;
   }
 
   async readKeys(refs: readonly KeyRef[]): Promise<void> {
@@ -51,19 +47,27 @@ export class MemberReads implements ReadData {
     }
   }
 
-  /**
-   * Reads a query. For SCAN, it also prefetches as many pages as were read before, to save runs.
-   */
-  async readQuery(first: KvQuery): Promise<void> {
-    let query = first;
-    for (let ahead = this.answers.size; ; ahead -= 1) {
-      const result = await this.#ask(query);
-      this.answers.set(JSON.stringify(query), result);
-      if (ahead === 0 || query[0] !== 'keys' || result.status !== 'keys') return;
-      query = keysFrom(query[1], result.cursor, query[3]);
-      if (result.cursor === 0 || this.answers.has(JSON.stringify(query))) return;
-      this.#limit.check();
+  answerTo(query: KvQuery): KvResult | undefined {
+    if (query[0] !== 'keys') return this.#counts.get(query[1]);
+    for (const listing of this.#listings) {
+      const page = listing.pageFor(query);
+      if (page !== undefined) return page;
     }
+    return undefined;
+  }
+
+  /** Reads the answer to `count` or `keys`. */
+  async readQuery(query: KvQuery): Promise<void> {
+    if (query[0] !== 'keys') {
+      this.#counts.set(query[1], await this.#ask(query));
+      return;
+    }
+    let listing: KeyListing | null = null;
+    for (const earlier of this.#listings) listing ??= earlier.continuedBy(query);
+    listing ??= new KeyListing(query);
+    const { result, index } = await this.#askLocally(listing.query);
+    listing.fill(expectResult(result, 'keys'), index);
+    this.#listings.add(listing);
   }
 
   async #readBatch(namespace: string, keys: readonly string[]): Promise<void> {
@@ -90,8 +94,13 @@ export class MemberReads implements ReadData {
   }
 
   async #ask(query: KvQuery): Promise<KvResult> {
+    const { result, index } = await this.#askLocally(query);
+    this.#indexes.add(index);
+    return result;
+  }
+
+  async #askLocally(query: KvQuery): Promise<{ result: KvResult; index: number }> {
     const reply = await this.#gateway.ask({ type: 'Query', mode: 'stale', query });
-    if (reply.type === 'Ok') this.#indexes.add(reply.index);
-    return resultOf(this.#gateway, reply);
+    return { result: resultOf(this.#gateway, reply), index: reply.type === 'Ok' ? reply.index : 0 };
   }
 }

@@ -57,8 +57,8 @@ export interface MissingData {
 export interface ReadData {
   /** Keys, indexed by `keyId`. */
   readonly found: ReadonlyMap<string, ReadKey>;
-  /** Query results, indexed by the query as JSON. */
-  readonly answers: ReadonlyMap<string, KvResult>;
+  /** The answer to a query over a namespace, if it was read. */
+  answerTo(query: KvQuery): KvResult | undefined;
 }
 
 export interface RunOptions {
@@ -151,7 +151,7 @@ export class TransactionState {
     for (const ref of commands.flatMap(keysOf)) this.#use(ref);
     const queries = commands.filter(
       (command): command is KvQuery =>
-        NAMESPACE_QUERIES.has(command[0]) && !this.#read.answers.has(JSON.stringify(command)),
+        NAMESPACE_QUERIES.has(command[0]) && this.#read.answerTo(command as KvQuery) === undefined,
     );
     this.#missing.queries.push(...queries);
     if (queries.length > 0 || this.#commands > this.#maxCommands || this.#options.isLate()) {
@@ -184,7 +184,7 @@ export class TransactionState {
 
   #applyOne(command: KvCommand, keyPrefix: string): KvResult {
     if (NAMESPACE_QUERIES.has(command[0])) {
-      const answer = this.#read.answers.get(JSON.stringify(command))!;
+      const answer = this.#read.answerTo(command as KvQuery)!;
       this.namespaceReads.record(command as KvQuery, keyPrefix, answer);
       return this.#withOwnChanges(command[1] as string, answer);
     }
