@@ -82,7 +82,6 @@ const ALLOWED = {
 };
 /** The npm packages that each package may import. */
 const PACKAGES = {
-  codec: ['fastest-levenshtein'],
   sim: ['seedrandom', 'zod'],
   store: ['classic-level'],
   viewer: ['preact'],

@@ -1,9 +1,11 @@
 /** Waits for a lock in its queue, through outages, and takes it. */
+
 import { randomUUID } from 'node:crypto';
 import { timerDelay } from '#codec';
 import type { KvValue } from '#kv';
 import { keepLock, type LockClaim, releaseLock, takeLock, tokenOf, whileHeld } from '#kv/lock';
-import type { CallOptions, Driver } from './driver.ts';
+import { assertOptions, type OptionNames } from '#nearest';
+import { CALL_OPTIONS, type CallOptions, type Driver } from './driver.ts';
 import { failure, SeedraftError } from './error.ts';
 import { followKey, LOCKS } from './holders.ts';
 import { answeredAs, resultsOf, unlessMissing } from './kv-answers.ts';
@@ -19,6 +21,9 @@ export interface LockOptions extends CallOptions {
   readonly namespace?: string;
 }
 
+export const ELECTION_OPTIONS = { ttl: true, namespace: true, ...CALL_OPTIONS } as const;
+const LOCK_OPTIONS: OptionNames<LockOptions> = { value: true, ...ELECTION_OPTIONS };
+
 const DEFAULT_TTL = 15_000;
 const MIN_TTL = 1000;
 /** A shorter timeout, such as 0, still allows one attempt with the timeout of a call. */
@@ -33,6 +38,7 @@ const TAKEN = answeredAs('stored', 'conflict');
 
 /** Waits until the lock is free, and takes it. Throws LOCK_HELD after the timeout. */
 export async function acquire(driver: Driver, name: string, options: LockOptions): Promise<Lock> {
+  assertOptions(options, LOCK_OPTIONS);
   const { ttl = DEFAULT_TTL } = options;
   if (!(ttl >= MIN_TTL)) throw new TypeError(`ttl: at least ${MIN_TTL} ms, not ${ttl}`);
   return new Waiter(driver, name, ttl, options).wait();

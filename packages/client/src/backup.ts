@@ -7,6 +7,7 @@
 
 import type { Socket } from 'node:net';
 import { crc32c, timerDelay } from '#codec';
+import { assertOptions, type OptionNames } from '#nearest';
 import type { BackupHeader, ReadMode } from '#replica';
 import {
   aliveUntil,
@@ -29,7 +30,7 @@ import { assertAddress, rejectionOf, verdictOn, wrongPort } from './engine/index
 import { TRICKLES } from './engine/link-meter.ts';
 import { failure, SeedraftError } from './error.ts';
 import { permanentFailure } from './permanent-failure.ts';
-import { flowTo, openSocket, type TlsOptions } from './socket.ts';
+import { flowTo, openSocket, TLS_OPTIONS, type TlsOptions } from './socket.ts';
 
 export interface BackupOptions {
   /** Client addresses, `host:port`, tried in this order until one provides a backup. */
@@ -54,6 +55,17 @@ export interface BackupOptions {
   readonly silence?: number;
   readonly signal?: AbortSignal;
 }
+
+const BACKUP_OPTIONS: OptionNames<BackupOptions> = {
+  endpoints: true,
+  mode: true,
+  clusterId: true,
+  token: true,
+  tls: true,
+  timeout: true,
+  silence: true,
+  signal: true,
+};
 
 export interface Backup {
   readonly about: BackupHeader;
@@ -89,6 +101,8 @@ const DIAL_MS = 2000;
  * BAD_REPLY, ABORTED.
  */
 export async function openBackup(options: BackupOptions): Promise<Backup> {
+  assertOptions(options, BACKUP_OPTIONS);
+  assertOptions(options.tls, TLS_OPTIONS, 'tls.');
   const until = performance.now() + (options.timeout ?? 10_000);
   options.endpoints.forEach(assertAddress);
   let headerTimeout = options.silence ?? SILENCE_MS;

@@ -3,15 +3,17 @@
  * `watch`), the built-in key-value store (`kv`), and administration (`status`, `members`,
  * `transfer`, `snapshot`). Each method is one call of the engine.
  */
+
 import type { Configuration, Entry, Member, MemberChange, MemberId } from '#core';
 import type { KvValue } from '#kv';
+import { assertOptions, type OptionNames } from '#nearest';
 import type { ReadMode, Received, Sent, StateMachine, Switch, SwitchRequest } from '#replica';
 import type { MemberStatus } from '#wire';
-import { acquire, type LockOptions } from './acquire.ts';
-import type { CallOptions, Driver } from './driver.ts';
+import { acquire, ELECTION_OPTIONS, type LockOptions } from './acquire.ts';
+import { CALL_OPTIONS, type CallOptions, type Driver } from './driver.ts';
 import type { Answered, Ask } from './engine/index.ts';
 import { failure } from './error.ts';
-import { type Holder, type HolderOptions, holders } from './holders.ts';
+import { HOLDER_OPTIONS, type Holder, type HolderOptions, holders } from './holders.ts';
 import { Kv } from './kv.ts';
 import type { Lock } from './lock.ts';
 import {
@@ -33,6 +35,10 @@ import { Watcher } from './watch.ts';
 export interface AddressOptions extends CallOptions {
   readonly address?: string;
 }
+
+const ADDRESS_OPTIONS: OptionNames<AddressOptions> = { address: true, ...CALL_OPTIONS };
+const COMMAND_OPTIONS = { apart: true, ...CALL_OPTIONS };
+export const CHANGE_OPTIONS: OptionNames<ChangeOptions> = { force: true, ...CALL_OPTIONS };
 
 export class Client {
   readonly #driver: Driver;
@@ -60,7 +66,12 @@ export class Client {
    */
   command(value: unknown, options?: CallOptions & { readonly apart?: string }): Promise<unknown> {
     const apart = options?.apart ?? null;
-    return this.#driver.ask({ type: 'command', command: value, apart }, options, answered);
+    return this.#driver.ask(
+      { type: 'command', command: value, apart },
+      options,
+      answered,
+      COMMAND_OPTIONS,
+    );
   }
 
   /**
@@ -84,7 +95,8 @@ export class Client {
    * Subscribes to the changes that the state machine reports for `query`. Rejects with WATCH_LOST
    * if changes were missed. Leave the loop to end it.
    */
-  watch(query: unknown): Watcher {
+  watch(query: unknown, ...none: never[]): Watcher {
+    assertOptions(none[0], {});
     return new Watcher(this.#driver, query);
   }
 
@@ -100,20 +112,27 @@ export class Client {
    * Leader election: waits until this process is elected, and publishes `value` to all others. The
    * same as a lock with a value.
    */
-  elect(name: string, value: KvValue, options: LockOptions = {}): Promise<Lock> {
-    return acquire(this.#driver, name, { ...options, value });
+  async elect(name: string, value: KvValue, options: LockOptions = {}): Promise<Lock> {
+    assertOptions(options, ELECTION_OPTIONS);
+    return await acquire(this.#driver, name, { ...options, value });
   }
 
   /**
    * Yields the current holder of a lock or winner of an election, then each change; null for none.
    */
   holders(name: string, options: HolderOptions = {}): AsyncGenerator<Holder | null, undefined> {
+    assertOptions(options, HOLDER_OPTIONS);
     return holders(this.#driver, name, options);
   }
 
   status(options: AddressOptions = {}): Promise<MemberStatus> {
     const address = options.address ?? null;
-    return this.#driver.ask({ type: 'status', address }, options, answered<MemberStatus>);
+    return this.#driver.ask(
+      { type: 'status', address },
+      options,
+      answered<MemberStatus>,
+      ADDRESS_OPTIONS,
+    );
   }
 
   /** Transfers leadership to `target`, or to the best successor. Resolves with the new leader. */
@@ -128,6 +147,7 @@ export class Client {
    * LEVEL_HELD_BACK and the names of the members that are missing or older.
    */
   async raiseLevel(options?: CallOptions): Promise<number> {
+    assertOptions(options, CALL_OPTIONS);
     const { leaderAddress } = await this.status(options);
     if (leaderAddress !== '') {
       const { heldBack } = await this.status({ ...options, address: leaderAddress });
@@ -147,7 +167,7 @@ export class Client {
   snapshot(options: AddressOptions = {}): Promise<number> {
     const request = { type: 'Snapshot' } as const;
     const ask = { type: 'admin', request, address: options.address ?? null } as const;
-    return this.#driver.ask(ask, options, ({ index }) => index);
+    return this.#driver.ask(ask, options, ({ index }) => index, ADDRESS_OPTIONS);
   }
 
   /**
@@ -160,15 +180,16 @@ export class Client {
   ): Promise<readonly Entry[]> {
     const request = { type: 'Entries', from, to } as const;
     const ask = { type: 'admin', request, address: options.address ?? null } as const;
-    return this.#driver.ask(ask, options, answered<readonly Entry[]>);
+    return this.#driver.ask(ask, options, answered<readonly Entry[]>, ADDRESS_OPTIONS);
   }
 
   /**
    * Accepts no more calls, waits for the open ones, and disconnects. After `within` ms (default:
    * the client's timeout) open calls fail with CLOSED. Watches end immediately.
    */
-  close(options: { readonly within?: number } = {}): Promise<void> {
-    return this.#driver.close(options.within ?? this.#driver.timeout);
+  async close(options: { readonly within?: number } = {}): Promise<void> {
+    assertOptions(options, { within: true });
+    await this.#driver.close(options.within ?? this.#driver.timeout);
   }
 }
 
@@ -233,8 +254,13 @@ export class Members {
    * Resolves with the id of the new member. ADDRESS_IN_USE if a member is recorded there already;
    * INVALID_CHANGE if another member took the id meanwhile: ask again.
    */
-  add(member: NewMember, options: CallOptions = {}): Promise<MemberId> {
-    return addMember(this.#desk(options), member, new Deadline(options, this.#driver.timeout));
+  async add(member: NewMember, options: CallOptions = {}): Promise<MemberId> {
+    assertOptions(options, CALL_OPTIONS);
+    return await addMember(
+      this.#desk(options),
+      member,
+      new Deadline(options, this.#driver.timeout),
+    );
   }
 
   /** Makes a learner that has caught up a voter; LAGGING if it has not. */
@@ -278,7 +304,12 @@ export class Members {
   ): Promise<void> {
     const force = options?.force === true;
     const request = { type: 'ChangeMembership', changes, mode, force } as const;
-    return this.#driver.ask({ type: 'admin', request, address: null }, options, () => {});
+    return this.#driver.ask(
+      { type: 'admin', request, address: null },
+      options,
+      () => {},
+      CHANGE_OPTIONS,
+    );
   }
 
   #status(options?: CallOptions, address: string | null = null): Promise<MemberStatus> {
@@ -294,7 +325,7 @@ export class Members {
   }
 }
 
-interface ChangeOptions extends CallOptions {
+export interface ChangeOptions extends CallOptions {
   /** Makes the change even if the voters that can store entries are then no majority. */
   readonly force?: boolean;
 }

@@ -1,12 +1,13 @@
 /** Creates a client from its options. All default values are defined here. */
 
+import { assertOptions, type OptionNames } from '#nearest';
 import { assertSoundNode } from '#node-version';
 import type { ReadMode, StateMachine } from '#replica';
 import { Client, type TypedClient } from './client.ts';
 import { type CallOptions, Driver } from './driver.ts';
 import { assertAddress } from './engine/index.ts';
 import { type LivePort, livePort } from './live.ts';
-import { Sockets, type TlsOptions } from './socket.ts';
+import { Sockets, TLS_OPTIONS, type TlsOptions } from './socket.ts';
 
 export interface Timeouts {
   /** The timeout of a call that does not set its own. Default 10 000. */
@@ -81,6 +82,28 @@ interface Definition<Calls> {
   }): Calls;
 }
 
+const OPTIONS: OptionNames<ConnectOptions & { machine: unknown }> = {
+  endpoints: true,
+  machine: true,
+  clusterId: true,
+  token: true,
+  tls: true,
+  name: true,
+  timeouts: true,
+  backoff: true,
+  exactlyOnce: true,
+  maxCalls: true,
+  maxBatch: true,
+  maxRequestBytes: true,
+};
+const TIMEOUTS: OptionNames<Timeouts> = {
+  call: true,
+  connect: true,
+  dial: true,
+  silence: true,
+  session: true,
+};
+
 const MAX_BATCH_BYTES = 64 * 1024;
 
 /**
@@ -109,6 +132,10 @@ export async function connect(
   options: ConnectOptions & { readonly machine?: Partial<Definition<unknown>> },
 ): Promise<Client> {
   assertSoundNode();
+  assertOptions(options, OPTIONS);
+  assertOptions(options.tls, TLS_OPTIONS, 'tls.');
+  assertOptions(options.timeouts, TIMEOUTS, 'timeouts.');
+  assertOptions(options.backoff, { initial: true, max: true }, 'backoff.');
   const { endpoints, tls, timeouts = {}, backoff = {} } = options;
   if (endpoints.length === 0) throw new TypeError('endpoints: name at least one member');
   endpoints.forEach(assertAddress);
@@ -151,7 +178,7 @@ export async function connect(
         ({ value }) => value,
       );
     },
-    query: (request, given) => client.query(request, given?.mode, given),
+    query: (request, { mode, ...limits } = {}) => client.query(request, mode, limits),
     live: livePort(driver),
     timeout: call,
   });

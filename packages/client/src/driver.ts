@@ -3,7 +3,9 @@
  * requests of one turn of the event loop are sent together at its end, including those that callers
  * make after the replies of that turn.
  */
+
 import { timerDelay } from '#codec';
+import { assertOptions, type OptionNames } from '#nearest';
 import type { ClientFrame } from '#wire';
 import {
   type Answered,
@@ -43,6 +45,8 @@ export interface CallOptions {
   readonly timeout?: number;
   readonly signal?: AbortSignal;
 }
+
+export const CALL_OPTIONS: OptionNames<CallOptions> = { timeout: true, signal: true };
 
 export class Driver {
   readonly #engine: Engine;
@@ -86,10 +90,17 @@ export class Driver {
   /**
    * Resolves with the result of `read` for the answer, or rejects with a SeedraftError or the error
    * that `read` throws. Creates only one promise per call, since at a hundred thousand calls per
-   * second promises dominate the client's cost.
+   * second promises dominate the client's cost. Rejects with a TypeError if an option is not in
+   * `known`.
    */
-  ask<T>(ask: Ask, options: CallOptions | undefined, read: (answer: Answered) => T): Promise<T> {
+  ask<T>(
+    ask: Ask,
+    options: CallOptions | undefined,
+    read: (answer: Answered) => T,
+    known: object = CALL_OPTIONS,
+  ): Promise<T> {
     return new Promise((resolve, reject) => {
+      assertOptions(options, known);
       const signal = options?.signal;
       if (signal !== undefined) {
         this.#askAbortable(ask, options, signal, (outcome) =>

@@ -1,6 +1,8 @@
 /** Follows one key, and by it the holder of a lock or the winner of an election. */
+
 import type { KvChange, KvItem, KvValue } from '#kv';
 import { holderOf } from '#kv/lock';
+import type { OptionNames } from '#nearest';
 import type { Driver } from './driver.ts';
 import { unlessMissing } from './kv-answers.ts';
 import { keepWatching } from './watch.ts';
@@ -14,6 +16,8 @@ export interface HolderOptions {
   readonly namespace?: string;
   readonly signal?: AbortSignal;
 }
+
+export const HOLDER_OPTIONS: OptionNames<HolderOptions> = { namespace: true, signal: true };
 
 export const LOCKS = 'locks';
 const FOUND = unlessMissing('found');

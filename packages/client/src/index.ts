@@ -4,9 +4,16 @@
 
 export type { LockOptions } from './acquire.ts';
 export { type Backup, type BackupOptions, openBackup } from './backup.ts';
-export { type AddressOptions, Client, type Members, type TypedClient } from './client.ts';
+export {
+  type AddressOptions,
+  CHANGE_OPTIONS,
+  type ChangeOptions,
+  Client,
+  type Members,
+  type TypedClient,
+} from './client.ts';
 export { type ConnectOptions, connect, type Timeouts } from './connect.ts';
-export type { CallOptions } from './driver.ts';
+export { CALL_OPTIONS, type CallOptions } from './driver.ts';
 export { SeedraftError, type SeedraftErrorCode } from './error.ts';
 export type { Holder, HolderOptions } from './holders.ts';
 export type { Kv, KvEvent, KvPage, ReadOptions } from './kv.ts';

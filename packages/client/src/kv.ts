@@ -3,6 +3,7 @@
  * docs/key-value/key-value.md. If one throws, the error's `outcome` tells whether it may have had
  * an effect. Commands for different keys that are called in the same turn share a request.
  */
+
 import type {
   BloomOptions,
   KvBloomFacts,
@@ -18,8 +19,9 @@ import type {
   KvValue,
   PutOptions,
 } from '#kv';
+import { assertOptions, type OptionNames } from '#nearest';
 import type { ReadMode } from '#replica';
-import type { CallOptions, Driver } from './driver.ts';
+import { CALL_OPTIONS, type CallOptions, type Driver } from './driver.ts';
 import type { Answered } from './engine/index.ts';
 import {
   answeredAs,
@@ -66,6 +68,24 @@ export type KvEvent =
  */
 const PAGE = 1000;
 
+const PUT_OPTIONS: OptionNames<PutOptions> = {
+  ttl: true,
+  keepTtl: true,
+  ifAbsent: true,
+  ifPresent: true,
+  previous: true,
+  anyType: true,
+};
+const READ_OPTIONS: OptionNames<ReadOptions> = { mode: true, ...CALL_OPTIONS };
+/** The options of the methods that take more than other writes or reads. */
+const OPTIONS_OF = {
+  put: { ...PUT_OPTIONS, ...CALL_OPTIONS },
+  cas: { ttl: true, ...CALL_OPTIONS },
+  expire: { when: true, ...CALL_OPTIONS },
+  ringSize: { strategy: true, ...CALL_OPTIONS },
+  scan: { limit: true, after: true, ...READ_OPTIONS },
+};
+
 export class Kv {
   readonly namespace: string;
   readonly #driver: Driver;
@@ -95,7 +115,7 @@ export class Kv {
     const own = options === undefined ? null : putOptionsOf(options);
     const command: unknown[] = ['put', this.namespace, key, value];
     if (own !== null) command.push(own);
-    return this.#write(key, command, options, STORED);
+    return this.#write(key, command, options, STORED, OPTIONS_OF.put);
   }
 
   /**
@@ -110,7 +130,7 @@ export class Kv {
   ): Promise<KvStored | KvConflict> {
     const command: unknown[] = ['cas', this.namespace, key, expected, value];
     if (options.ttl !== undefined) command.push({ ttl: options.ttl });
-    return this.#write(key, command, options, STORED);
+    return this.#write(key, command, options, STORED, OPTIONS_OF.cas);
   }
 
   /** Deletes a key. Returns the deleted item, or null if there was none. */
@@ -165,7 +185,7 @@ export class Kv {
   ): Promise<KvPage> {
     const { limit = PAGE, after = null } = options;
     const query = ['scan', this.namespace, prefix, limit, after];
-    return this.#read(query, options, pageOf);
+    return this.#read(query, options, pageOf, OPTIONS_OF.scan);
   }
 
   // --- counters and deadlines
@@ -209,7 +229,7 @@ export class Kv {
   ): Promise<KvLives | KvConflict | null> {
     const command: unknown[] = ['expire', this.namespace, key, ttl];
     if (options?.when !== undefined) command.push(options.when);
-    return this.#write(key, command, options, LIVES_OR_NOT);
+    return this.#write(key, command, options, LIVES_OR_NOT, OPTIONS_OF.expire);
   }
 
   /** Removes the expiry of a key. Returns null if the key does not exist. */
@@ -305,7 +325,7 @@ export class Kv {
   ): Promise<KvRinged | KvConflict> {
     const command: unknown[] = ['ringSize', this.namespace, name, size];
     if (options.strategy !== undefined) command.push(options.strategy);
-    return this.#write(name, command, options, RING_OR_NOT);
+    return this.#write(name, command, options, RING_OR_NOT, OPTIONS_OF.ringSize);
   }
 
   /**
@@ -354,7 +374,8 @@ export class Kv {
    * client is closed: first a `reset` with all existing items, then each change once, in order;
    * another `reset` whenever changes may have been missed.
    */
-  watch(prefix = ''): AsyncGenerator<KvEvent, undefined> {
+  watch(prefix = '', ...none: never[]): AsyncGenerator<KvEvent, undefined> {
+    assertOptions(none[0], {});
     const query = ['watch', this.namespace, prefix];
     return keepWatching(this.#driver, query, undefined, (changes) => this.#events(prefix, changes));
   }
@@ -406,12 +427,14 @@ export class Kv {
     command: readonly unknown[],
     options: CallOptions | undefined,
     read: (answer: Answered) => T,
+    known: object = CALL_OPTIONS,
   ): Promise<T> {
     const apart = key === null ? null : `${this.namespace}\u0000${key}`;
     return this.#driver.ask(
       { type: 'command', command, apart, retryAlone: isTooLarge },
       options,
       read,
+      known,
     );
   }
 
@@ -419,17 +442,18 @@ export class Kv {
     query: readonly unknown[],
     options: ReadOptions | undefined,
     read: (answer: Answered) => T,
+    known: object = READ_OPTIONS,
   ): Promise<T> {
     const mode = options?.mode ?? 'linearizable';
-    return this.#driver.ask({ type: 'query', mode, query }, options, read);
+    return this.#driver.ask({ type: 'query', mode, query }, options, read, known);
   }
 }
 
-const PUT_OPTIONS = ['ttl', 'keepTtl', 'ifAbsent', 'ifPresent', 'previous', 'anyType'] as const;
+const PUT_NAMES = Object.keys(PUT_OPTIONS) as (keyof PutOptions)[];
 
 /** Picks the options that the state machine needs. Returns null if there are none. */
 function putOptionsOf(options: PutOptions): PutOptions | null {
-  const given = PUT_OPTIONS.filter((name) => options[name] !== undefined);
+  const given = PUT_NAMES.filter((name) => options[name] !== undefined);
   if (given.length === 0) return null;
   return Object.fromEntries(given.map((name) => [name, options[name]]));
 }

@@ -8,7 +8,8 @@
 import { timerDelay } from '#codec';
 import type { KvResult } from '#kv';
 import { heldGuard, keepLock, type LockClaim, releaseLock } from '#kv/lock';
-import type { CallOptions, Driver } from './driver.ts';
+import { assertOptions } from '#nearest';
+import { CALL_OPTIONS, type CallOptions, type Driver } from './driver.ts';
 import { failure, type SeedraftError } from './error.ts';
 import type { KvDone, KvStep, KvUnmet } from './kv-answers.ts';
 import { doneOrUnmet, transactionOf } from './transaction.ts';
@@ -65,15 +66,17 @@ export class Lock {
     steps: readonly KvStep[],
     options: CallOptions & { readonly namespace?: string } = {},
   ): Promise<readonly KvResult[]> {
-    const { namespace = 'default' } = options;
+    assertOptions(options, { namespace: true, ...CALL_OPTIONS });
+    const { namespace = 'default', ...limits } = options;
     const command = transactionOf([heldGuard(this.#claim)], namespace, steps);
-    const answer = await transact(this.#driver, command, options);
+    const answer = await transact(this.#driver, command, limits);
     if (answer.status === 'done') return answer.results;
     throw this.#lose();
   }
 
   /** Releases the lock for the next process. Has no effect if it was lost. */
   async release(options?: CallOptions): Promise<void> {
+    assertOptions(options, CALL_OPTIONS);
     if (this.signal.aborted) return;
     this.#end(failure('LOCK_RELEASED', 'the lock was released'));
     await transact(this.#driver, releaseLock(this.#claim), options);

@@ -2,8 +2,10 @@
  * Connections for the engine, over TCP or TLS. Only this file opens sockets. Frames that are sent
  * in the same turn are written together.
  */
+
 import net from 'node:net';
 import tls from 'node:tls';
+import type { OptionNames } from '#nearest';
 import {
   bytePort,
   type ClientFrame,
@@ -35,6 +37,23 @@ export interface TlsOptions {
   /** The name in the members' certificates, if it differs from the host in the address. */
   readonly servername?: string;
 }
+
+/** Beside its own options, the client passes these further ones on to Node. */
+export const TLS_OPTIONS: OptionNames<TlsOptions> & Partial<OptionNames<tls.ConnectionOptions>> = {
+  ca: true,
+  cert: true,
+  key: true,
+  servername: true,
+  passphrase: true,
+  pfx: true,
+  crl: true,
+  ciphers: true,
+  minVersion: true,
+  maxVersion: true,
+  secureContext: true,
+  checkServerIdentity: true,
+  rejectUnauthorized: true,
+};
 
 interface Link {
   readonly address: string;

@@ -8,9 +8,11 @@
  * that learner behind until it is removed. Every step checks the state before it requests a change,
  * so each can be repeated after a lost reply, and by several callers at once.
  */
+
 import type { Configuration, Member, MemberChange, MemberId } from '#core';
+import { assertOptions, type OptionNames } from '#nearest';
 import { isConfigurationCommitted, type MemberStatus } from '#wire';
-import type { CallOptions } from './driver.ts';
+import { CALL_OPTIONS, type CallOptions } from './driver.ts';
 import { parseAddress } from './engine/index.ts';
 import { failure, SeedraftError, type SeedraftErrorCode } from './error.ts';
 
@@ -47,6 +49,22 @@ export interface JoinOptions extends CallOptions {
   readonly stayJoint?: boolean;
 }
 
+const RESERVE_OPTIONS: OptionNames<ReserveOptions> = {
+  name: true,
+  lostDisk: true,
+  ...CALL_OPTIONS,
+};
+const JOIN_OPTIONS: OptionNames<JoinOptions> = { stayJoint: true, ...CALL_OPTIONS };
+const NEW_MEMBER: OptionNames<NewMember> = {
+  id: true,
+  name: true,
+  peerAddress: true,
+  clientAddress: true,
+  incarnation: true,
+  role: true,
+  priority: true,
+};
+
 /** The calls that tickets need. The status of the members may be outdated. */
 export interface TicketDesk {
   /** Returns the status of the member at `address`, or by default of any member. */
@@ -65,9 +83,11 @@ export interface TicketDesk {
 export async function requestId(
   desk: TicketDesk,
   peerAddress: string,
-  { name, lostDisk = false }: ReserveOptions,
+  options: ReserveOptions,
   deadline: Deadline,
 ): Promise<Ticket> {
+  assertOptions(options, RESERVE_OPTIONS);
+  const { name, lostDisk = false } = options;
   assertValid({ peerAddress, ...(name !== undefined && { name }) });
   return await deadline.until(async (within) => {
     const status = await desk.status(within);
@@ -116,6 +136,7 @@ export async function addMember(
   added: NewMember,
   deadline: Deadline,
 ): Promise<MemberId> {
+  assertOptions(added, NEW_MEMBER);
   assertValid(added);
   const configuration = await deadline.until(async (within) => {
     const status = await desk.status(within);
@@ -136,9 +157,11 @@ export async function addMember(
 export async function join(
   desk: TicketDesk,
   tickets: readonly Pick<Ticket, 'reservedId'>[],
-  { stayJoint = false }: JoinOptions,
+  options: JoinOptions,
   deadline: Deadline,
 ): Promise<void> {
+  assertOptions(options, JOIN_OPTIONS);
+  const { stayJoint = false } = options;
   const ids = tickets.map(({ reservedId }) => reservedId);
   await deadline.until(async (within): Promise<true | undefined> => {
     const status = await desk.status(within);

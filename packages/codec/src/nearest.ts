@@ -1,8 +1,22 @@
-/** Suggests the name that somebody probably meant. */
-import { distance } from 'fastest-levenshtein';
+/**
+ * Suggests the name that somebody probably meant, and refuses unknown options with it. Web pages
+ * load this too, so it imports nothing.
+ */
 
 /** A shorter word is a part of too many names. */
 const MIN_PART_LENGTH = 4;
+
+/** The least number of insertions, deletions and replacements that turn one word into the other. */
+function distance(one: string, other: string): number {
+  let row = [...Array(other.length + 1).keys()];
+  for (let at = 0; at < one.length; at += 1) {
+    const next = [at + 1];
+    for (let n = 0; n < other.length; n += 1)
+      next.push(Math.min(next[n]! + 1, row[n + 1]! + 1, row[n]! + Number(one[at] !== other[n])));
+    row = next;
+  }
+  return row[other.length]!;
+}
 
 /**
  * Returns the known name that is nearest by edit distance, if it is near enough, or else the first
@@ -26,4 +40,39 @@ export function nearest(written: string, known: readonly string[]): string | nul
 export function didYouMean(written: string, known: readonly string[]): string {
   const name = nearest(written, known);
   return name === null ? '' : ` Did you mean ${name}?`;
+}
+
+/** Has a key for each option of `Options`, so the compiler notices one that is missing. */
+export type OptionNames<Options> = { readonly [Name in keyof Options]-?: true };
+
+/**
+ * Names the first option that is not a key of `known`, or returns null. An option that is null or
+ * undefined counts as absent. `suggest` returns the sentence with a near name, or ''.
+ */
+export function describeUnknownOption(
+  options: object,
+  known: object,
+  prefix = '',
+  suggest = didYouMean,
+): string | null {
+  for (const name of Object.keys(options)) {
+    if (Object.hasOwn(known, name) || (options as Record<string, unknown>)[name] == null) continue;
+    const names = Object.keys(known);
+    const hint =
+      suggest(name, names) ||
+      (names.length ? ` Use one of ${names.join(', ')}, or leave it out.` : ' Give no options.');
+    return `${prefix}${name} is not an option.${hint}`;
+  }
+  return null;
+}
+
+/** Throws TypeError unless `options` is absent, or an object with only the options in `known`. */
+export function assertOptions(options: unknown, known: object, prefix = ''): void {
+  if (options == null) return;
+  // A signal has no keys of its own, so it would pass for empty options.
+  const problem =
+    typeof options !== 'object' || 'aborted' in options
+      ? `${prefix.slice(0, -1) || 'options'} must be an object.`
+      : describeUnknownOption(options, known, prefix);
+  if (problem) throw new TypeError(problem);
 }

@@ -1,5 +1,7 @@
 /** The typed methods of a client or a member: one for each operation of a definition. */
+import { assertOptions } from '#nearest';
 import { assertMayCall, type Group } from './access.ts';
+import { COMMAND_OPTIONS, LIVE_OPTIONS, QUERY_OPTIONS } from './call-options.ts';
 import { type LivePort, LiveQuery } from './live-query.ts';
 import { DONE, PendingReads } from './pending-reads.ts';
 import {
@@ -107,17 +109,19 @@ export function callsOf(spec: Spec, transport: Transport): UntypedCalls {
   const calledBy = (user: User | undefined, operation: Named): Named =>
     user === undefined ? operation : { ...operation, isForUser: true };
 
-  function call<Options extends CallOptions>(
+  function call(
     operation: Operation,
     user: User | undefined,
     input: unknown,
-    options: Options | undefined,
-    send: (request: Request, options?: Options) => Promise<unknown>,
+    options: (CommandOptions & QueryOptions) | undefined,
+    send: (request: Request, options?: QueryOptions) => Promise<unknown>,
   ): Promise<unknown> {
-    return callOperation(calledBy(user, operation), input, send, options, transport.timeout);
+    const left = options ? withoutUser(options) : undefined;
+    return callOperation(calledBy(user, operation), input, send, left, transport.timeout);
   }
 
   const asQuery = (operation: Operation) => async (input: unknown, options?: QueryOptions) => {
+    assertOptions(options, QUERY_OPTIONS);
     const user = userOf(operation, options);
     return await call(operation, user, input, options, (request, left) =>
       transport.query(onBehalfOf(user, request), left),
@@ -125,6 +129,7 @@ export function callsOf(spec: Spec, transport: Transport): UntypedCalls {
   };
 
   const asCommand = (operation: Operation) => async (input: unknown, options?: CommandOptions) => {
+    assertOptions(options, COMMAND_OPTIONS);
     const user = userOf(operation, options);
     // A missing header gives null.
     const key = options?.idempotencyKey ?? undefined;
@@ -153,6 +158,7 @@ export function callsOf(spec: Spec, transport: Transport): UntypedCalls {
 
   let isLive: boolean | undefined;
   const followed = (operation: Operation) => (input: unknown, options?: LiveOptions) => {
+    assertOptions(options, LIVE_OPTIONS);
     isLive ??= hasTables(spec.state());
     if (!isLive) throw new TypeError(needsTables('live queries'));
     const user = userOf(operation, options);
@@ -177,6 +183,10 @@ export function callsOf(spec: Spec, transport: Transport): UntypedCalls {
     live: methodsOf('queries', followed),
   };
 }
+
+/** The token and the key travel in the request, and the other options are the transport's. */
+const withoutUser = ({ token: _, idempotencyKey: __, ...others }: CommandOptions): QueryOptions =>
+  others;
 
 const hadNoRoom = (answer: unknown): boolean => retryDelayOf(answer) === 0;
 

@@ -4,9 +4,13 @@
  * use a connection to the leader. Refusals are thrown as a SeedraftError, like those of a client,
  * and a promise resolves only when its change is committed.
  */
+
 import { type GatewayRequest, isTransient, livePortOf, MemberGateway } from '#api';
 import {
+  CALL_OPTIONS,
   type CallOptions,
+  CHANGE_OPTIONS,
+  type ChangeOptions,
   type ConnectOptions,
   Deadline,
   type JoinOptions,
@@ -20,6 +24,7 @@ import {
 import { timerDelay } from '#codec';
 import type { Member, MemberChange, MemberId } from '#core';
 import { callsOf, DefinedMachine, TableMachine, type Transport } from '#machine';
+import { assertOptions } from '#nearest';
 import type { RunningNode } from '#node';
 import { type ClientReply, type ReadMode, refusalMessage, type StateMachine } from '#replica';
 import { type LeaderTask, whileLeader } from './leader-task.ts';
@@ -40,7 +45,7 @@ const BRIEF = { digest: false } as const;
 /**
  * A running member, created by `createNode`. Its methods work on leaders and followers alike.
  * Requests that fail throw a `SeedraftError` with a `code`, and an `outcome` that tells whether
- * they may have taken effect. They give up after 10 s.
+ * they may have taken effect. They give up after 10 s, or after their `timeout`.
  */
 export class NodeHandle implements RunningNode {
   /** Id of this member. */
@@ -154,7 +159,7 @@ export class NodeHandle implements RunningNode {
    * ```
    */
   async propose(command: unknown, options?: CallOptions): Promise<unknown> {
-    return (await this.#call({ type: 'Command', command }, options ?? {})).value;
+    return (await this.#ask({ type: 'Command', command }, options)).value;
   }
 
   /**
@@ -162,8 +167,16 @@ export class NodeHandle implements RunningNode {
    * write; `lease` reads do too, without asking other members, if clocks run at nearly the same
    * speed; `stale` reads return this member's own state.
    */
-  async query(query: unknown, mode: ReadMode = 'linearizable'): Promise<unknown> {
-    return (await this.#ask({ type: 'Query', mode, query })).value;
+  async query(
+    query: unknown,
+    mode: ReadMode = 'linearizable',
+    options?: CallOptions,
+  ): Promise<unknown> {
+    if (typeof mode !== 'string')
+      throw new TypeError(
+        "query: give the mode before the options: query(value, 'stale', options)",
+      );
+    return (await this.#ask({ type: 'Query', mode, query }, options)).value;
   }
 
   /**
@@ -174,9 +187,11 @@ export class NodeHandle implements RunningNode {
   async changeMembership(
     changes: readonly MemberChange[],
     mode: 'single' | 'joint' | 'explicit' = 'single',
-    { force = false }: { readonly force?: boolean } = {},
+    options: ChangeOptions = {},
   ): Promise<void> {
-    await this.#ask({ type: 'ChangeMembership', changes, mode, force });
+    assertOptions(options, CHANGE_OPTIONS);
+    const { force = false } = options;
+    await this.#call({ type: 'ChangeMembership', changes, mode, force }, options);
   }
 
   /** Reserves an id for a new member at an address, like `members.requestId` of a client. */
@@ -191,16 +206,16 @@ export class NodeHandle implements RunningNode {
   }
 
   /** Ends a joint configuration that was kept with `stayJoint`. */
-  leaveJoint(): Promise<void> {
-    return this.changeMembership([], 'explicit');
+  leaveJoint(options?: CallOptions): Promise<void> {
+    return this.changeMembership([], 'explicit', options);
   }
 
   /**
    * Transfers leadership to member `target`, or to the most suitable one. Resolves with the id of
    * the new leader.
    */
-  async transferLeader(target: MemberId = 0): Promise<MemberId> {
-    return (await this.#ask({ type: 'TransferLeadership', target })).value as MemberId;
+  async transferLeader(target: MemberId = 0, options?: CallOptions): Promise<MemberId> {
+    return (await this.#ask({ type: 'TransferLeadership', target }, options)).value as MemberId;
   }
 
   /** Transfers leadership to this member, without waiting for an election timeout. */
@@ -221,17 +236,18 @@ export class NodeHandle implements RunningNode {
    * Removes this member from the cluster for good. It then stops by itself (`stopped`:
    * MEMBER_REMOVED).
    */
-  leave(options?: { readonly force?: boolean }): Promise<void> {
+  leave(options?: ChangeOptions): Promise<void> {
     return this.changeMembership([{ type: 'remove', id: this.id }], 'single', options);
   }
 
   /** Takes a snapshot. Resolves once it is durable, with the index of its last entry. */
-  async snapshot(): Promise<number> {
-    return (await this.#ask({ type: 'Snapshot' })).index;
+  async snapshot(options?: CallOptions): Promise<number> {
+    return (await this.#ask({ type: 'Snapshot' }, options)).index;
   }
 
-  async #ask(request: GatewayRequest): Promise<Ok> {
-    return throwUnlessOk(await this.#gateway.ask(request));
+  #ask(request: GatewayRequest, options: CallOptions | undefined): Promise<Ok> {
+    assertOptions(options, CALL_OPTIONS);
+    return this.#call(request, options ?? {});
   }
 
   #transport(): Transport {
@@ -305,6 +321,7 @@ export class NodeHandle implements RunningNode {
 
   /** The current state of this member: role, leader, log, members and problems. */
   status(...options: Parameters<RunningNode['status']>): ReturnType<RunningNode['status']> {
+    assertOptions(options[0], { digest: true });
     // Copied, because `problems` would otherwise be computed when it is read.
     return { ...this.#node.status(...options) };
   }

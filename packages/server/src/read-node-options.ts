@@ -5,7 +5,7 @@
  */
 import { isFields, isObject } from '#codec';
 import { defaultConfig } from '#core';
-import { didYouMean } from '#nearest';
+import { describeUnknownOption, didYouMean } from '#nearest';
 import { UsageError } from '#support/exit-codes';
 import type { CreateNodeOptions } from './create-node.ts';
 import { camelCase, OPTION_FOR } from './option-names.ts';
@@ -98,14 +98,13 @@ function fields(
     const given = checked(isFields, `an object with ${names.join(', ')}`)(value, name) as Readers;
     const prefix = name === '' ? '' : `${name}.`;
 
-    const unknown = Object.keys(given).find((key) => !names.includes(key) && given[key] != null);
-    if (unknown !== undefined) {
-      const usual = camelCase(unknown);
-      const hint = Object.hasOwn(others, usual)
+    const unknown = describeUnknownOption(given, readers, prefix, (key) => {
+      const usual = camelCase(key);
+      return Object.hasOwn(others, usual)
         ? ` Did you mean ${others[usual]}?`
-        : didYouMean(usual, names) || ` Use one of ${names.join(', ')}, or leave it out.`;
-      throw new UsageError(`${prefix}${unknown} is not an option.${hint}`);
-    }
+        : didYouMean(usual, names);
+    });
+    if (unknown !== null) throw new UsageError(unknown);
     const missing = Object.keys(required).find((key) => given[key] == null);
     if (missing !== undefined) throw new UsageError(`${prefix}${missing} is missing.`);
 

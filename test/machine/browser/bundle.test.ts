@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { expect, test } from 'vitest';
 
-test('the client for browsers has less than 12 kB gzipped', async () => {
+test('the client for browsers has less than 12.5 kB gzipped', async () => {
   const contents = `
     import { connect } from 'seedraft/browser';
     import type seats from '../../server/machines/seats.ts';
@@ -24,5 +24,5 @@ test('the client for browsers has less than 12 kB gzipped', async () => {
     [],
   );
   expect(outputFiles[0].text).not.toMatch(/\b(Buffer|process)\b/);
-  expect(gzipSync(outputFiles[0].contents).length).toBeLessThan(12_000);
+  expect(gzipSync(outputFiles[0].contents).length).toBeLessThan(12_500);
 });

@@ -4,6 +4,7 @@
  *
  * @module seedraft/browser
  */
+import { assertOptions } from '#nearest';
 import type { MachineDefinition } from '../define.ts';
 import { type KeyRejection, RejectedError, type TableRejection } from '../rejection.ts';
 import type {
@@ -95,6 +96,7 @@ export function connect<Definition>(options: ConnectOptions): Client<Definition>
           throw new TypeError(
             'live queries share the token of their client: call connect() for each user',
           );
+        assertOptions(given, { signal: true });
         return stream.follow(operation, input, given?.signal);
       };
       return Object.assign(follow, { operation, members });

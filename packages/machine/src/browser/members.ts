@@ -1,4 +1,6 @@
 /** Carries out calls: it gets tokens, sends requests and waits, as policy.ts decides. */
+import { assertOptions, type OptionNames } from '#nearest';
+import { COMMAND_OPTIONS, QUERY_OPTIONS } from '../call-options.ts';
 import type { CallOptions, QueryOptions } from '../types.ts';
 import { fromJson, toJson } from '../values/json.ts';
 import { Attempts } from './attempts.ts';
@@ -23,6 +25,13 @@ export interface ConnectOptions {
    */
   readonly ordered?: boolean;
 }
+
+const OPTIONS: OptionNames<ConnectOptions> = {
+  urls: true,
+  token: true,
+  timeout: true,
+  ordered: true,
+};
 
 type Options = CallOptions & { readonly idempotencyKey?: string };
 
@@ -92,6 +101,7 @@ export class Members {
   readonly #calls = new Map<CallPolicy, Call>();
 
   constructor(options: ConnectOptions) {
+    assertOptions(options, OPTIONS);
     if (!Array.isArray(options.urls) || options.urls.length === 0)
       throw new TypeError("urls: name at least one member, such as ['http://127.0.0.1:8080']");
     // A relative URL would resolve against the page, and `host:port` would parse as a scheme.
@@ -144,6 +154,7 @@ export class Members {
     options: Options,
     key?: string,
   ): Promise<unknown> {
+    assertOptions(options, key === undefined ? QUERY_OPTIONS : COMMAND_OPTIONS);
     const body = input === undefined ? '' : JSON.stringify(toJson(input));
     const hasOwnToken = 'token' in Object(options);
     const ownToken = hasOwnToken ? options.token || '' : undefined;

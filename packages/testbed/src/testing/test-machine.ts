@@ -1,4 +1,5 @@
 /** Unit tests of a definition with tables, on the runner of the search. */
+
 import { isError } from '#codec';
 import {
   assertMayCall,
@@ -9,6 +10,7 @@ import {
   type Result,
   resultOf,
 } from '#machine';
+import { assertOptions } from '#nearest';
 import { MachineFailure, RunFindings, withoutAmbient } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { configOf, hasDefinition } from '../config/define.ts';
@@ -124,7 +126,8 @@ export function testMachine(
   const specs = [application.spec, ...(before ? [application.earlier!] : [])];
 
   function callsBy(requester: 'server' | 'user', caller?: unknown): TestCalls<Any, Any> {
-    const method = (group: Group, f: string) => (input: unknown) => {
+    const method = (group: Group, f: string) => (input: unknown, options?: unknown) => {
+      assertOptions(options, {});
       if (requester === 'user' && caller === undefined)
         assertMayCall(runner.version.spec, group, f, 'visitor');
       return resultOf(f, take({ f, input, caller }).answer);
