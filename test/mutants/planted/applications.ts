@@ -53,7 +53,7 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
     replace: 'started.hasReturned && started.isGone',
     test: {
       file,
-      name: 'a result that meets a unique index is noted, since its effect never ends',
+      name: 'a result that keeps being refused is delivered again without another run',
     },
   },
   {

@@ -318,6 +318,16 @@ test('a result that meets a unique index is noted, since its effect never ends',
   ]);
 });
 
+test('a result that keeps being refused is delivered again without another run', () => {
+  const input = z.object({ input: z.int(), result: z.null() });
+  const run = ({ rows }, { input }) => void rows.set(input, 'same');
+  const scenario = { ...SHORTER, workload: { clients: 1, rate: 5, for: '8s' }, liveness: false };
+  expect(simulate({ machine: jobs([1, 2], { input, run }) }, scenario, 1)).toMatchObject({
+    ...PASS,
+    warnings: [expect.stringContaining('DUPLICATE_KEY')],
+  });
+});
+
 test('settled is called once no effect waits', () => {
   const settled = ({ state }) => {
     if (state.holds.size > 0) throw violation('waits', 'a payment has no result');
