@@ -3,7 +3,7 @@
 # must still accept the rows.
 name: received rows under an own snapshot
 story: Rows count if the log has any snapshot at their index.
-seeds: [4]
+seeds: [71]
 cluster:
   {
     raft:

@@ -2,7 +2,7 @@
 # count the repetitions for each boot of the follower.
 name: snapshot across quick restarts
 story: A follower restarts three times while it receives a snapshot, and its earlier answers arrive late.
-seeds: [38, 50, 91]
+seeds: [91, 38, 50]
 cluster:
   {
     voters: 3,

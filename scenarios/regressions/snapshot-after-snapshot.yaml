@@ -3,7 +3,7 @@
 # first write would be compacted at once, and the member would need the next snapshot (L9).
 name: snapshot after snapshot
 story: A leader that keeps no log brings a new learner up to date in a drill.
-seeds: [3]
+seeds: [1]
 cluster:
   voters: 1
   mixed: [{ level: 4, electionTimeout: [150, 300] }]

@@ -74,7 +74,9 @@ export class WrongState {
     if (this.#digestFault !== null) {
       rows?.wanted();
       const salt = this.#digestFault === 'disputed' ? 1 + (from % 255) : 1;
-      return { ...message, digest: salted(digest, salt) };
+      // The others see no difference, so they would never check their rows.
+      const check = message.check === 'unchecked' ? ({ check: 'passed' } as const) : {};
+      return { ...message, ...check, digest: salted(digest, salt) };
     }
 
     // In memory, builds with other levels stand for versions of a class with other digests.
