@@ -65,7 +65,7 @@ test('every method of a client and of a member refuses an unknown option', async
     ...each('replace change', [[], 'single']),
   });
   const ofNode = {
-    ...each('leaveJoint leave snapshot status', []),
+    ...each('leaveJoint leave snapshot status campaign demote', []),
     ...each('propose requestId join transferLeader', [1]),
     ...each('query changeMembership', [[], 'stale']),
   };
@@ -89,6 +89,11 @@ test('every method of a client and of a member refuses an unknown option', async
     [() => kv.bloomReserve('b', { capacity: 9, error: 0.1, fixd: true }), 'BAD_COMMAND'],
     [() => client.command(1, { idempotencyKey: 'k' }), 'idempotencyKey is not an option'],
     [() => node.query(1, { mode: 'stale' }), 'give the mode before the options'],
+    [() => client.query(1, { mode: 'stale' }), 'give the mode before the options'],
+    [() => kv.get('k', { mode: 'stael' }), 'stael is not a read mode'],
+    [() => kv.get('k', { timeout: '1m' }), 'give milliseconds, such as 60000, not 1m'],
+    [() => kv.get('k', { signal: null }), 'accepted'],
+    [() => node.query(['get', '', 'k'], 'stale', { signal: null, timeout: null }), 'accepted'],
     [() => connect({ endpoints, timeout: 1 }), 'timeout is not an option. Did you mean timeouts?'],
     [() => connect({ endpoints, timeouts: { cal: 1 } }), 'timeouts.cal is not an option'],
     [() => connect({ endpoints, backoff: { min: 1 } }), 'backoff.min is not an option'],

@@ -73,6 +73,14 @@ test.each([
     'lacks the stored table users',
   ],
   [
+    'a table has become a field of another name',
+    [
+      define(['a', 'users']),
+      define(['a'], { state: () => ({ a: table().unique('row', String), people: new Map() }) }),
+    ],
+    'lacks the stored table users, and has the new field people',
+  ],
+  [
     'both names are stored',
     [define(['users', 'accounts']), define(['accounts'], { renamed })],
     'would lose one',

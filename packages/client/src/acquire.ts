@@ -60,7 +60,7 @@ class Waiter {
     this.#driver = driver;
     this.#lock = { namespace, name, value };
     this.#ttl = ttl;
-    this.#timeout = timeoutOf(options, driver.timeout);
+    this.#timeout = Number(options.timeout ?? driver.timeout);
     this.#signal = options.signal;
     this.#entry = new QueueEntry(driver, namespace, name, ttl);
   }
@@ -197,12 +197,6 @@ class Waiter {
       `${name} was not confirmed within its ttl; allow more time, or raise the ttl`,
     );
   }
-}
-
-function timeoutOf({ timeout }: LockOptions, otherwise: number): number {
-  const milliseconds = Number(timeout ?? otherwise);
-  if (!Number.isNaN(milliseconds)) return milliseconds;
-  throw new TypeError(`timeout: give milliseconds, such as 60000, not ${timeout}`);
 }
 
 async function within(ms: number, work: Promise<void>): Promise<void> {

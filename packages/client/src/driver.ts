@@ -6,6 +6,7 @@
 
 import { timerDelay } from '#codec';
 import { assertOptions, type OptionNames } from '#nearest';
+import type { ReadMode } from '#replica';
 import type { ClientFrame } from '#wire';
 import {
   type Answered,
@@ -102,7 +103,7 @@ export class Driver {
     return new Promise((resolve, reject) => {
       assertOptions(options, known);
       const signal = options?.signal;
-      if (signal !== undefined) {
+      if (signal) {
         this.#askAbortable(ask, options, signal, (outcome) =>
           settle(outcome, read, resolve, reject),
         );
@@ -172,6 +173,7 @@ export class Driver {
 
   #begin(ask: Ask, options: CallOptions | undefined, onSettled: (outcome: Outcome) => void): Call {
     if ('address' in ask && ask.address !== null) assertAddress(ask.address);
+    if (ask.type === 'query') assertReadMode(ask.mode);
     const at = now();
     const isWrite = ask.type === 'command' || ask.type === 'batch';
     const call = new Call(ask, at + Math.ceil(options?.timeout ?? this.timeout), (outcome) => {
@@ -224,6 +226,17 @@ export class Driver {
       timerDelay(Math.max(1, deadline - at)),
     );
   }
+}
+
+const READ_MODES: readonly unknown[] = ['linearizable', 'lease', 'stale'] satisfies ReadMode[];
+
+export function assertReadMode(mode: unknown): void {
+  if (READ_MODES.includes(mode)) return;
+  throw new TypeError(
+    typeof mode === 'string'
+      ? `${mode} is not a read mode. Use one of ${READ_MODES.join(', ')}.`
+      : "query: give the mode before the options: query(value, 'stale', options)",
+  );
 }
 
 function settle<T>(

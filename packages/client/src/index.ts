@@ -13,7 +13,7 @@ export {
   type TypedClient,
 } from './client.ts';
 export { type ConnectOptions, connect, type Timeouts } from './connect.ts';
-export { CALL_OPTIONS, type CallOptions } from './driver.ts';
+export { assertReadMode, CALL_OPTIONS, type CallOptions } from './driver.ts';
 export { SeedraftError, type SeedraftErrorCode } from './error.ts';
 export type { Holder, HolderOptions } from './holders.ts';
 export type { Kv, KvEvent, KvPage, ReadOptions } from './kv.ts';

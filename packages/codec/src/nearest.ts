@@ -47,7 +47,7 @@ export type OptionNames<Options> = { readonly [Name in keyof Options]-?: true };
 
 /**
  * Names the first option that is not a key of `known`, or returns null. An option that is null or
- * undefined counts as absent. `suggest` returns the sentence with a near name, or ''.
+ * undefined is not looked at. `suggest` returns the sentence with a near name, or ''.
  */
 export function describeUnknownOption(
   options: object,
@@ -66,7 +66,7 @@ export function describeUnknownOption(
   return null;
 }
 
-/** Throws TypeError unless `options` is absent, or an object with only the options in `known`. */
+/** Throws TypeError unless `options` is absent, or an object with only the options in `known`, whose `timeout` is a number. */
 export function assertOptions(options: unknown, known: object, prefix = ''): void {
   if (options == null) return;
   // A signal has no keys of its own, so it would pass for empty options.
@@ -75,4 +75,7 @@ export function assertOptions(options: unknown, known: object, prefix = ''): voi
       ? `${prefix.slice(0, -1) || 'options'} must be an object.`
       : describeUnknownOption(options, known, prefix);
   if (problem) throw new TypeError(problem);
+  const { timeout } = options as { readonly timeout?: unknown };
+  if (Number.isNaN(Number(timeout ?? 0)))
+    throw new TypeError(`timeout: give milliseconds, such as 60000, not ${timeout}`);
 }

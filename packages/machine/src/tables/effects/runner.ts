@@ -70,7 +70,11 @@ export class EffectRunner {
     if (!concernsEffects(name)) return;
     this.dueAt = -Infinity;
     const key = isDeleted && this.#started.size + this.#kept.size > 0 ? keyOfEffectRow(name) : null;
-    if (key === null) return;
+    if (key !== null) this.#forget(key);
+  }
+
+  /** Drops the result of an effect whose row is gone, and any result that is still to come. */
+  #forget(key: string): void {
     this.#kept.delete(key);
     const started = this.#started.get(key);
     if (started !== undefined) started.isGone = true;
@@ -90,8 +94,8 @@ export class EffectRunner {
 
     const transaction = reading(rows);
     if (this.#areRowsReplaced)
-      for (const key of this.#kept.keys())
-        if (!effectsIn(transaction).has(key)) this.#kept.delete(key);
+      for (const key of [...this.#kept.keys(), ...this.#started.keys()])
+        if (!effectsIn(transaction).has(key)) this.#forget(key);
     this.#areRowsReplaced = false;
     if (arePaused(transaction)) return;
     for (const name of waitingNames(rows)) {

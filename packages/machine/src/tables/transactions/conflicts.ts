@@ -59,7 +59,10 @@ function describeReplacement(declarations: Declarations, catalog: Catalog): stri
   const lostFields = lackedFields(declarations, catalog).filter(
     (name) => !catalog.unusedFields?.includes(name) && isUnexplained(name),
   );
-  if (lostFields.length === 0) return null;
+  if (lostFields.length === 0) {
+    if (lostTables.length === 0 || newFields.length === 0) return null;
+    return `${describeLoss('table', lostTables, 'field', newFields)} If it should take over the stored rows, keep ${lostTables[0]} in state(), and move the rows by a command`;
+  }
   if (newFields.length > 0)
     return `${describeLoss('field', lostFields, 'field', newFields)} Only if it should take over the stored value, add ${renaming(lostFields, newFields)}`;
   if (newTables.length === 0) return null;
