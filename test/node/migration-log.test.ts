@@ -32,7 +32,7 @@ test('an edited index is logged once', () => {
   expect(lines).toEqual([expect.stringContaining('the index users.mail has changed')]);
 });
 
-test('a lost unique index, an edited one and an undeclared table are warnings', () => {
+test('a lost unique index and an edited one are warnings, and an undeclared table is not', () => {
   let stored = ['users.email'];
   const indexes = {
     declared: ['users', 'users.email'],
@@ -52,6 +52,9 @@ test('a lost unique index, an edited one and an undeclared table are warnings', 
     log.check();
     return [...log.missingIndexes.keys()].join();
   });
-  expect(warnings.join()).toMatch(/users.name has changed.*table old .*users.email was removed/);
+  expect(warnings).toEqual([
+    expect.stringContaining('users.name has changed'),
+    expect.stringContaining('users.email was removed'),
+  ]);
   expect(missing).toEqual(['', 'users.email', 'users.email', '']);
 });

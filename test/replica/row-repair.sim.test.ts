@@ -671,3 +671,23 @@ test.each([
   const round = new Map(answered.map(([id, digest, check]) => [id, { digest, check }]));
   expect(chooseSource(1, round, { members, outgoing: null })).toBe(source);
 });
+
+test('a corrupt sole voter is repaired once its learner is promoted', () => {
+  const { cluster, entry } = withDeletedKey({ members: 2 });
+  const change = (type) =>
+    cluster.call(cluster.leader(), {
+      type: 'ChangeMembership',
+      mode: 'single',
+      changes: [{ type, id: 2 }],
+    });
+  expect(change('demote').type).toBe('Ok');
+  cluster.run(500);
+  cluster.bringBack(1, entry);
+  cluster.run(2000);
+  cluster.verify(1);
+  cluster.run(5000);
+  expect(cluster.replica(1).corruption).not.toBeNull();
+  expect(change('promote').type).toBe('Ok');
+  cluster.until(() => cluster.replica(1).corruption === null);
+  expect(cluster.value(1, 'key1')).toBe('old key1');
+});

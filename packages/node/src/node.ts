@@ -123,7 +123,14 @@ export class Member implements RunningNode {
       this.#resources = watchResources(environment, machine, () => driver, this.#wiring.clients);
       watchOverload(problems, environment.clock, driver.metrics, this.#wiring.clients.metrics);
       const request = (change: ClientRequest): Promise<ClientReply> => this.request(change);
-      this.#monitor = new Monitor({ environment, replica, peers, incarnation, request });
+      this.#monitor = new Monitor({
+        environment,
+        replica,
+        peers,
+        incarnation,
+        request,
+        onWrongStateChange: () => this.#notifyChange(replica.raft.role),
+      });
 
       const { peerAddress, clientAddress } = this;
       const seed = this.#seed;
@@ -163,9 +170,7 @@ export class Member implements RunningNode {
         if (event.type === 'ConfigurationInForce') this.#joinRecord.update(this.#replica.raft);
         this.#monitor.onRaftEvent(event);
       },
-      onChange: (role) => {
-        for (const notify of this.#changeListeners) notify(role);
-      },
+      onChange: (role) => this.#notifyChange(role),
       onRestored: () => this.#resolveLoaded(),
       onFatalError: (thrown) =>
         this.fail(
@@ -306,6 +311,14 @@ export class Member implements RunningNode {
     return () => void this.#changeListeners.delete(notify);
   }
 
+  #notifyChange(role: MemberStatus['role']): void {
+    for (const notify of this.#changeListeners) notify(role);
+  }
+
+  get isStateWrong(): boolean {
+    return this.#replica.whyWrong !== null;
+  }
+
   // --- connections
 
   sinceSlowTransfer(): number {
@@ -420,8 +433,10 @@ export class Member implements RunningNode {
     const { isKeyValueStore, evaluation, definedMachine, machineInfo } = this.#environment.machine;
     const { raft, peers } = this.#replica;
     const hasNewSnapshot = raft.snapshot?.id !== this.#storage.recovered.core.snapshot?.id;
-    if (isKeyValueStore || evaluation || (definedMachine?.isUpgraded() && !hasNewSnapshot))
-      return false;
+    if (isKeyValueStore || evaluation) return false;
+    // No version of the code would rebuild a disputed state from the log.
+    if (this.#replica.dispute !== null) return true;
+    if (definedMachine?.isUpgraded() && !hasNewSnapshot) return false;
     // A member that has not announced its machine may run the first version.
     const versionOf = (id: MemberId): number => peers.get(id)?.machine?.version ?? 1;
     return raft.configuration.members.every(

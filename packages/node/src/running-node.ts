@@ -37,11 +37,13 @@ export interface RunningNode {
    */
   watch(query: unknown, notify: Notify, onLost: () => void): (() => void) | null;
   /**
-   * Calls `notify` with each role that this member takes, and again with its role when the members
-   * change, until the returned function is called. `notify` runs in the middle of the member's
+   * Calls `notify` with each role that this member takes, and again with its role when the members or
+   * `isStateWrong` change, until the returned function is called. `notify` runs in the middle of the member's
    * work, and must not throw.
    */
   onChange(notify: (role: MemberStatus['role']) => void): () => void;
+  /** @internal Whether the member knows that its state is corrupt or has diverged. */
+  readonly isStateWrong: boolean;
   /** The ms since a slow transfer to or from this member last made progress, or Infinity. */
   sinceSlowTransfer?(): number;
   metrics(): Promise<NodeMetrics>;

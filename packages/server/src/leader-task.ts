@@ -1,4 +1,4 @@
-/** Runs a task of the user's program for each term in which a member leads. */
+/** Runs a task of the user's program for each term in which a member leads with a sound state. */
 import type { RunningNode } from '#node';
 
 export type LeaderTask = (signal: AbortSignal, term: number) => unknown;
@@ -11,12 +11,13 @@ const POLL_MS = 10;
 export function whileLeader(node: RunningNode, task: LeaderTask): () => void {
   let leading: AbortController | null = null;
   const onRole = (role: string): void => {
-    if (role !== 'leader') {
+    if (role !== 'leader' || node.isStateWrong) {
       const ended = leading;
       leading = null;
       // Roles change in the middle of a Raft step, where the listeners of the signal must not run.
       queueMicrotask(() => ended?.abort());
-    } else if (leading === null) {
+    }
+    if (role === 'leader' && leading === null) {
       leading = new AbortController();
       void run(node, task, leading.signal);
     }
@@ -34,7 +35,7 @@ async function run(node: RunningNode, task: LeaderTask, signal: AbortSignal): Pr
   // After the step that has elected it, a leader's log has every acknowledged entry, and its own.
   await null;
   const { lastIndex, term } = node.status(BRIEF);
-  while (!signal.aborted && node.status(BRIEF).appliedIndex < lastIndex)
+  while (!signal.aborted && (node.status(BRIEF).appliedIndex < lastIndex || node.isStateWrong))
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
 
   const now = node.status(BRIEF);

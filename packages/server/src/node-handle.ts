@@ -7,6 +7,7 @@
 
 import { type GatewayRequest, isTransient, livePortOf, MemberGateway } from '#api';
 import {
+  assertReadMode,
   CALL_OPTIONS,
   type CallOptions,
   CHANGE_OPTIONS,
@@ -172,10 +173,6 @@ export class NodeHandle implements RunningNode {
     mode: ReadMode = 'linearizable',
     options?: CallOptions,
   ): Promise<unknown> {
-    if (typeof mode !== 'string')
-      throw new TypeError(
-        "query: give the mode before the options: query(value, 'stale', options)",
-      );
     return (await this.#ask({ type: 'Query', mode, query }, options)).value;
   }
 
@@ -218,18 +215,25 @@ export class NodeHandle implements RunningNode {
     return (await this.#ask({ type: 'TransferLeadership', target }, options)).value as MemberId;
   }
 
+  /** @internal */
+  get isStateWrong(): boolean {
+    return this.#node.isStateWrong;
+  }
+
   /** Transfers leadership to this member, without waiting for an election timeout. */
-  async campaign(): Promise<void> {
+  async campaign(options: CallOptions = {}): Promise<void> {
+    assertOptions(options, CALL_OPTIONS);
     if (this.isLeader) return;
-    await this.transferLeader(this.id);
+    await this.transferLeader(this.id, options);
     // The old leader may report the new term before this member has counted its votes.
-    const deadline = new Deadline({}, TIMEOUT_MS);
+    const deadline = new Deadline(options, TIMEOUT_MS);
     await deadline.until(() => Promise.resolve(this.isLeader || undefined));
   }
 
   /** Transfers leadership to another member, if this one is the leader. */
-  async demote(): Promise<void> {
-    if (this.isLeader) await this.transferLeader();
+  async demote(options?: CallOptions): Promise<void> {
+    assertOptions(options, CALL_OPTIONS);
+    if (this.isLeader) await this.transferLeader(0, options);
   }
 
   /**
@@ -281,9 +285,13 @@ export class NodeHandle implements RunningNode {
   }
 
   async #call(request: GatewayRequest, { timeout, signal }: CallOptions = {}): Promise<Ok> {
+    if (request.type === 'Query') assertReadMode(request.mode);
     if (signal?.aborted) throw aborted('not applied');
-    const reply = this.#gateway.ask(request, timeout && timerDelay(timeout));
-    if (signal === undefined) return throwUnlessOk(await reply);
+    const reply = this.#gateway.ask(
+      request,
+      timeout ? timerDelay(timeout) : (timeout ?? undefined),
+    );
+    if (!signal) return throwUnlessOk(await reply);
 
     const outcome = request.type === 'Query' ? 'not applied' : 'unknown';
     const answered = new Promise<ClientReply>((resolve, reject) => {

@@ -146,7 +146,9 @@ test('a lone member keeps its rows, is backed up and restored, and accepts them 
 });
 
 test('two members that have diverged serve nothing, also after a restart, until one is accepted', async () => {
+  // The clean stop of an upgraded definition usually takes no snapshot.
   const machine = defineMachine({
+    version: 2,
     state: () => ({ ids: [] }),
     commands: { draw: ({ ids }) => ids.push(crypto.randomUUID()) && ids.at(-1) },
     queries: { ids: ({ ids }) => ids },
@@ -154,9 +156,14 @@ test('two members that have diverged serve nothing, also after a restart, until 
   const { nodes, start, dataOf } = await startCluster(2, { machine, state: 'memory' });
   const verdictOf = (node) =>
     node.status().problems.find((one) => one.code === 'STATE_DIVERGED' && +one.subject === node.id);
+  const tasks = [];
+  for (const node of nodes) node.whileLeader((signal) => tasks.push(signal));
+  await until('the task', () => tasks.length > 0);
   await nodes[0].commands.draw();
   const chosen = await nodes[1].queries.ids();
   await until('both verdicts', () => nodes.every(verdictOf));
+  await until('the end of the task', () => tasks.every(({ aborted }) => aborted));
+  await until('the snapshots', () => nodes.every((node) => node.status().snapshotIndex > 0));
   await nodes[1].stop();
   await start(1);
   const order = path.join(dataOf(1), 'accept-state');

@@ -56,7 +56,7 @@ function describeDispute(replica: Replica, environment: NodeEnvironment): string
   if (dispute.source !== 0)
     return `${verdict} The state is being replaced by that of ${nameOf(replica, dispute.source)}.`;
   return (
-    `${verdict} ${causesFor(environment)} Start any voter that is down. If that does not end it, remove the cause, and back up each member with \`npx seedraft backup FILE --stale --endpoints ADDRESS\`. ` +
+    `${verdict} ${causesFor(environment)} Start any voter that is down. If that does not end it, back up each member with \`npx seedraft backup FILE --stale --endpoints ADDRESS\`, and remove the cause. ` +
     `Then choose one member, whose state replaces the others. For this one, create the file ${acceptFileOf(environment)} while it runs. See 'Diverged members' in docs/operating/disaster-recovery.md`
   );
 }

@@ -31,6 +31,7 @@ import {
 } from './tables.ts';
 import { watchCertificates } from './unusable-certificates.ts';
 import { describeTooOld } from './upgrade.ts';
+import { watchWrongState } from './wrong-state.ts';
 
 /** How often the commit index is saved. It is only a hint, so it may lag by this much. */
 const CHECKPOINT_INTERVAL_MS = 1000;
@@ -49,6 +50,7 @@ export interface MonitorContext {
   readonly peers: Peers;
   readonly incarnation: string;
   readonly request: (request: ClientRequest) => Promise<ClientReply>;
+  readonly onWrongStateChange: () => void;
 }
 
 export class Monitor {
@@ -90,8 +92,10 @@ export class Monitor {
     problems.watch('ADDRESS_DOUBTFUL', () => doubtfulAddresses(raft.configuration));
     problems.watch('MEMBER_TOO_OLD', () => describeTooOld(replica));
     const takeAcceptOrder = watchAcceptOrder(environment, replica);
+    const followWrongState = watchWrongState(context);
     problems.watch('STATE_CORRUPT', () => {
       takeAcceptOrder();
+      followWrongState();
       return describeCorruption(environment, replica);
     });
     problems.watch('STATE_DIVERGED', () => describeDifferences(replica, environment));
