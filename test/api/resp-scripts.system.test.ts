@@ -142,6 +142,42 @@ test('scripts that list or count keys finish while other keys keep coming', asyn
   await Promise.all(load);
 });
 
+test('a script deletes keys by pattern while clients at every member keep adding such keys', async () => {
+  const [own, ...writers] = await peersAtEveryMember(3);
+  let isBusy = true;
+  const written: string[] = [];
+  const load = writers.map(async (writer, at) => {
+    await writer.ask('SELECT', 5);
+    for (let n = 0; isBusy; n += 1) {
+      expect(await writer.ask('SET', `cache:${at}:${n}`, 1)).toBe('+OK\r\n');
+      written.push(`cache:${at}:${n}`);
+    }
+  });
+  const purge = `for _, key in ipairs(redis.call('keys', 'cache:*')) do redis.call('del', key) end return 1`;
+  await own!.ask('SELECT', 5);
+  for (let round = 0; round < 3; round += 1) {
+    await expect.poll(() => written.length).toBeGreaterThan(20);
+    const before = written.splice(0);
+    expect(await own!.ask('EVAL', purge, 0)).toBe(':1\r\n');
+    expect(await own!.ask('EXISTS', ...before)).toBe(':0\r\n');
+  }
+  isBusy = false;
+  await Promise.all(load);
+});
+
+test('WATCH notices a key that a script has created and deleted', async () => {
+  const [watcher] = await peersAtEveryMember(1);
+  await watcher!.ask('WATCH', 'passing');
+  await evaluate(`redis.call('set', KEYS[1], 1) redis.call('del', KEYS[1])`, ['passing']);
+  const replies = await watcher!.pipeline([
+    ['MULTI'],
+    ['SET', 'after', 1],
+    ['EXEC'],
+    ['EXISTS', 'passing'],
+  ]);
+  expect(replies.slice(-2)).toEqual(['*-1\r\n', ':0\r\n']);
+});
+
 test('a script may name keys after random numbers, which differ between calls', async () => {
   const script = `local key = 'r' .. math.random(1e9) .. '-' .. math.random(1e9)
     redis.call('incr', key)

@@ -172,6 +172,8 @@ export class Pipeline {
   }
 
   async #propose(commands: readonly KvCommand[]): Promise<readonly KvResult[] | Failure> {
+    const unlocked = this.#session.server.optimistic.clusterLocks.whileAllLocked();
+    if (unlocked !== null) await unlocked;
     const [only] = commands;
     const isOne = commands.length === 1;
     const reply = await this.#request(

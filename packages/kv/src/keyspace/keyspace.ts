@@ -61,20 +61,22 @@ export class Keyspace {
     index: number,
     ring?: KvRingChange,
   ): Entry {
-    const old = this.watchers.isEmpty ? undefined : preload(this.find(namespace, key));
+    const isWatched = this.watchers.has(namespace);
+    const old = isWatched ? preload(this.find(namespace, key)) : undefined;
     const entry = this.#table.put(namespace, key, content, index, expires);
-    if (!this.watchers.isEmpty) {
+    if (isWatched) {
       this.watchers.notify(index, { kind, namespace, key, item: entry, previous: old, ring });
     }
     return entry;
   }
 
   remove(entry: Entry, index: number, kind: 'delete' | 'expire' = 'delete'): void {
-    if (!this.watchers.isEmpty) preload(entry);
+    const isWatched = this.watchers.has(entry.namespace.name);
+    if (isWatched) preload(entry);
     this.#table.remove(entry);
     const { namespace, key, revision } = entry;
     if (this.isIsolated) this.#table.deletions.record(namespace.name, key, revision);
-    if (this.watchers.isEmpty) return;
+    if (!isWatched) return;
     this.watchers.notify(index, { kind, namespace: namespace.name, key, previous: entry });
   }
 
@@ -92,7 +94,7 @@ export class Keyspace {
 
   /** Reports to watchers that a cas expected `wanted` and found something else. */
   notifyConflict(namespace: string, key: string, wanted: KvValue, index: number): void {
-    if (this.watchers.isEmpty) return;
+    if (!this.watchers.has(namespace)) return;
     const item = this.find(namespace, key);
     this.watchers.notify(index, { kind: 'conflict', namespace, key, item, previous: item, wanted });
   }

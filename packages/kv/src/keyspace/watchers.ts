@@ -3,7 +3,7 @@
  * digest, and without influence on answers.
  *
  * Invariant: a watcher receives each change of a key with its prefix exactly once, in log order.
- * Without watchers, a change costs one comparison. A changed key is looked up once for each prefix
+ * Without watchers of its namespace, a change costs one lookup. A changed key is looked up once for each prefix
  * length that is watched, so thousands of watchers of single keys cost no more than one.
  */
 import type { KvValue, WatchOptions } from '../contract/command.ts';
@@ -42,9 +42,9 @@ export class Watchers {
   /** This gets the changes of all namespaces, with the previous items. */
   ofAll: Notify | null = null;
 
-  /** Whether there are no watchers, so that `notify` need not be called. */
-  get isEmpty(): boolean {
-    return this.#namespaces.size === 0 && this.ofAll === null;
+  /** Whether anybody watches the namespace. If not, `notify` need not be called. */
+  has(namespace: string): boolean {
+    return this.ofAll !== null || this.#namespaces.has(namespace);
   }
 
   /** Returns a function that ends the watch; further calls have no effect. */

@@ -3,6 +3,9 @@
  * leader always sees new values first, so without them a follower could lose every conflict. A lock
  * is a separate key in the replicated state. Locks only ensure progress: guards keep transactions
  * correct, and a lock that is not released expires.
+ *
+ * A script that lists keys conflicts with plain writes too, and cannot name their keys. It takes the
+ * lock `ALL_KEYS`, for which every other write of the Redis ports waits, as it would in Redis.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { type KvChange, type KvResult, put, removeMany, transact } from '#kv';
@@ -12,11 +15,14 @@ import type { TransactionCommand } from '../kv/results.ts';
 
 const PREFIX = 'turn/';
 const TTL_MS = 2000;
+/** No key has this id, since ids begin with a namespace and a slash. */
+export const ALL_KEYS = 'all keys';
+const LOCK_OF_ALL = lockName(ALL_KEYS);
 
 export class ClusterLocks {
   readonly #gateway: Gateway;
   readonly #ownerId = randomUUID();
-  /** Locks that other members hold. */
+  /** Locks that other members hold, and `LOCK_OF_ALL` whoever holds it. */
   readonly #taken = new Set<string>();
   readonly #waiting = new Set<() => void>();
   #isWatching = false;
@@ -32,13 +38,19 @@ export class ClusterLocks {
   async waitUntilFree(keys: readonly string[], until: number): Promise<boolean> {
     this.#watch();
     if (this.#taken.size === 0) return false;
-    const locks = keys.map(lockName);
+    const locks = [LOCK_OF_ALL, ...keys.map(lockName)];
     let hasWaited = false;
     while (locks.some((lock) => this.#taken.has(lock)) && performance.now() < until) {
       hasWaited = true;
       await this.#change(until);
     }
     return hasWaited;
+  }
+
+  /** Returns a promise if a write must wait, because a script has locked all keys. */
+  whileAllLocked(): Promise<unknown> | null {
+    this.#watch();
+    return this.#taken.has(LOCK_OF_ALL) ? this.waitUntilFree([], performance.now() + TTL_MS) : null;
   }
 
   /**
@@ -86,7 +98,8 @@ export class ClusterLocks {
   }
 
   #onChange({ key, item }: KvChange): void {
-    if (item !== null && item.value !== this.#ownerId) this.#taken.add(key);
+    if (item !== null && (item.value !== this.#ownerId || key === LOCK_OF_ALL))
+      this.#taken.add(key);
     else this.#taken.delete(key);
     if (item === null) this.#wake();
   }

@@ -103,6 +103,8 @@ export class TransactionState {
   readonly #missing = { keys: [] as KeyRef[], queries: [] as KvQuery[], time: false };
   /** Keys in a loop mostly have values of one form, so the last one that was read is the guess. */
   #guess: Pick<ReadKey, 'known' | 'item'> = { known: null, item: null };
+  /** For each absent key that the script has created and deleted, the step that created it. */
+  readonly #passing = new Map<string, TransactionCommand>();
   #commands = 0;
   #timeCalls = 0;
   #maxCommands = Infinity;
@@ -188,8 +190,18 @@ export class TransactionState {
       this.namespaceReads.record(command as KvQuery, keyPrefix, answer);
       return this.#withOwnChanges(command[1] as string, answer);
     }
+    if (command[0] === 'delete' || command[0] === 'deleteMany')
+      for (const ref of keysOf(command)) this.#noteDeletion(this.#found.get(keyId(ref))!);
     const index = this.#keepsValue(command) ? EXPIRY_CHANGED : WRITTEN;
     return this.#machine.apply(command, { index, time: this.#time, sessionId: 0 });
+  }
+
+  /** WATCH must notice a key that exists only in the middle of a script. */
+  #noteDeletion(found: ReadKey): void {
+    if (found.known !== null) return;
+    const created = this.#machine.query(describe(found.namespace, found.key));
+    if (created.status === 'described')
+      this.#passing.set(keyId(found), this.#stepTo(found, created));
   }
 
   /** Whether the command sets the expiry of a key whose value the script has not written. */
@@ -233,17 +245,21 @@ export class TransactionState {
   /** Commands that bring the keys into the state in which the script left them. */
   steps(): TransactionCommand[] {
     const gone = new Map<string, string[]>();
+    const creations: TransactionCommand[] = [];
     const steps: TransactionCommand[] = [];
     for (const found of this.#found.values()) {
       const { namespace, key, known } = found;
       const left = this.#machine.query(describe(namespace, key));
       if (left.status !== 'described') {
-        if (known === null) continue;
+        const creation = this.#passing.get(keyId(found));
+        if (creation !== undefined) creations.push(creation);
+        else if (known === null) continue;
         if (!gone.has(namespace)) gone.set(namespace, []);
         gone.get(namespace)!.push(key);
       } else if (left.revision >= EXPIRY_CHANGED) steps.push(this.#stepTo(found, left));
     }
-    return [...[...gone].map(([namespace, keys]) => removeMany(namespace, keys)), ...steps];
+    const deletions = [...gone].map(([namespace, keys]) => removeMany(namespace, keys));
+    return [...creations, ...deletions, ...steps];
   }
 
   #stepTo(

@@ -15,6 +15,8 @@ export class TimeLimit {
   readonly #began = performance.now();
   /** The deadline, on the clock of `performance.now()`. */
   readonly until = this.#began + MAX_MS;
+  /** What `check` has thrown because the time is up, or null. */
+  exceeded: Failure | null = null;
   readonly #client: { readonly hasDisconnected: boolean };
   #isKilled = false;
 
@@ -29,7 +31,10 @@ export class TimeLimit {
   check(): void {
     const now = performance.now();
     if (this.#isKilled) throw new Failure('ERR Script killed by user with SCRIPT KILL...');
-    if (now >= this.until) throw new Failure(`ERR a script takes at most ${MAX_MS} ms: ${REMEDY}`);
+    if (now >= this.until) {
+      this.exceeded = new Failure(`ERR a script takes at most ${MAX_MS} ms: ${REMEDY}`);
+      throw this.exceeded;
+    }
     if (this.#client.hasDisconnected && now - this.#began >= MAX_MS_AFTER_DISCONNECT) {
       throw new Failure(`ERR the client closed the connection while its script ran: ${REMEDY}`);
     }

@@ -11,7 +11,7 @@ import { Failure, NULL_ARRAY, type Reply } from '../codec/reply.ts';
 import { ask, isIsolated } from '../kv/ask.ts';
 import { expectResult, type TransactionCommand } from '../kv/results.ts';
 import { ClusterClock } from './cluster-clock.ts';
-import { ClusterLocks } from './cluster-locks.ts';
+import { ALL_KEYS, ClusterLocks } from './cluster-locks.ts';
 import { LocalLocks } from './local-locks.ts';
 import { MemberReads } from './member-reads.ts';
 import { type KeyRef, keyId, TransactionState } from './state.ts';
@@ -34,26 +34,28 @@ export interface Work {
   run(state: TransactionState): Reply | undefined;
 }
 
-/** The result of one attempt: the reply, or the keys of a conflict. */
+/** The result of one attempt: the reply, or the keys to lock after a conflict. */
 type Attempt = { readonly reply: Reply } | { readonly changed: readonly string[] };
 
 /** After this many conflicts, the keys are locked against other members. */
 const MAX_CONFLICTS = 2;
 /** Work that has been rerun this often for missing data can be killed. */
 const BUSY_RUNS = 8;
+const KEPT_CHANGING =
+  'TRYAGAIN other clients kept changing the same keys: nothing was changed. Try again.';
 const TOO_MANY_KEYS = `ERR a script uses at most ${MAX_LIST_LENGTH} keys: nothing was changed. Split the work over several calls.`;
 
 export class OptimisticTransaction {
   readonly #gateway: Gateway;
   readonly #clock: ClusterClock;
   readonly #localLocks = new LocalLocks();
-  readonly #clusterLocks: ClusterLocks;
+  readonly clusterLocks: ClusterLocks;
   readonly #busy = new Set<TimeLimit>();
 
   constructor(gateway: Gateway) {
     this.#gateway = gateway;
     this.#clock = new ClusterClock(gateway);
-    this.#clusterLocks = new ClusterLocks(gateway);
+    this.clusterLocks = new ClusterLocks(gateway);
   }
 
   /** Runs the work until it commits. Throws a Failure if it must be given up. */
@@ -62,22 +64,25 @@ export class OptimisticTransaction {
     const { until } = limit;
     const end = await this.#localLocks.acquire(work.keys.map(keyId));
     let unlock: TransactionCommand | null = null;
+    let hasAllKeys = false;
+    let conflicts = 0;
     try {
-      for (let conflicts = 0; performance.now() < until; conflicts += 1) {
+      for (; performance.now() < until; conflicts += 1) {
         // The local state is nearly always current. If not, the next attempt reads through the
         // leader.
-        const attempt = await this.#attempt(
-          work,
-          conflicts === 0 ? 'stale' : 'linearizable',
-          limit,
-        );
+        const mode = conflicts === 0 ? 'stale' : 'linearizable';
+        const attempt = await this.#attempt(work, mode, limit, hasAllKeys);
         if ('reply' in attempt) return attempt.reply;
-        if (conflicts >= MAX_CONFLICTS)
-          unlock ??= await this.#clusterLocks.acquire(attempt.changed, until);
+        const needsAllKeys = attempt.changed[0] === ALL_KEYS;
+        if (unlock !== null || conflicts < (needsAllKeys ? 1 : MAX_CONFLICTS)) continue;
+        unlock = await this.clusterLocks.acquire(attempt.changed, until);
+        hasAllKeys = needsAllKeys && unlock !== null;
       }
-      return new Failure(
-        'TRYAGAIN other clients kept changing the same keys: nothing was changed. Try again.',
-      );
+      return new Failure(KEPT_CHANGING);
+    } catch (thrown) {
+      // An earlier attempt has finished, so the time went into conflicts and not into the work.
+      if (conflicts > 0 && thrown === limit.exceeded) return new Failure(KEPT_CHANGING);
+      throw thrown;
     } finally {
       if (unlock !== null) await this.#gateway.ask({ type: 'Command', command: unlock });
       end();
@@ -94,7 +99,12 @@ export class OptimisticTransaction {
     for (const limit of this.#busy) limit.kill();
   }
 
-  async #attempt(work: Work, mode: ReadMode, limit: TimeLimit): Promise<Attempt> {
+  async #attempt(
+    work: Work,
+    mode: ReadMode,
+    limit: TimeLimit,
+    hasAllKeys: boolean,
+  ): Promise<Attempt> {
     const reads = new MemberReads(this.#gateway, limit);
     if (mode === 'linearizable') await reads.refresh();
     await reads.readKeys(work.keys);
@@ -110,18 +120,18 @@ export class OptimisticTransaction {
     if (isReadOnly && (work.isStale || reads.isCurrent)) return { reply };
 
     const keys = guards.map(([namespace, key]) => keyId({ namespace, key }));
-    const hasWaited = await this.#clusterLocks.waitUntilFree(keys, limit.until);
-    if (hasWaited) return { changed: keys };
-    if (isReadOnly) return (await this.#stillHold(guards)) ? { reply } : { changed: keys };
+    const conflict = { changed: ofNamespaces.length > 0 ? [ALL_KEYS] : keys };
+    if (!hasAllKeys && (await this.clusterLocks.waitUntilFree(keys, limit.until))) return conflict;
+    if (isReadOnly) return (await this.#stillHold(guards)) ? { reply } : conflict;
 
     const usable = await this.#usableGuards(ofNamespaces);
-    if (usable === null) return { changed: keys };
+    if (usable === null) return conflict;
     const command = transact([...work.guards, ...state.guards, ...usable], steps);
     const result = await ask(this.#gateway, { type: 'Command', command });
     this.#clock.update();
     const end = expectResult(result, 'done', 'unmet');
     if (end.status === 'done') return { reply };
-    return end.guard < work.guards.length ? { reply: NULL_ARRAY } : { changed: keys };
+    return end.guard < work.guards.length ? { reply: NULL_ARRAY } : conflict;
   }
 
   /** Runs the work until it has all the data that it needs. */
