@@ -91,6 +91,6 @@ test('members of a definition rise to the highest level and compare their states
   const result = runWith(config, SHORT, { observers });
   expect(result, result.sentence).toMatchObject({ verdict: 'pass', faults: { upgrade: 3 } });
   for (const { replica } of world.members) {
-    expect([replica.level, replica.comparedIndex > 0, replica.differences]).toEqual([5, true, []]);
+    expect([replica.level, replica.comparedIndex > 0, replica.differences]).toEqual([6, true, []]);
   }
 });

@@ -153,7 +153,7 @@ test.each([
   [{ renamed: { lastId: 'lastIssue' } }, 'renamed.lastId must name a field'],
   [{ renamed: { tickets: 'issues', bugs: 'issues' } }, 'Keep only that one of tickets and bugs'],
   [{ renamed: { $keys: 'issues' } }, 'renamed.$keys is built in'],
-  [{ renamed: { a: 'b', b: 'lastId' } }, 'map each earlier name to the current one'],
+  [{ renamed: { a: 'b', b: 'lastId' } }, 'each earlier name of a field, to the current one'],
   [{ renamed: { lastIssue: null } }, 'renamed.lastIssue must be the name of a field'],
   [{ removed: 'fee' }, 'removed must be a list'],
   [{ removed: ['lastId'] }, 'lastId is still in the state'],

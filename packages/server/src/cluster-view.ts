@@ -10,7 +10,7 @@ import type { MachineInfo } from '#replica';
 import { commandLine, withLocalCommands } from '#support/shell';
 import type { MemberStatus, Problem } from '#wire';
 import { isSameCluster, isTooOld, UPGRADE_REMEDY } from '#wire';
-import { blocksWrites, corruptionIn, problemsOf } from './problems-of.ts';
+import { blocksWrites, corruptionIn, problemsOf, wrongStateIn } from './problems-of.ts';
 
 /** The answer from an address, or the failure. */
 export type Answer =
@@ -170,6 +170,10 @@ function whyNoWrites({ leader, rows, hasMajority }: ClusterView): string | null 
   const isStalled = problemsOf(leader).some(({ code }) => code === 'COMMITS_STALLED');
   if (isStalled || spareAmong(leader.configuration, new Set(storing.map(({ id }) => id))) < 0)
     return 'Nothing can be written until a majority of the voters can store entries again.';
+  if (
+    rows.every(({ member, status }) => member?.role !== 'voter' || !status || wrongStateIn(status))
+  )
+    return 'Nothing can be read or written, because every voter that answers reports STATE_CORRUPT or STATE_DIVERGED about its own state.';
   return storing.some(
     ({ member, status }) => member?.role === 'voter' && !status!.rows?.whyNoQueries,
   )

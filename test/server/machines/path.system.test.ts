@@ -109,7 +109,7 @@ test('served, called, the leader killed, a backup restored', async () => {
     expect(existsSync(path.join(cwd, 'new'))).toBe(false);
   }
   expect((await seedraft(...restore, '--machine', SEATS)).out).toMatch(
-    /serve --data new --machine /,
+    /serve --data \/\S*\/new --machine /,
   );
 
   const flags = ['--data', 'new', '--peer-listen', peer, '--client-listen', clients];

@@ -48,7 +48,7 @@ export function declarationsOf(
   for (const [earlier, current] of renamed) {
     if (!Object.hasOwn(state, current))
       throw new TypeError(
-        `renamed.${earlier} must name a field or table of the state, as in renamed: { earlierName: 'currentName' }. After a second rename, map each earlier name to the current one`,
+        `renamed.${earlier} must name a field or table of the state, as in renamed: { earlierName: 'currentName' }. After a second rename, map the first name of a table, or each earlier name of a field, to the current one`,
       );
     if (isBuiltInName(earlier))
       throw new TypeError(`renamed.${earlier} is built in: take it out of renamed`);

@@ -17,7 +17,7 @@ const MEMBER_FRAME = /^ +at (DefinedMachine\.|.*#applyCommand )/m;
 function causesFor({ machine }: NodeEnvironment): string {
   return machine.isKeyValueStore || machine.evaluation
     ? "Likely causes: an old row that LevelDB brought back under seedraft 0.8.0 or earlier (see 'Corrupt rows' in docs/operating/disaster-recovery.md), or faulty memory."
-    : 'Likely causes: other code, another version of Node, time zone or locale (`npx seedraft status` compares them), or a query that changes the state.';
+    : 'Likely causes: a command that uses random numbers or the clock, also through a library; other code, another version of Node, time zone or locale (`npx seedraft status` compares them); or a query that changes the state.';
 }
 
 export function describeLargeState({ machine }: NodeEnvironment): string | null {
@@ -52,7 +52,7 @@ export function describeDifferences(
 function describeDispute(replica: Replica, environment: NodeEnvironment): string | null {
   const { dispute, id } = replica;
   if (dispute === null) return null;
-  const verdict = `No majority has the state of ${nameOf(replica, id)}, so it serves no commands or reads.`;
+  const verdict = `No majority has the state of ${nameOf(replica, id)}, so it serves no commands or reads (STATE_DIVERGED).`;
   if (dispute.source !== 0)
     return `${verdict} The state is being replaced by that of ${nameOf(replica, dispute.source)}.`;
   return (
@@ -83,8 +83,8 @@ export function withRemedy(
     const address = memberOf(replica.raft.configuration, replica.id)?.clientAddress;
     const snapshot = address ? `run \`npx seedraft snapshot --at ${address}\`` : 'stop it';
     return remedy(
-      `Its data is unchanged. Start it with the earlier code, and wait until it has caught up; then ${snapshot}, and start the new code. ` +
-        `To accept the new outcome instead, although clients were told the old one, delete ${path.join(options.directory, REPLAY_FILE)} and start it.`,
+      `Its data is unchanged. If you have changed the code, start it with the earlier code, and wait until it has caught up; then ${snapshot}, and start the new code. ` +
+        `Otherwise the code is not deterministic. To accept the new outcome, although clients were told the old one, delete ${path.join(options.directory, REPLAY_FILE)} and start it.`,
     );
   }
   if (code !== 'MACHINE_ERROR') return { code, sentence };

@@ -3,6 +3,7 @@
  * backup. Needs no running member.
  */
 
+import path from 'node:path';
 import { type FirstMember, parseAddress } from '#node';
 import {
   assertOpens,
@@ -222,7 +223,7 @@ function startLine(
   return commandLine(
     'serve',
     '--data',
-    shownPath(data),
+    path.resolve(data),
     ...state,
     ...listen,
     ...metricsFlags(own, members),
