@@ -129,8 +129,8 @@ export const DRAWN_FAULTS: readonly Fault[] = [
 
 /**
  * The faults that scenario files can name. `own` can occur only if a protocol declares it. No seed
- * draws `switches`, since users' rules may rely on timers that are on time, nor
- * `wrong-state`, which takes longer than most runs.
+ * draws `switches`, since users' rules may rely on timers that are on time. Only
+ * scenario/wrong-states.ts draws `wrong-state`.
  */
 export const NAMED_FAULTS: readonly Fault[] = [...DRAWN_FAULTS, switches, wrongState, own];
 

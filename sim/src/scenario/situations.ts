@@ -16,6 +16,7 @@ import type { Draw, Randomness } from '../time/random.ts';
 import { CALM_DISK, CALM_RAFT } from './defaults.ts';
 import { withLongFault } from './long-fault.ts';
 import { atADistance, withSlowLinks } from './slow-links.ts';
+import { withWrongStates } from './wrong-states.ts';
 
 type Fault = Omit<FaultPlan, 'id'>;
 type Situation = (plan: Plan, draw: Draw) => Plan;
@@ -62,6 +63,8 @@ const SLOW_CALM_SHARE = 300_000;
 const SLOW_SHARE = 50_000;
 /** The probability, in ppm, that a run with faults gets one long fault and no others. */
 const LONG_FAULT_SHARE = 80_000;
+/** The same for a run in which members find their state wrong. */
+const WRONG_STATES_SHARE = 40_000;
 
 export function withSituations(plan: Plan, randomness: Randomness, isCalm: boolean): Plan {
   const draw = randomness.draw('plan.slow links', 0);
@@ -71,6 +74,9 @@ export function withSituations(plan: Plan, randomness: Randomness, isCalm: boole
   const long = randomness.draw('plan.long fault', 0);
   if (!isCalm && !isUserMachine(plan) && long.chance('included', LONG_FAULT_SHARE))
     return withLongFault(plan, long);
+  const wrong = randomness.draw('plan.wrong states', 0);
+  if (!isCalm && !isUserMachine(plan) && wrong.chance('included', WRONG_STATES_SHARE))
+    return withWrongStates(plan, wrong);
   const situated = withOtherSituations(plan, randomness, isCalm);
   return isSlow ? withSlowLinks(situated, draw) : situated;
 }
