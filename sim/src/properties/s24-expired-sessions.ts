@@ -158,8 +158,10 @@ export class ExpiredSessions extends Rule implements Hooks {
     if (message.type !== 'Tick' || role !== 'leader') return;
     this.#noteLeader(step);
     const { lastIndex } = raft.log;
-    if (member.diskFaults === 'hindered') this.#idlePeriods[shadow.id] = undefined;
-    if (lastIndex !== shadow.applied || member.diskFaults === 'hindered') return;
+    // A leader whose state is wrong must not judge by that state what is due.
+    const isHindered = member.diskFaults === 'hindered' || Boolean(member.replica?.whyWrong);
+    if (isHindered) this.#idlePeriods[shadow.id] = undefined;
+    if (lastIndex !== shadow.applied || isHindered) return;
 
     const known = this.#idlePeriods[shadow.id];
     const { at } = message;

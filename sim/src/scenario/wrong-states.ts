@@ -32,7 +32,7 @@ export function withWrongStates(plan: Plan, draw: Draw): Plan {
         fault: 'wrong-state',
         parameters: { target: targets, kind },
       },
-      { id: 1, at: transferAt, duration: 0, fault: 'transfer', parameters: { target: 'follower' } },
+      { id: 1, at: transferAt, duration: 0, fault: 'transfer', parameters: { to: 'follower' } },
     ],
   };
 }

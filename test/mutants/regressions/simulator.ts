@@ -67,6 +67,11 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: 'if (world.faultEpoch !== faultEpoch) return;',
     replace: '',
   },
+  'disputed-leader-expires-nothing': {
+    file: 'sim/src/properties/s24-expired-sessions.ts',
+    find: ' || Boolean(member.replica?.whyWrong)',
+    replace: '',
+  },
   'drill-in-a-joint-configuration': {
     file: 'sim/src/raft/operators.ts',
     find: 'if (world.faultEpoch !== faultEpoch) return;',
