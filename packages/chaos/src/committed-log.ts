@@ -81,7 +81,10 @@ export class CommittedLog {
 
     try {
       while (this.next <= source.to) {
-        const entries = await client.entries({ from: this.next, to: source.to }, source);
+        const entries = await client.entries(
+          { from: this.next, to: source.to },
+          { address: source.address },
+        );
         if (entries.length === 0) return;
         for (const entry of entries) this.add(entry);
       }
