@@ -43,6 +43,7 @@ const RESET: Readonly<Record<string, (role: Role) => unknown>> = {
   lastIndexAtBeat: () => 0,
   applyRound: () => null,
   readRetryAt: () => Infinity,
+  unfitOfferAt: () => -Infinity,
   roleReason: () => '',
 };
 
@@ -60,6 +61,7 @@ const DERIVED: ReadonlySet<string> = new Set([
   'config',
   'seed',
   'nextRequest',
+  'isStateFit',
   'configurations',
   'incomingVoters',
   'outgoingVoters',
