@@ -6,6 +6,8 @@ import { fileURLToPath } from 'node:url';
 import * as seedraft from 'seedraft';
 import { connect } from 'seedraft/client';
 import { describe, expect, test } from 'vitest';
+import { CATALOG, decodeCatalog } from '#machine';
+import { rowsInChunk } from '../../packages/machine/src/tables/rows/snapshot.ts';
 import { MACHINE, readPieces } from '../../packages/replica/src/contract/snapshot-stream.ts';
 import { Replica } from '../../packages/replica/src/replica.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
@@ -77,11 +79,15 @@ async function restore(backup) {
   return place;
 }
 
-/** The sum of the hashes of all rows, with which the first chunk of a snapshot of tables ends. */
-function sumOfRowsIn(backup) {
-  for (const { kind, value } of readPieces(readBackup(backup).readChunk(0)))
-    if (kind === MACHINE) return value.slice(-2);
-  throw new Error(`${backup} has no state`);
+/** The rows of a backup of tables. In the catalog, this version adds the hashes of index sources. */
+function rowsIn(backup) {
+  const pieces = [...readPieces(readBackup(backup).readChunk(0))];
+  const chunks = pieces.filter(({ kind }) => kind === MACHINE).slice(1);
+  const rows = new Map(chunks.flatMap(({ value }) => [...rowsInChunk(value)]));
+  const catalog = decodeCatalog(rows.get(CATALOG));
+  expect(catalog.tables).not.toEqual([]);
+  for (const { indexes } of catalog.tables) for (const index of indexes) delete index.sourceHash;
+  return rows.set(CATALOG, catalog);
 }
 
 /**
@@ -195,7 +201,7 @@ describe.each([...RECORDED_RELEASES, ...OLD_LAYOUTS])('%s', (writer) => {
     const node = await startMember({ ...options(seedraft), data: file('data') });
     await read(node);
     await command('backup', file('new'), '--at', node.clientAddress, '--timeout', '120s');
-    expect(sumOfRowsIn(file('new'))).toEqual(sumOfRowsIn(file('backup')));
+    expect(rowsIn(file('new'))).toEqual(rowsIn(file('backup')));
   });
 
   const withEffects = names.filter((name) => name.startsWith('tables'));
