@@ -273,8 +273,9 @@ test.each([
   await rows.close();
 
   start(member);
-  // While the member is loading, its client asks another one, and the row stays unread.
-  while (!member.process.output.includes('STATE_DAMAGED')) {
+  // While the member is loading, its client asks another one, and the row stays unread. If its
+  // check of all rows is quicker than the query, it stops serving, and is repaired without a restart.
+  while (!/STATE_DAMAGED|STATE_CORRUPT/.test(member.process.output)) {
     const own = await connect({
       endpoints: [member.clients],
       machine: payments,
@@ -284,9 +285,8 @@ test.each([
     expect(await own.queries.total('mark', { mode: 'stale' })).not.toBe('mark 0');
     await own.close({ within: 0 });
   }
-  await member.process.said(
-    /STATE_DAMAGED[\s\S]*restarting, so that the other members can replace/,
-  );
+  if (member.process.output.includes('STATE_DAMAGED'))
+    await member.process.said(/restarting, so that the other members can replace/);
   await expectEqualDigests();
   await lead(member);
   expect(await client.queries.total('mark')).toBe('mark 1');
