@@ -1,5 +1,5 @@
 /**
- * Proves: at every feature level, members of the previous release and of this version hold the same
+ * Proves: at every feature level that both support, members of the previous release and of this version hold the same
  * state after the same log, bit for bit. Every entry has the same bytes, outcome and digest, and
  * each version reads the other's snapshots.
  */
@@ -7,12 +7,16 @@
 import fc from 'fast-check';
 import { crc32c } from 'seedraft/codec';
 import { expect, test } from 'vitest';
-import { KvMachine } from '#kv';
+import { atomic, KvMachine, meets, transact } from '#kv';
 import { encodeRaise, encodeRequest } from '../../packages/replica/src/contract/envelope.ts';
-import { HISTORY_LEVEL, LEVELS } from '../../packages/replica/src/contract/levels.ts';
+import {
+  HISTORY_LEVEL,
+  LEVELS,
+  ROLLBACK_LEVEL,
+} from '../../packages/replica/src/contract/levels.ts';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
-import { command, MALFORMED } from '../kv/commands.ts';
+import { command, MALFORMED, single } from '../kv/commands.ts';
 import { importReleased, releasedBuild } from './build.ts';
 
 async function modulesOf(folder: string) {
@@ -45,9 +49,15 @@ const sketch = fc.oneof(
 );
 /** The reasons why they are refused are part of the state too: sessions remember them. */
 const malformed = fc.constantFrom(...MALFORMED.map(([, one]) => one));
+/** Commands that mean something else, or become valid, at level 6. */
+const ofLevel6 = fc.oneof(
+  fc.array(single, { maxLength: 4 }).map((steps) => atomic([], steps)),
+  fc.constantFrom(meets([]), transact([['', 'a', ['absentSince', 1]]], [])),
+);
 const commands = fc.oneof(
   { weight: 8, arbitrary: command },
   { weight: 2, arbitrary: sketch },
+  { weight: 2, arbitrary: ofLevel6 },
   { weight: 3, arbitrary: malformed },
 );
 
@@ -109,7 +119,7 @@ function entryOf(index: number, data: Uint8Array) {
   return { index, term: 1, kind: 'command', configuration: null, data, checksum } as const;
 }
 
-const levels = LEVELS.map(({ level }) => level);
+const levels = LEVELS.map(({ level }) => level).filter((level) => level <= ROLLBACK_LEVEL);
 
 test.for(levels)('the same log gives the same state at level %i', async (level, { skip }) => {
   const released = await releasedBuild();

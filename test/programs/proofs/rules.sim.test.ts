@@ -95,9 +95,9 @@ describe('SAME, which only a cluster has, catches', () => {
         id: 'OTHER-VALUES',
         title: '',
         file: 'packages/kv/src/machine.ts',
-        find: '    const refusal = validateCommand(command);',
+        find: '    const refusal = validateCommand(command, this.#keys.isIsolated);',
         replace: `if (process.env.SEEDRAFT_ID === '2' && command[0] === 'put') command = command.with(2, 'other');
-        const refusal = validateCommand(command);`,
+        const refusal = validateCommand(command, this.#keys.isIsolated);`,
         also: [
           {
             file: 'packages/replica/src/guards/state-comparison.ts',

@@ -64,7 +64,8 @@ test('a replay goes around a backup with a wrong digest, and a member schedules 
   await database.write({ deletes: [rows.find(({ key }) => key.endsWith('kkey')).key], puts: [] });
   await database.close();
   store.objects.delete(newest);
-  await cluster.start(member);
+  // A member with corrupt rows does not become ready.
+  await cluster.start(member, member.line, {}, statusAt);
   const failure = await until('a failed backup', async () =>
     (await statusAt(member.http)).problems.find(({ code }) => code === 'BACKUP_FAILED'),
   );

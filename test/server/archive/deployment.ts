@@ -22,7 +22,7 @@ export async function deployment(size, flags = '') {
   const logs = () => members.map(({ process }) => process?.output).join('\n');
 
   /** A member keeps its `line` for a restart. */
-  async function start(member, line = member.line, env = {}) {
+  async function start(member, line = member.line, env = {}, isUp = isReady) {
     member.line = line;
     const args = `--peer-listen ${member.peerAddress} --client-listen ${member.clientAddress} --http-listen ${member.http} --backup ${PREFIX} ${flags} ${line}`;
     const defaults = { SEEDRAFT_ARCHIVE: '1h', SEEDRAFT_ARCHIVE_EVERY: '200ms' };
@@ -39,7 +39,7 @@ export async function deployment(size, flags = '') {
       'a ready member',
       () => {
         if (!started.isRunning) throw new Error(started.output);
-        return isReady(member.http);
+        return isUp(member.http);
       },
       logs,
     );

@@ -2,6 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { connect } from 'seedraft/client';
 import { expect, test } from 'vitest';
+import { encodeBackup, readBackup } from '#store/level';
 import { freePorts } from '../../../node/free-ports.ts';
 import { startStore, terminal, terminalWithMember } from './terminal.ts';
 
@@ -35,6 +36,30 @@ test('cluster up restores the newest backup of a store', async () => {
   expect(await seen).toEqual({
     value: 'v',
     start: expect.stringContaining(passed.replaceAll(/\s+/g, ' ')),
+  });
+});
+
+test('cluster up takes a backup with a wrong digest only when it is told to', async () => {
+  const { seedraft, text, file, write, refuses } = await terminalWithMember();
+  await text('kv put k right');
+  await text('backup sound');
+  const sound = readBackup(file('sound'));
+  const state = Buffer.from(sound.readChunk(0));
+  state.write('wrong', state.indexOf('right'));
+  const parts = [];
+  for await (const part of encodeBackup(sound.about, [state])) parts.push(part);
+  write('corrupt', Buffer.concat(parts));
+
+  const port = await freePorts(3);
+  await refuses(`cluster up -n 1 --port ${port} --restore corrupt`, '--ignore-digests');
+  const onOutput = (printed, interrupt) => printed.includes('A cluster of 1 runs') && interrupt();
+  const started = await seedraft(
+    `cluster up -n 1 --port ${port} --restore corrupt --ignore-digests`,
+    { onOutput },
+  );
+  expect(started).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('A cluster of 1 runs'),
   });
 });
 
