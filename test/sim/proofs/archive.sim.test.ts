@@ -64,7 +64,7 @@ const tables = systemOf({ machine: boxOffice.machine, model: boxOffice.model });
 
 test.each([
   ['keys', undefined, 'memory', SEEDS],
-  ['keys', undefined, 'disk', [1]],
+  ['keys', undefined, 'disk', [2]],
   ['a class', SYSTEMS.class, 'memory', [1]],
   ['a replayed definition', SYSTEMS.definition, 'memory', [1]],
   ['tables', tables, 'mixed', [1]],
