@@ -8,6 +8,7 @@ import type { FaultPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
 import { CALM_DISK, CALM_NETWORK, CALM_RAFT, CALM_WORKLOAD } from './defaults.ts';
+import { takesDuration } from './expand-faults.ts';
 import { touchesDisk } from './swarm.ts';
 
 type Fault = Pick<FaultPlan, 'fault' | 'parameters'>;
@@ -34,7 +35,12 @@ export function withLongFault(plan: Plan, draw: Draw, length = LENGTH): Plan {
     : null;
   const drawn =
     bandwidth === null ? drawFault(draw, names, length) : slowLinks(draw, names, bandwidth);
-  const faults = drawn.map((fault, id) => ({ id, at: START, duration: length, ...fault }));
+  const faults = drawn.map((one, id) => ({
+    id,
+    at: START,
+    duration: takesDuration(one.fault) ? length : 0,
+    ...one,
+  }));
   const { forwardProposals, leaseReads } = plan.raft;
   return {
     ...unlimited,

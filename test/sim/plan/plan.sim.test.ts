@@ -42,14 +42,14 @@ describe('a drawn plan', () => {
     });
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "38c82e4c 515cf4e9",
+        "faf5200c e0031c09",
         "ef5a3459 b9cd7455",
-        "92030916 408e05d7",
-        "87d5c22b 100fa826",
-        "e1bc169d 446b3ae6",
+        "8284c14d 4e9976ae",
+        "95514178 65aac832",
+        "9895f4c0 691448ac",
         "51bbc854 3e5a27d6",
-        "12aa0077 72b21a61",
-        "fdd84368 59b288d7",
+        "bace52c7 8218545d",
+        "698666e1 d291554",
       ]
     `);
   });

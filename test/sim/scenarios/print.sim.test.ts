@@ -29,6 +29,18 @@ describe('a printed plan', () => {
     expect(again(plan)).toEqual({ ...plan, swarm: [] });
   });
 
+  test('is the plan for each of the rare seeds that have one long fault or a wrong state', () => {
+    const kinds = new Set<string>();
+    for (let seed = 1; seed <= 650; seed += 1) {
+      const plan = scenarioToPlan(SWARM, `${seed}`);
+      const kind = plan.faults.map(({ fault }) => fault).join();
+      if (plan.faults.length > 2 || kinds.has(kind)) continue;
+      kinds.add(kind);
+      expect(again(plan)).toEqual({ ...plan, swarm: [] });
+    }
+    expect([...kinds]).toEqual(expect.arrayContaining(['disk-stall', 'wrong-state,transfer']));
+  });
+
   test('keeps the ids of faults when others were dropped', () => {
     const drawn = scenarioToPlan(SWARM, 'seed-7');
     const plan = {
