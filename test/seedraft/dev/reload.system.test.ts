@@ -150,7 +150,11 @@ test('a migration keeps one copy, also of rows that were put back by hand, and a
 test("a reset reaches a server's live query, and hides no error of the saved code", async () => {
   const { dev } = await started('dev --port 0 --no-fuzz');
   const [, endpoint] = await dev.printed(/clients +(\S+)\n/);
-  const server = await connectServer({ endpoints: [endpoint], machine, timeouts: { call: 120_000 } });
+  const server = await connectServer({
+    endpoints: [endpoint],
+    machine,
+    timeouts: { call: 120_000 },
+  });
   onTestFinished(() => server.close());
   await server.commands.write({ text: 'jam' }, { token: 'ada' });
   const live = server.live.mine(undefined, { token: 'ada' });
