@@ -103,7 +103,7 @@ const DIAL_MS = 2000;
 export async function openBackup(options: BackupOptions): Promise<Backup> {
   assertOptions(options, BACKUP_OPTIONS);
   assertOptions(options.tls, TLS_OPTIONS, 'tls.');
-  const until = performance.now() + (options.timeout ?? 10_000);
+  const until = performance.now() + Number(options.timeout ?? 10_000);
   options.endpoints.forEach(assertAddress);
   let headerTimeout = options.silence ?? SILENCE_MS;
   for (let reason = 'no endpoint is known', dial = DIAL_MS, round = 0; ; round += 1) {

@@ -342,7 +342,7 @@ export class Deadline {
   readonly #signal: AbortSignal | undefined;
 
   constructor({ timeout, signal }: CallOptions, fallback: number) {
-    this.#until = performance.now() + (timeout ?? fallback);
+    this.#until = performance.now() + Number(timeout ?? fallback);
     this.#signal = signal;
   }
 

@@ -8,10 +8,9 @@
  * lock `ALL_KEYS`, for which every other write of the Redis ports waits, as it would in Redis.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import { type KvChange, type KvResult, put, removeMany, transact } from '#kv';
+import { type KvChange, type KvResult, type KvTransact, put, removeMany, transact } from '#kv';
 import type { Gateway } from '../../gateway.ts';
 import { DIRECTORY_NAMESPACE } from '../../namespace.ts';
-import type { TransactionCommand } from '../kv/results.ts';
 
 const PREFIX = 'turn/';
 const TTL_MS = 2000;
@@ -56,7 +55,7 @@ export class ClusterLocks {
   /**
    * Locks the keys. Returns the command that unlocks them, or null if they were not free in time.
    */
-  async acquire(keys: readonly string[], until: number): Promise<TransactionCommand | null> {
+  async acquire(keys: readonly string[], until: number): Promise<KvTransact | null> {
     const locks = keys.map(lockName);
     const guards = locks.map((lock) => [DIRECTORY_NAMESPACE, lock, ['absent']] as const);
     const steps = locks.map((lock) =>
@@ -66,7 +65,11 @@ export class ClusterLocks {
       const reply = await this.#gateway.ask({ type: 'Command', command: transact(guards, steps) });
       if (reply.type !== 'Ok') return null;
       if ((reply.value as KvResult).status === 'done') {
-        return removeMany(DIRECTORY_NAMESPACE, locks);
+        // Locks that have expired may belong to somebody else by now.
+        const stillHeld = locks.map(
+          (lock) => [DIRECTORY_NAMESPACE, lock, ['revision', reply.index]] as const,
+        );
+        return transact(stillHeld, [removeMany(DIRECTORY_NAMESPACE, locks)]);
       }
       await this.waitUntilFree(keys, until);
     }

@@ -4,12 +4,12 @@
  * one of them has changed, the work is repeated. So the result is the same as if no other client
  * existed, on every member.
  */
-import { count, type KvGuard, MAX_LIST_LENGTH, meets, transact } from '#kv';
+import { count, type KvGuard, type KvTransact, MAX_LIST_LENGTH, meets, transact } from '#kv';
 import type { ReadMode } from '#replica';
 import type { Gateway } from '../../gateway.ts';
 import { Failure, NULL_ARRAY, type Reply } from '../codec/reply.ts';
 import { ask, isIsolated } from '../kv/ask.ts';
-import { expectResult, type TransactionCommand } from '../kv/results.ts';
+import { expectResult } from '../kv/results.ts';
 import { ClusterClock } from './cluster-clock.ts';
 import { ALL_KEYS, ClusterLocks } from './cluster-locks.ts';
 import { LocalLocks } from './local-locks.ts';
@@ -63,7 +63,7 @@ export class OptimisticTransaction {
     const limit = new TimeLimit(client);
     const { until } = limit;
     const end = await this.#localLocks.acquire(work.keys.map(keyId));
-    let unlock: TransactionCommand | null = null;
+    let unlock: KvTransact | null = null;
     let hasAllKeys = false;
     let conflicts = 0;
     try {
