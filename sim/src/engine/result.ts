@@ -172,6 +172,10 @@ export interface MissedFault extends Pick<FaultPlan, 'id' | 'fault' | 'at'> {
   readonly reason: 'no target' | 'waiting' | 'not due';
 }
 
+/**
+ * How often a run has exercised one part of the system. If `accepted` adds up to zero over all runs,
+ * the part is reported as not tested, under the name `KIND NAME`.
+ */
 export interface HandlerCount {
   readonly kind:
     | 'command'
@@ -182,8 +186,14 @@ export interface HandlerCount {
     | 'operation'
     | 'moment'
     | 'rule'
-    | 'option';
+    | 'option'
+    /** A branch of a schema without a valid value. It fails even a short campaign. */
+    | 'branch'
+    /** Any other check that a run may be unable to make. It fails only a full campaign. */
+    | 'check';
   readonly name: string;
+  /** For a branch or a check: what to print after `not tested:`, with the remedy. */
+  readonly sentence?: string;
   /**
    * For a timer or a migration: its runs. For an effect: how often it was emitted. An entry of the
    * log counts once, however many members apply it.

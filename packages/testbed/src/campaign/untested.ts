@@ -67,7 +67,10 @@ export class ExercisedSums {
       const key = `${one.kind} ${one.name}`;
       const other = this.#handlers.get(key);
       const codes = [...(one.codes ?? []), ...(other?.codes ?? [])];
-      this.#handlers.set(key, withCodes(sumOf(one, other, ['accepted', 'rejected']), codes));
+      this.#handlers.set(
+        key,
+        withCodes(sumOf({ ...other, ...one }, other, ['accepted', 'rejected']), codes),
+      );
     }
   }
 
@@ -147,7 +150,8 @@ const NEVER: Readonly<Partial<Record<HandlerCount['kind'], string>>> = {
   option: 'was ignored',
 };
 
-function untestedHandler({ kind, name, rejected, codes }: HandlerCount): Untested {
+function untestedHandler({ kind, name, rejected, codes, sentence }: HandlerCount): Untested {
+  if (sentence !== undefined) return { kind, name, sentence };
   const why = codes ? `: ${codes.join(', ')}` : '';
   const called =
     rejected === 0 ? 'was never called' : `was never accepted (${rejected} rejected)${why}`;

@@ -33,7 +33,7 @@ function withFaultsAsOne(untested: readonly Untested[]): readonly Untested[] {
  */
 export function exercisedLines({ writtenFaults = [], handlers = [] }: Exercised): string[] {
   const calls = handlers.flatMap(({ kind, name, accepted, rejected }) => {
-    if (kind === 'option') return [];
+    if (kind === 'option' || kind === 'branch' || kind === 'check') return [];
     if (kind === 'moment' || kind === 'rule') return `${kind} ${name}: ${plural(accepted, 'time')}`;
     const counts = `${number(accepted)} accepted, ${number(rejected)} rejected`;
     return `${kind} ${name}: ${kind === 'timer' || kind === 'migration' ? plural(accepted, 'run') : counts}`;
