@@ -1,5 +1,11 @@
 /** The protocol's assumptions, rules and workload. `fuzz` and `protocol serve` both read this. */
-import { defineConfig, defineProtocol, logsAgree, type ProtocolRule } from 'seedraft';
+import {
+  defineConfig,
+  defineProtocol,
+  logsAgree,
+  NOTHING_TO_CHECK,
+  type ProtocolRule,
+} from 'seedraft';
 import { kv } from 'seedraft/check';
 import { Member, type State } from './member.ts';
 import { type Command, DRIFT, type Message } from './messages.ts';
@@ -14,7 +20,7 @@ const durability: ProtocolRule<State, Message> = {
   definition: 'A chosen command is on a majority of the disks.',
   watch: () => ({
     check({ members }, event) {
-      if (event.type !== 'step') return false;
+      if (event.type !== 'step') return NOTHING_TO_CHECK;
       const written = Object.entries(event.effects.persist?.records ?? {});
       const learned = written.filter(([key]) => key.startsWith('chosen '));
       for (const [key, record] of learned) {
@@ -24,7 +30,7 @@ const durability: ProtocolRule<State, Message> = {
         if (length > members.length / 2) continue;
         return `${event.member} learns ${command} in slot ${slot}, but it is on ${length} of ${members.length} disks`;
       }
-      return learned.length > 0;
+      return learned.length > 0 || NOTHING_TO_CHECK;
     },
   }),
 };

@@ -170,6 +170,7 @@ export { Outbox, type OutboxHost } from './protocol/outbox.ts';
 export {
   defineProtocol,
   type MemberPorts,
+  NOTHING_TO_CHECK,
   type Protocol,
   type ProtocolClient,
   type ProtocolEffects,

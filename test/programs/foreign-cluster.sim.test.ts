@@ -77,13 +77,25 @@ describe('after the faults', () => {
     expect((await simulate(store({ client }), { workload, faults })).rule).toBe('LIN');
   });
 
-  test.each([AFTERWARDS, ''])('no success is a note: %s', async (client) => {
-    expect(
-      await simulate(store({ client, serves: 'process.uptime() < 0.8' }), { workload }),
-    ).toMatchObject({
-      verdict: 'pass',
-      warnings: [expect.stringMatching(/^no operation .* after the faults/)],
+  test.each([AFTERWARDS, ''])('reads that never work again are a finding: %s', async (client) => {
+    const root = store({ client, serves: 'process.uptime() < 0.8' });
+    expect(await simulate(root, { workload })).toMatchObject({
+      verdict: 'liveness',
+      rule: 'READABLE',
     });
+  });
+
+  test('writes that succeed do not excuse the reads', async () => {
+    const later = `iteration % 2 ? operation('write', 'v1', () => call('v1'))
+      : operation('read', () => (process.uptime() < 0.8 ? call('') : Promise.reject()))`;
+    expect((await simulate(store({ client: '', later }), { workload })).rule).toBe('READABLE');
+  });
+
+  test('if afterwards makes no operation, the clients read', async () => {
+    const root = store({ client: 'export const afterwards = () => {};' });
+    expect((await simulate(root, { workload })).verdict).toBe('pass');
+    const faults = [{ at: '500ms', crash: 'store-1' }];
+    expect((await simulate(root, { workload, faults })).rule).toBe('LIN');
   });
 
   test('an idle client reads before an unfinished iteration overwrites the loss', async () => {
@@ -118,7 +130,7 @@ describe('after the faults', () => {
     },
   );
 
-  test('a read that fails beside a success is repeated, but not for long', async () => {
+  test('a read that fails beside a success is repeated, and is a mistake if it never works', async () => {
     const failing = (times) =>
       store({
         client: `let calls = 0;
@@ -128,16 +140,15 @@ describe('after the faults', () => {
       }`,
       });
     expect((await simulate(failing(2), { workload })).rule).toBe('LIN');
-    const { warnings, simulatedMicros } = await simulate(failing(Infinity), { workload });
-    expect(warnings).toEqual([expect.stringContaining('read kept failing')]);
-    expect(simulatedMicros).toBeLessThan(10e6);
+    const { verdict, reason } = await simulate(failing(Infinity), { workload });
+    expect([verdict, reason]).toEqual(['mistake', expect.stringContaining('has never succeeded')]);
   });
 
-  test('an operation that the model lacks leaves the verdict on the rest', async () => {
+  test('an operation that the model lacks gives no pass, and hides no violation', async () => {
     const root = store({ client: "export const afterwards = () => read('status');" });
     expect(await simulate(root, { workload })).toMatchObject({
-      verdict: 'pass',
-      warnings: [expect.stringContaining('could not judge the final operations')],
+      verdict: 'inconclusive',
+      reason: expect.stringContaining('could not judge the final operations'),
     });
     const faults = [{ at: '400ms', crash: 'store-1', restart: '1ms' }];
     expect((await simulate(root, { workload, faults })).rule).toBe('LIN');

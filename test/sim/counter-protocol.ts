@@ -1,6 +1,7 @@
 /** A protocol for tests: an echo that counts on its disk, and the same with a bug. */
 import {
   defineProtocol,
+  NOTHING_TO_CHECK,
   type Protocol,
   type ProtocolEffects,
   type ProtocolInput,
@@ -73,9 +74,9 @@ export const distinct = {
     const given = new Set<unknown>();
     return {
       check(_view: unknown, event: { readonly type: string; readonly operation?: unknown }) {
-        if (event.type !== 'complete') return false;
+        if (event.type !== 'complete') return NOTHING_TO_CHECK;
         const { outcome, output } = event.operation as { outcome: string; output: unknown };
-        if (outcome !== 'ok') return false;
+        if (outcome !== 'ok') return NOTHING_TO_CHECK;
         if (given.has(output)) throw violation('distinct', `${String(output)} was given twice`);
         given.add(output);
         return true;

@@ -10,6 +10,7 @@ import {
   defineScenario,
   expectedOf,
   firstDivergence,
+  NOTHING_TO_CHECK,
   type Plan,
   type Protocol,
   type ProtocolInput,
@@ -256,7 +257,7 @@ describe('a protocol that settles', () => {
           name: 'agreement',
           definition: 'All members agree in the end.',
           watch: () => ({
-            check: () => false,
+            check: () => NOTHING_TO_CHECK,
             end({ members }) {
               const numbers = new Set(members.map(({ state }) => state));
               if (numbers.size > 1) throw violation('agreement', `they hold ${[...numbers]}`);

@@ -68,6 +68,7 @@ export {
   defineProtocol,
   logsAgree,
   type MemberPorts,
+  NOTHING_TO_CHECK,
   type Protocol,
   type ProtocolClient,
   type ProtocolEffects,

@@ -191,14 +191,23 @@ export type ProtocolEvent<M extends ProtocolMessage = ProtocolMessage> =
   | { readonly type: 'boot' | 'crash'; readonly member: string }
   | { readonly type: 'invoke' | 'complete'; readonly operation: ProtocolOutcome };
 
+/**
+ * A protocol's rule returns this value if it had nothing to check. The call is then not counted, so
+ * that a rule which never checked anything is reported as not tested.
+ */
+export const NOTHING_TO_CHECK: unique symbol = Symbol.for('seedraft.NOTHING_TO_CHECK');
+
 /** The state of one rule in one run. */
 export interface ProtocolWatcher<S = unknown, M extends ProtocolMessage = ProtocolMessage> {
   /**
    * Called after every event. If the rule is broken, it throws `violation(...)`, fails an
-   * assertion, or returns a message. Return false if there was nothing to check, so that the call
-   * is not counted.
+   * assertion, or returns a message. Otherwise it returns true or nothing, or `NOTHING_TO_CHECK`.
+   * The answer false is refused.
    */
-  check?(view: ProtocolView<S>, event: ProtocolEvent<M>): boolean | string | undefined;
+  check?(
+    view: ProtocolView<S>,
+    event: ProtocolEvent<M>,
+  ): true | string | typeof NOTHING_TO_CHECK | undefined;
   /** Called after the last event; see `Protocol.settles`. */
   end?(view: ProtocolView<S>): void;
   /**

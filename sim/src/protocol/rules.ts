@@ -8,10 +8,15 @@ import { isError } from '#codec';
 import { HeldFinding } from '../engine/findings.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { askRule } from '../engine/user-rule.ts';
-import type { HostUses } from '../machine/host-uses.ts';
 import { runUserCode } from '../machine/system.ts';
 import { Violation } from '../violations/violation.ts';
-import type { Protocol, ProtocolEvent, ProtocolView, ProtocolWatcher } from './protocol.ts';
+import {
+  NOTHING_TO_CHECK,
+  type Protocol,
+  type ProtocolEvent,
+  type ProtocolView,
+  type ProtocolWatcher,
+} from './protocol.ts';
 import { ClusterView, type ViewedWorld } from './views.ts';
 
 interface ActiveRule {
@@ -57,31 +62,26 @@ export class ProtocolRules {
 
   after(event: ProtocolEvent): void {
     this.#event = event;
+    for (const active of this.#rules)
+      if (active.watcher.check !== undefined) this.#check(active, active.ask);
+    this.#held.release();
+  }
+
+  end(): void {
     for (const active of this.#rules) {
-      const { name, watcher, title, ask } = active;
-      if (watcher.check === undefined) continue;
-      try {
-        const answer = askRule(title, ask);
-        if (answer !== undefined && typeof answer !== 'boolean') assertNoComplaint(name, answer);
-        if (answer !== false) active.checks += 1;
-      } catch (thrown) {
-        this.#held.hold(thrown);
-        active.checks += 1;
-      }
+      const { watcher } = active;
+      if (watcher.end !== undefined) this.#check(active, () => watcher.end!(this.#view));
     }
     this.#held.release();
   }
 
-  end(uses: HostUses): void {
-    for (const active of this.#rules) {
-      const { name, watcher } = active;
-      if (watcher.end === undefined) continue;
+  #check(active: ActiveRule, ask: () => unknown): void {
+    try {
+      if (assertHolds(active.name, active.title, ask)) active.checks += 1;
+    } catch (thrown) {
+      this.#held.hold(thrown);
       active.checks += 1;
-      this.#held.attempt(() =>
-        assertHolds(name, `the rule ${name}`, uses, () => watcher.end?.(this.#view)),
-      );
     }
-    this.#held.release();
   }
 
   finish(): void {
@@ -93,26 +93,22 @@ export class ProtocolRules {
   }
 }
 
-/** Runs a check at the end of a run. False only warns, since `isBad && fail()` returns it too. */
-export function assertHolds(
-  rule: string,
-  what: string,
-  uses: HostUses,
-  check: () => unknown,
-): void {
+/**
+ * Runs a check of the rule, and returns whether it had anything to check. The answer false is
+ * refused because it is ambiguous: a predicate returns it for a violation, and `isBad && fail()`
+ * for a pass.
+ */
+export function assertHolds(rule: string, what: string, check: () => unknown): boolean {
   const answer = askRule(what, check);
-  if (answer === false)
-    uses.warn(
-      `false of ${what}`,
-      () =>
-        `${what} returned false, which fails no run. To fail, return a message; to pass, nothing`,
+  if (answer === undefined || answer === true) return true;
+  if (answer === false) {
+    throw new UserMistake(
+      `${what} returned false, which is ambiguous. If the rule is broken, return a message, as in: return holds || 'what is wrong'. If there was nothing to check, return NOTHING_TO_CHECK, which you import from 'seedraft'`,
     );
-  assertNoComplaint(rule, answer);
-}
-
-function assertNoComplaint(rule: string, answer: unknown): void {
+  }
   const message = isError(answer) ? answer.message : answer;
   if (typeof message === 'string' && message !== '') throw new Violation(rule, message);
+  return answer !== NOTHING_TO_CHECK;
 }
 
 function isWatcher(watcher: ProtocolWatcher | undefined): boolean {

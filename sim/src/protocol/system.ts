@@ -119,7 +119,7 @@ export class ProtocolSystem implements System {
       this.player?.isHealed ?? (this.#protocol.settles === undefined || this.world.plan.liveness);
     if (!isSettled) return;
     try {
-      this.world.rules.end(this.world.uses);
+      this.world.rules.end();
     } catch (thrown) {
       if (!(thrown instanceof Violation) || this.#protocol.settles !== undefined) throw thrown;
       throw new Violation(thrown.rule, `${thrown.message}. ${SETTLES_HINT}`);
@@ -196,7 +196,7 @@ export class ProtocolSystem implements System {
     const { history, model } = this.#protocol;
     this.#isComplete = true;
     const seen = history || model ? this.clients.history() : [];
-    assertHolds('history', 'history', this.world.uses, () => history?.(seen));
+    assertHolds('history', 'history', () => history?.(seen));
     const { invoked, acknowledged } = this.clients.counts;
     if (invoked > 0 && acknowledged === 0 && !this.player) return inconclusive(NO_SUCCESS);
     return this.checkHistorySoFar(seen);

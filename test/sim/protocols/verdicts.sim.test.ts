@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { simulate } from 'seedraft';
 import { checkLinearizability, kv, queue, register } from 'seedraft/check';
 import { describe, expect, test } from 'vitest';
-import { checkAgainstModel, violation } from '#simulator';
+import { checkAgainstModel, NOTHING_TO_CHECK, violation } from '#simulator';
 import { pings, play, SWARM, seeds, watching } from './play.ts';
 import { DATA_TYPES, oneServer } from './stores.ts';
 
@@ -43,11 +43,17 @@ test.each([
   expect(resultOf({ ...asking({ f: 'read' }), history: check }).verdict).toBe(verdict);
 });
 
-test('false at the end of a run passes with a warning', () => {
-  expect(resultOf({ ...asking({ f: 'read' }), history: () => false })).toMatchObject({
-    verdict: 'pass',
-    warnings: [expect.stringContaining('history returned false')],
-  });
+test('false is refused with both remedies, from check, end and history', () => {
+  const ending = (end) => ({ rules: [{ name: 'end', definition: '', watch: () => ({ end }) }] });
+  const uses = [watching, ending, (history) => ({ ...asking({ f: 'read' }), history })];
+  for (const use of uses) {
+    expect(resultOf(use(() => false))).toMatchObject({
+      verdict: 'mistake',
+      reason: expect.stringMatching(/returned false.*return a message.*NOTHING_TO_CHECK/),
+    });
+    for (const answer of [true, undefined, NOTHING_TO_CHECK])
+      expect(resultOf(use(() => answer)).verdict).toBe('pass');
+  }
 });
 
 test('a pass lists what it did not test, and suggests the names that were meant', () => {

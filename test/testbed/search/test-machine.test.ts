@@ -1,4 +1,5 @@
 /** Proves what a unit test can do with `testMachine`, and what a rule gets. */
+import assert from 'node:assert';
 import { defineMachine, RejectedError, SimulationFailure, table, testMachine } from 'seedraft';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
@@ -201,6 +202,20 @@ test('replay skips a step that a fix has made impossible, with a note', () => {
   });
   expect(warn.mock.calls.flat()).toEqual([
     'note: a step of the regression test was skipped, since that effect charge is not waiting',
-    expect.stringContaining('ended early: signUp was rejected: DUPLICATE_KEY'),
   ]);
+});
+
+test.each([
+  (app) => app.commands.signUp('bert'),
+  (app) => app.replay((app) => app.commands.signUp('anna')),
+  (app) => app.advance(1),
+  (app) => (app.time += 1),
+  (app) => app.effects('charge')[0]?.resolve(true),
+])('replay fails if a call before %s is rejected, and its remedy passes', (later) => {
+  const app = testMachine(blog());
+  const calls = (app) => [app.commands.signUp('anna'), app.commands.signUp('ANNA'), later(app)];
+  const assertion = "assert.throws(() => app.commands.signUp('ANNA'), { code: 'DUPLICATE_KEY' });";
+  expect(() => app.replay(calls)).toThrow(assertion);
+  expect(app.read(({ users }) => users.size)).toBe(1);
+  app.replay((app) => new Function('assert', 'app', assertion)(assert, app));
 });

@@ -1,19 +1,25 @@
 /**
  * Runs a few more operations after the last fault, so that the linearizability check can detect
- * lost data. These final operations may reveal a violation, but otherwise do not change the verdict
- * of a run.
+ * lost data. A run whose final operations keep failing does not pass, since a service that has
+ * destroyed its data often answers with nothing but errors.
  */
 import type { Model, Operation } from '#check';
 import type { Micros } from '#simulator';
 import {
   acceptedByJson,
   checkAgainstModel,
+  inconclusive,
   type Phase,
   type RunOutcome,
+  shown,
   UserMistake,
+  Violation,
 } from '#simulator';
 import type { SeenOperation } from '../define.ts';
+import { describeLosses } from './disk-advice.ts';
 import { awaitClients, type Workload } from './phases.ts';
+
+export const READABLE = 'READABLE';
 
 /** How long to wait for operations to succeed after the faults have ended. */
 const SUCCEEDS_WITHIN: Micros = 60_000_000;
@@ -23,23 +29,14 @@ const SUCCEEDS_WITHIN: Micros = 60_000_000;
  * passed. One success is not enough, since it may be a write, which cannot reveal lost data.
  */
 const RESUMED = { operations: 10, within: 2_000_000 } as const;
-/**
- * The user's `afterwards` function is repeated until all its operations have succeeded. But an
- * operation that has never succeeded in the run may be unable to. Stop waiting for such an
- * operation after this many partly successful calls.
- */
-const MAX_PARTIAL_CALLS = 10;
 
-const MISSED = 'after the faults of a run, so the model may have missed a lost write.';
-const NONE_SUCCEEDED = `succeeded within ${SUCCEEDS_WITHIN / 1e6} s ${MISSED}`;
 const UNDECIDED =
-  'the model could not judge the final operations of a run, so it may have missed a lost write. In the function afterwards, use only read operations that the model defines.';
+  'the model could not judge the final operations of a run, so it may have missed a lost write. In the function afterwards, use only read operations that the model defines';
 
 const keyOf = ({ name, input }: SeenOperation): string =>
   JSON.stringify(acceptedByJson([name, input]));
 
 export class FinalOperations {
-  readonly warnings: string[] = [];
   readonly #parts: Workload;
   /** The client that `beginEarly` started, and the number of operations at that time. */
   #early: { readonly client: string; readonly after: number } | null = null;
@@ -68,8 +65,8 @@ export class FinalOperations {
     if (client !== undefined) this.#early = { client, after: seen.operations.length };
   }
 
-  *run(): Phase<void> {
-    const { world, seen, iterations } = this.#parts;
+  *run(model: Model): Phase<void> {
+    const { seen, iterations } = this.#parts;
     // Save the history that `check` falls back on. It includes an operation from `beginEarly` if
     // the normal workload also uses that operation's name, because other clients may have seen its
     // effect.
@@ -77,77 +74,126 @@ export class FinalOperations {
     const history = seen.history().filter(({ f }) => names.has(f));
     this.#before = { count: seen.operations.length, history };
 
-    const until = world.deadline(SUCCEEDS_WITHIN);
-    yield* iterations.hasAfterwards ? this.#poll(until) : this.#resume(until);
+    const failing = iterations.hasAfterwards ? yield* this.#poll() : null;
+    const [failed] = failing ?? (yield* this.#resume(model));
+    // A run without any success is inconclusive, and has its own explanation.
+    if (failed !== undefined && seen.successes > 0) throw this.#errorFor(failed);
   }
 
-  /** Checks the whole history. If that is inconclusive, checks it without the final operations. */
+  /** Checks the whole history. If that is inconclusive, looks for a violation in the earlier part. */
   check(model: Model, history: readonly Operation[]): RunOutcome {
     const before = this.#before?.history ?? history;
     if (before.length === history.length) return checkAgainstModel(model, history);
+    let whole = inconclusive(UNDECIDED);
     try {
-      const whole = checkAgainstModel(model, history);
+      whole = checkAgainstModel(model, history);
       if (whole.verdict !== 'inconclusive') return whole;
     } catch (thrown) {
       // A user's model may throw on an operation that it does not define.
       if (!(thrown instanceof UserMistake)) throw thrown;
     }
     const outcome = checkAgainstModel(model, before);
-    if (outcome.verdict === 'pass') this.warnings.push(UNDECIDED);
-    return outcome;
+    if (outcome.verdict !== 'pass') return outcome;
+    const final = history.slice(before.length);
+    return final.some(({ f }) => model.operations?.includes(f) === false)
+      ? inconclusive(UNDECIDED)
+      : whole;
   }
 
   /**
    * Calls the program's `afterwards` function again and again, until each of its operations has
-   * succeeded once. The operations need not all succeed in the same call.
+   * succeeded once. The operations need not all succeed in the same call. Returns those that never
+   * did, or null if the function makes no operation.
    */
-  *#poll(until: Micros): Phase<void> {
-    const { seen, iterations } = this.#parts;
+  *#poll(): Phase<readonly SeenOperation[] | null> {
+    const { world, seen, iterations } = this.#parts;
     const { finalCalls } = iterations;
-    const { successes } = seen;
-    const successesIn = (all: readonly SeenOperation[]): Set<string> =>
-      new Set(all.filter((one) => seen.hasSucceeded(one)).map(keyOf));
     const failing = (): readonly SeenOperation[] => {
-      const done = successesIn(finalCalls.flat());
+      const done = new Set(this.#successesIn(finalCalls.flat()).map(keyOf));
       return (finalCalls.at(-1) ?? []).filter(
         (one) => one.outcome !== 'open' && !done.has(keyOf(one)),
       );
     };
-    const possible = successesIn(seen.operations);
-    const isDone = (): boolean => {
-      const calls = finalCalls.filter((call) => call.some((one) => seen.hasSucceeded(one))).length;
-      return (
-        calls > 0 &&
-        failing().every((one) => calls >= MAX_PARTIAL_CALLS && !possible.has(keyOf(one)))
-      );
-    };
+    const hasRead = (): boolean => this.#successesIn(finalCalls.flat()).length > 0;
+    const isDone = (): boolean => hasRead() && failing().length === 0;
 
-    if (!isDone()) iterations.pollAfterwards(isDone);
+    const until = world.deadline(SUCCEEDS_WITHIN);
+    if (!isDone()) iterations.pollAfterwards(() => isDone() || world.now >= until);
     while (!isDone()) {
       const { length } = finalCalls;
       if (!(yield { until, isMet: () => finalCalls.length > length })) break;
     }
-
-    const [failed] = failing();
-    if (!isDone() && seen.successes === successes)
-      this.warnings.push(
-        `no operation of afterwards() ${NONE_SUCCEEDED} Let it read the data with operation().`,
-      );
-    else if (failed !== undefined)
-      this.warnings.push(`the operation ${failed.name} kept failing ${MISSED}`);
+    if (isDone()) return [];
+    const unfinished = [...failing(), ...seen.open];
+    return unfinished.length > 0 ? unfinished : null;
   }
 
-  *#resume(until: Micros): Phase<void> {
+  /**
+   * Lets the clients resume their workload. Returns the operations that have kept failing: all of
+   * them, or the reads of a service that only accepts writes.
+   */
+  *#resume(model: Model): Phase<readonly SeenOperation[]> {
     const { world, seen, iterations } = this.#parts;
-    const { successes } = seen;
+    const { successes, operations } = seen;
+    const from = operations.length;
+    const until = world.deadline(SUCCEEDS_WITHIN);
     iterations.resume();
-    if (!(yield* awaitClients(this.#parts, until, () => seen.successes > successes))) {
-      this.warnings.push(
-        `no operation ${NONE_SUCCEEDED} To demand recovery, add a rule to eventually.`,
-      );
-      return;
-    }
+    if (!(yield* awaitClients(this.#parts, until, () => seen.successes > successes)))
+      return operations.slice(from);
     const isMet = (): boolean => seen.successes >= successes + RESUMED.operations;
     yield { until: world.now + RESUMED.within, isMet };
+
+    const failingReads = (): readonly SeenOperation[] => {
+      const reads = operations
+        .slice(from)
+        .filter((one) => one.outcome !== 'open' && isRead(model, one));
+      return this.#successesIn(reads).length > 0 ? [] : reads;
+    };
+    if (failingReads().length > 0)
+      yield* awaitClients(this.#parts, until, () => failingReads().length === 0);
+    return failingReads();
+  }
+
+  #successesIn(operations: readonly SeenOperation[]): SeenOperation[] {
+    return operations.filter((one) => this.#parts.seen.hasSucceeded(one));
+  }
+
+  /** An operation that used to work is a finding. One that never has is a mistake in the client. */
+  #errorFor(failed: SeenOperation): Error {
+    const { world, seen, startups } = this.#parts;
+    const { name, input, outcome, error } = failed;
+    const call = `${name}${input === undefined ? '' : ` ${shown(input)}`}`;
+    const how = outcome === 'open' ? 'it got no answer' : (error ?? 'the server reported an error');
+    const successes = this.#successesIn(seen.operations);
+    // After a fault, any success of that name counts, since the run may not have read this key before.
+    const hasWorked = successes.some((one) =>
+      world.plan.faults.length > 0 ? one.name === name : keyOf(one) === keyOf(failed),
+    );
+    const remedy =
+      'If that is a correct answer, as for a missing key, let the operation return it instead of throwing';
+    if (!hasWorked) {
+      return new UserMistake(
+        `the final operation ${call} has never succeeded (${how}), so the model cannot tell whether data was lost. ${remedy}. If the service fails only after a fault, the service has a bug`,
+      );
+    }
+    const losses = startups.map(({ host }) => describeLosses(host)).join('');
+    const message = `${name} has worked before, but ${call} still fails ${SUCCEEDS_WITHIN / 1e6} s after every fault was over (${how}). ${remedy}.${losses}`;
+    return Object.assign(new Violation(READABLE, message), { operation: name });
+  }
+}
+
+function isRead(model: Model, { name, input }: SeenOperation): boolean {
+  try {
+    return model.isReadOnly({
+      process: 0,
+      f: name,
+      input,
+      output: undefined,
+      invoked: 0,
+      returned: 1,
+    });
+  } catch {
+    // The check of the history reports an operation that the model does not define.
+    return false;
   }
 }

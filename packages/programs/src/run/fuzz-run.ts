@@ -168,7 +168,7 @@ export class FuzzRun implements Activity {
       throw new Violation(missing.name, `${missing.message}, after every fault was over`);
 
     yield* members.converge();
-    if (model !== undefined && hasClients) yield* this.#final.run();
+    if (model !== undefined && hasClients) yield* this.#final.run(model);
     return PASS;
   }
 
@@ -220,7 +220,7 @@ export class FuzzRun implements Activity {
       },
       ...(handlers.length > 0 && { handlers }),
       sometimes: this.#sometimes.counts,
-      warnings: [...this.#warnings, ...this.#final.warnings],
+      warnings: [...this.#warnings],
     };
   }
 

@@ -28,6 +28,7 @@ import { ClusterMembers, SAME } from './cluster-members.ts';
 import { databasesOf } from './databases.ts';
 import { DRIVER, Drivers } from './drivers.ts';
 import { Exchanges } from './exchange.ts';
+import { READABLE } from './final-operations.ts';
 import { ANSWERED, FuzzRun } from './fuzz-run.ts';
 import { heldSockets } from './held-sockets.ts';
 import type { Host } from './host.ts';
@@ -53,6 +54,10 @@ const KILLED = 137;
 export const PROGRAM_RULES: ReadonlyMap<string, string> = new Map([
   [ALIVE, 'A program comes up, and then has no unhandled error. No server exits without cause.'],
   [ANSWERED, 'Once every fault is over, clients finish all that they started.'],
+  [
+    READABLE,
+    'Once every fault is over, the operations that show the data to the model work again.',
+  ],
   [SAME, 'Once every fault is over, the members of a cluster converge to the same state.'],
   [RACE, 'Two requests at once do what they would do in turn. A request and its retry act as one.'],
 ]);
@@ -280,7 +285,10 @@ export class ProgramsSystem implements System {
       Object.hasOwn(eventually, rule) || (rule === DRIVER && this.drivers?.hasStalled === true);
     return unlessLimited(
       this.world,
-      outcomeOfError(thrown, (rule) => rule === ANSWERED || rule === SAME || isEventual(rule)),
+      outcomeOfError(
+        thrown,
+        (rule) => [ANSWERED, READABLE, SAME].includes(rule) || isEventual(rule),
+      ),
     );
   }
 

@@ -1,8 +1,10 @@
 /** Replays the calls of a generated regression test, against code that may have changed since. */
 import { RejectedError, type Spec } from '#machine';
 import { withTestLimit } from '../endless/in-test.ts';
+import { member, quoted, sourceOf } from '../machine/findings/source.ts';
 import { goneText, refusalOfKept } from '../machine/written-calls.ts';
 import { SimulationFailure } from './failure-message.ts';
+import { RecordedSteps } from './recorded-steps.ts';
 
 type Methods = Readonly<Record<string, ((input: unknown) => unknown) | undefined>>;
 
@@ -11,44 +13,67 @@ interface Calls {
   readonly queries: Methods;
 }
 
+interface ReplayedApp extends Calls {
+  as(caller: never): Calls;
+  effects(name: string): readonly object[];
+}
+
 /** The replay's time limit in ms, since no test runner can interrupt a handler that hangs. */
 const TIMEOUT = 120_000;
 
-/** `running` returns the version of the definition that will handle the next call. */
-export function replayCalls<
-  App extends Calls & { as(caller: never): Calls; effects(name: string): readonly unknown[] },
->(app: App, running: () => Spec, calls: (app: App) => unknown): void {
-  const checked = (methods: Methods, caller: unknown): Methods =>
-    new Proxy(methods, {
-      get: (_, f: string) => (input: unknown) => {
-        const method = Object.hasOwn(methods, f) ? methods[f] : undefined;
-        if (method === undefined) throw new SimulationFailure(goneText(running(), f));
-        // This throws if the input's shape is outdated. The method rejects other invalid input.
-        refusalOfKept(running(), { f, input, caller }, 'the replayed call');
-        return method(input);
-      },
+/**
+ * `running` returns the version of the definition that will handle the next call. A fix may reject
+ * the last call. If it rejects an earlier one, the replay fails, since the rest was not tested.
+ */
+export function replayCalls<App extends ReplayedApp>(
+  app: App,
+  running: () => Spec,
+  calls: (app: App) => unknown,
+): void {
+  const steps = new RecordedSteps();
+  const callTexts = new WeakMap<RejectedError, string>();
+
+  const checked = (all: Calls, group: keyof Calls, caller: unknown): Methods =>
+    new Proxy(all[group], {
+      get: (methods, f: string) => (input: unknown) =>
+        steps.take(() => {
+          const method = Object.hasOwn(methods, f) ? methods[f] : undefined;
+          if (method === undefined) throw new SimulationFailure(goneText(running(), f));
+          // This throws if the input's shape is outdated. The method rejects other invalid input.
+          refusalOfKept(running(), { f, input, caller }, 'the replayed call');
+          try {
+            return method(input);
+          } catch (error) {
+            if (error instanceof RejectedError)
+              callTexts.set(error, callText(group, f, input, caller));
+            throw error;
+          }
+        }),
     });
-  const both = ({ commands, queries }: Calls, caller?: unknown): Calls => ({
-    commands: checked(commands, caller),
-    queries: checked(queries, caller),
+  const both = (all: Calls, caller?: unknown): Calls => ({
+    commands: checked(all, 'commands', caller),
+    queries: checked(all, 'queries', caller),
   });
   // Warn if the effect is missing, since `effects(name)[0]?.resolve()` would silently do nothing.
   const effects = (name: string): readonly unknown[] =>
-    new Proxy(app.effects(name), {
-      get(waiting, key) {
-        if (/^\d+$/.test(String(key)) && !(key in waiting))
-          console.warn(
-            `note: a step of the regression test was skipped, since that effect ${name} is not waiting`,
-          );
-        return Reflect.get(waiting, key);
+    new Proxy(
+      steps.take(() => app.effects(name).map((effect) => steps.of(effect))),
+      {
+        get(waiting, key) {
+          if (/^\d+$/.test(String(key)) && !(key in waiting) && !steps.isRepeating)
+            console.warn(
+              `note: a step of the regression test was skipped, since that effect ${name} is not waiting`,
+            );
+          return Reflect.get(waiting, key);
+        },
       },
-    });
+    );
 
   const as = (caller: never): Calls => both(app.as(caller), caller);
   // A generated test wraps a call in this nested `replay` if the call was already rejected in the
   // original run. Its rejection is expected, so it is ignored and the later calls still run.
   const replay = (some: typeof calls): void => void rejectionOf(some);
-  const kept = Object.assign(Object.create(app) as App, both(app), { as, effects, replay });
+  const kept = steps.of(app, { ...both(app), as, effects, replay });
   function rejectionOf(some: typeof calls): RejectedError | null {
     try {
       some(kept);
@@ -62,6 +87,23 @@ export function replayCalls<
   const limit = { subject: app, timeout: TIMEOUT, lookAfter: TIMEOUT };
   const ended = withTestLimit(limit, () => rejectionOf(calls));
   if ('problem' in ended) throw new SimulationFailure(ended.problem);
-  if (ended.value)
-    console.warn(`note: the regression test's replay ended early: ${ended.value.message}`);
+  const rejection = ended.value;
+  if (rejection === null) return;
+  const call = callTexts.get(rejection);
+  if (call === undefined) throw rejection;
+  if (steps.endsWithLastStep(() => calls(kept))) return;
+  throw new SimulationFailure(
+    [
+      `the regression test did not reach its last call, so it has not tested the bug: ${rejection.message}`,
+      'If that rejection is your fix, replace the call and all later ones with this line, and import assert from node:assert:',
+      `  assert.throws(() => ${call}, { code: ${quoted(rejection.code)} });`,
+      'Otherwise, change the calls so that this one succeeds again.',
+    ].join('\n'),
+  );
+}
+
+function callText(group: keyof Calls, f: string, input: unknown, caller: unknown): string {
+  const source = (value: unknown): string =>
+    value === undefined ? '' : sourceOf(value, () => undefined);
+  return `app${caller === undefined ? '' : `.as(${source(caller)})`}.${group}${member(f)}(${source(input)})`;
 }

@@ -83,8 +83,8 @@ export interface TestMachine<State = Any, Commands = Any, Queries = Any>
   /** With the option `before`: migrates the rows, and goes on with the current version. */
   upgrade(): void;
   /**
-   * Replays the calls of a saved failure. If fixed code rejects a call, the replay ends with a
-   * note. Throws if a call's operation no longer exists, or if the shape of its input has changed.
+   * Replays the calls of a saved failure. Fixed code may reject the last call. Throws if it rejects
+   * an earlier one, if an operation no longer exists, or if the shape of an input has changed.
    */
   replay(calls: (app: TestMachine) => unknown): void;
 }

@@ -1,6 +1,11 @@
 /** The built-in rule `logsAgree`: all members commit the same entries, and never change them. */
 import { UserMistake } from '../../engine/stop-reason.ts';
-import type { ProtocolMemberView, ProtocolRule, ProtocolWatcher } from '../protocol.ts';
+import {
+  NOTHING_TO_CHECK,
+  type ProtocolMemberView,
+  type ProtocolRule,
+  type ProtocolWatcher,
+} from '../protocol.ts';
 import { Committed } from './committed.ts';
 import { type Log, LogReader } from './reader.ts';
 
@@ -28,7 +33,7 @@ export function logsAgree<S>(
       return {
         check({ members }, event) {
           if (event.type === 'crash') readers.get(event.member)?.close();
-          if (event.type !== 'step') return false;
+          if (event.type !== 'step') return NOTHING_TO_CHECK;
 
           const { member } = event;
           let reader = readers.get(member);
@@ -39,7 +44,7 @@ export function logsAgree<S>(
           let at = 0;
           while (members[at]!.name !== member) at += 1;
           const view = members[at]!;
-          return reader.afterStep(committed(view.state as S, view));
+          return reader.afterStep(committed(view.state as S, view)) || NOTHING_TO_CHECK;
         },
         finish() {
           for (const reader of readers.values()) reader.close();

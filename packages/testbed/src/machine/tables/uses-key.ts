@@ -9,8 +9,27 @@ export function mayUseKey(run: (...given: never[]) => unknown): boolean {
   if (second === undefined) return input?.type === 'RestElement';
 
   const context = second.type === 'AssignmentPattern' ? second.left : second;
-  if (context.type !== 'ObjectPattern') return true;
-  return context.properties.some(
+  if (context.type !== 'Identifier') return mayTakeKey(context);
+  return childrenOf(root).some((child) => child !== second && mayReachKey(child, context.name));
+}
+
+/** Whether the code reads `key` of the variable `context`, or passes that variable on. */
+function mayReachKey(node: AnyNode, context: string): boolean {
+  const isContext = (one?: AnyNode | null): boolean =>
+    one?.type === 'Identifier' && one.name === context;
+  if (node.type === 'MemberExpression' && !node.computed) {
+    if (!isContext(node.object)) return mayReachKey(node.object, context);
+    return node.property.type === 'Identifier' && node.property.name === 'key';
+  }
+  if (node.type === 'Property' && !node.computed) return mayReachKey(node.value, context);
+  if (node.type === 'VariableDeclarator' && isContext(node.init)) return mayTakeKey(node.id);
+  return isContext(node) || childrenOf(node).some((child) => mayReachKey(child, context));
+}
+
+/** Whether a pattern to which the context is assigned may receive its `key`. */
+function mayTakeKey(pattern: AnyNode): boolean {
+  if (pattern.type !== 'ObjectPattern') return true;
+  return pattern.properties.some(
     (one) =>
       one.type === 'RestElement' ||
       one.computed ||
