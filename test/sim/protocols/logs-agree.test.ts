@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { defineProtocol, logsAgree, record, run } from '#simulator';
+import { defineProtocol, logsAgree, NOTHING_TO_CHECK, record, run } from '#simulator';
 import { planOf, watching } from './play.ts';
 
 /** A protocol in which each member applies its nth edit function to its state at its nth Tick. */
@@ -83,12 +83,12 @@ describe('logsAgree', () => {
     const { step, crash } = watcher();
     const entry = { a: Number.NaN, b: Buffer.of(1), c: new Set([1, 2]), d: undefined };
     const alike = { c: new Set([2, 1]), b: Uint8Array.of(1), a: Number.NaN };
-    expect(step('n1', null)).toBe(false);
+    expect(step('n1', null)).toBe(NOTHING_TO_CHECK);
     expect(step('n1', [entry, 'b', 'c'])).toBe(true);
-    expect(step('n1', [entry, 'b', 'c'])).toBe(false);
+    expect(step('n1', [entry, 'b', 'c'])).toBe(NOTHING_TO_CHECK);
     expect(step('n2', { entries: [alike, 'x'], last: 0 })).toBe(true);
-    expect(step('n3', { entries: new Map([[1, 'x']]), last: 0 })).toBe(false);
-    expect(step('n1', { entries: ['c'], first: 2 })).toBe(false);
+    expect(step('n3', { entries: new Map([[1, 'x']]), last: 0 })).toBe(NOTHING_TO_CHECK);
+    expect(step('n1', { entries: ['c'], first: 2 })).toBe(NOTHING_TO_CHECK);
     crash('n1');
     expect(step('n1', [entry])).toBe(true);
     expect(() => step('n1', [entry, 'x'])).toThrow('but it had committed "b" there');

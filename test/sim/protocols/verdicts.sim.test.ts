@@ -59,7 +59,7 @@ test('false is refused with both remedies, from check, end and history', () => {
 test('a pass lists what it did not test, and suggests the names that were meant', () => {
   const { verdict, untested, warnings } = resultOf(
     {
-      ...watching(() => false),
+      ...watching(() => NOTHING_TO_CHECK),
       ...asking({ f: 'read', readonly: true }),
       recover: 1,
       sometimes: [],
