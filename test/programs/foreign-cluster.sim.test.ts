@@ -77,13 +77,16 @@ describe('after the faults', () => {
     expect((await simulate(store({ client }), { workload, faults })).rule).toBe('LIN');
   });
 
-  test.each([AFTERWARDS, ''])('reads that never work again are a finding: %s', async (client) => {
-    const root = store({ client, serves: 'process.uptime() < 0.8' });
-    expect(await simulate(root, { workload })).toMatchObject({
-      verdict: 'liveness',
-      rule: 'READABLE',
-    });
-  });
+  test.each([AFTERWARDS, '', "export const afterwards = () => read('all');"])(
+    'reads that never work again are a finding: %s',
+    async (client) => {
+      const root = store({ client, later: 'read()', serves: 'process.uptime() < 0.8' });
+      expect(await simulate(root, { workload })).toMatchObject({
+        verdict: 'liveness',
+        rule: 'READABLE',
+      });
+    },
+  );
 
   test('writes that succeed do not excuse the reads', async () => {
     const later = `iteration % 2 ? operation('write', 'v1', () => call('v1'))

@@ -97,6 +97,18 @@ test('snapshots of one chunk get a note', () => {
   expect(oneChunkLines(sometimes).join()).toContain('no snapshot had a second chunk');
 });
 
+test('a run fails for a restore that only a large state shows to be wrong', () => {
+  class LastChunk extends Counters {
+    *snapshot() {
+      const rows = [...this.counts];
+      do yield rows.splice(0, 100);
+      while (rows.length > 0);
+    }
+  }
+  const { rule, sentence } = run(plan('1'), { own: counters({ machine: () => new LastChunk() }) });
+  expect([rule, sentence]).toEqual(['S22', expect.stringContaining('a large state')]);
+});
+
 test('a second chunk that only new rows have made does not silence that note', () => {
   class Live extends Counters {
     applied = 0;

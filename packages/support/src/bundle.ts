@@ -64,26 +64,27 @@ export interface Attachments {
 const HEADER = '// A seedraft.config as it was bundled for a run; its hash is in run.json.';
 
 /** Bundles a config. Throws UsageError with the file, line and column of compile errors. */
-export async function bundleConfig(file: string): Promise<Bundle> {
+export async function bundleConfig(file: string, plugins: readonly Plugin[] = []): Promise<Bundle> {
   const source = readText(file, { name: `--config ${file}` });
   const isSavedBundle = source.startsWith(HEADER);
   const text = isSavedBundle
     ? source.replaceAll('\r\n', '\n')
-    : `${HEADER}\n${withPortableNames(await build(file, { plugins: [projectFiles(false), externalSeedraft((name) => name), addonPackages(false)], minifyWhitespace: true }))}`;
+    : `${HEADER}\n${withPortableNames(await build(file, { plugins: [...plugins, projectFiles(false), externalSeedraft((name) => name), addonPackages(false)], minifyWhitespace: true }))}`;
 
   const hash = createHash('sha256').update(text).digest('hex').slice(0, 16);
-  return { ...(await bundleToImport(file)), text, hash };
+  return { ...(await bundleToImport(file, '--config', plugins)), text, hash };
 }
 
 /** Like `bundleConfig`, for code that is only imported, and never saved with a run. */
 export async function bundleToImport(
   file: string,
   flag = '--config',
+  plugins: readonly Plugin[] = [],
 ): Promise<Pick<Bundle, 'file' | 'module'>> {
   // If the file cannot be read, this error names the flag, unlike that of esbuild.
   readText(file, { name: `${flag} ${file}` });
   const module = path.join(temporaryFolder(), 'seedraft.config.mjs');
-  writeFileSync(module, await bundleModule(file, module));
+  writeFileSync(module, await bundleModule(file, module, plugins));
   return { file: shownPath(file), module };
 }
 

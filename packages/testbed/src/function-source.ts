@@ -24,6 +24,44 @@ export function parsedFunction(given: (...given: never[]) => unknown): acorn.Any
   return null;
 }
 
+/** Null if the parser does not know the file's syntax. */
+export function parsedFile(source: string): acorn.Program | null {
+  for (const sourceType of ['module', 'script'] as const) {
+    try {
+      return loadParser().parse(source, {
+        ecmaVersion: 'latest',
+        sourceType,
+        allowReturnOutsideFunction: true,
+      });
+    } catch {
+      // The other type is next.
+    }
+  }
+  return null;
+}
+
+/** Lets each function, given by its body, begin with the expression `code`. */
+export function withPrologues(
+  source: string,
+  prologues: readonly { readonly body: acorn.Function['body']; readonly code: string }[],
+): string {
+  const insertions = prologues.flatMap(({ body, code }) =>
+    body.type === 'BlockStatement'
+      ? [{ at: body.start + 1, text: `${code};` }]
+      : [
+          { at: body.start, text: `(${code}, ` },
+          { at: body.end, text: ')' },
+        ],
+  );
+  let result = '';
+  let copied = 0;
+  for (const { at, text } of insertions.sort((one, other) => one.at - other.at)) {
+    result += source.slice(copied, at) + text;
+    copied = at;
+  }
+  return result + source.slice(copied);
+}
+
 export const childrenOf = (node: acorn.AnyNode): acorn.AnyNode[] =>
   Object.values(node)
     .flat()

@@ -15,6 +15,7 @@ import { askInMix } from '../machine/in-mix.ts';
 import { runUserCode } from '../machine/system.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
+import { ProtocolIds } from '../time/id-libraries.ts';
 import type { Stream } from '../time/random.ts';
 import { frozen } from '../values/copy.ts';
 import { WorkloadDraw } from '../workloads/user-workload.ts';
@@ -305,7 +306,9 @@ export class ProtocolClients implements ClientHandlers {
     const { protocol } = this.#world;
     return runUserCode('next of the workload', () => {
       client.user ??= protocol.workload!(client.index);
-      const asked = askInMix(client.draw, () => client.user!.next(client.draw));
+      const asked = new ProtocolIds(client.draw).during(Math.floor(this.#world.now / 1000), () =>
+        askInMix(client.draw, () => client.user!.next(client.draw)),
+      );
       if (typeof asked?.f !== 'string') {
         throw new UserMistake(
           "next of the workload must return an operation: { f: 'write', input: ... }",

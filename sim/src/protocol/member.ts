@@ -6,10 +6,12 @@
 
 import type { Flight } from '../engine/link.ts';
 import { Process, type ProcessWorld } from '../engine/process.ts';
+import { UserMistake } from '../engine/stop-reason.ts';
 import type { Waiting } from '../engine/turn.ts';
 import type { MemberView } from '../plan/observer.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Clock, Micros } from '../time/clock.ts';
+import { ProtocolIds } from '../time/id-libraries.ts';
 import type { Stream } from '../time/random.ts';
 import { msg } from '../violations/text.ts';
 import { type Violation, violated } from '../violations/violation.ts';
@@ -103,6 +105,7 @@ export class SimProtocolMember extends Process implements MemberView {
   readonly #stepName: string;
   readonly #requests = new Map<number, Submission>();
   readonly #streams = new Map<string, Stream>();
+  #libraries: ProtocolIds | null = null;
   #outbox: Outbox | null = null;
   /** Generates this member's request ids, if the plan has a date. */
   #ids: IdCounter | null = null;
@@ -153,6 +156,7 @@ export class SimProtocolMember extends Process implements MemberView {
 
     const stream = randomness.own('protocol.draw', this.id, this.boots);
     const draw = new WorkloadDraw(stream, 0, plan.workload);
+    this.#libraries = new ProtocolIds(draw);
     const suffers = (fault: string): boolean => {
       if (!protocol.faults?.includes(fault)) {
         world.uses.warn(
@@ -331,8 +335,11 @@ export class SimProtocolMember extends Process implements MemberView {
 
   #guarded<T>(handler: string, action: () => T, input?: ProtocolInput): T {
     try {
-      return this.#world.uses.during(handler, action);
+      return this.#libraries!.during(input?.at ?? 0, () =>
+        this.#world.uses.during(handler, action),
+      );
     } catch (thrown) {
+      if (thrown instanceof UserMistake) throw thrown;
       const found = this.#violation(memberFailure(thrown));
       found.operation = input && handledBy(input);
       throw found;

@@ -8,6 +8,7 @@ import { isRecord } from '#codec';
 import { withConsole } from '../engine/log-lines.ts';
 import type { RunResult } from '../engine/result.ts';
 import { withoutAmbient } from '../time/ambient.ts';
+import { ProtocolIds } from '../time/id-libraries.ts';
 import { asSent } from './carried.ts';
 import { isProtocol } from './contract.ts';
 import type {
@@ -84,7 +85,7 @@ class Life {
       if (budget.steps > 0) this.#answers.push(answer);
       return answer;
     });
-    if (typeof member?.step !== 'function' || typeof member.state !== 'function') return member;
+    if (!isMember(member)) return member;
 
     const tags = new Map<unknown, number>();
     const step = (input: ProtocolInput): ProtocolEffects | undefined => {
@@ -134,14 +135,19 @@ class Life {
       },
     });
     const suffers = (fault: string): boolean => answer(() => ports.suffers(fault)) as boolean;
-    return this.#protocol.member({
-      ...ports,
-      records: copyOfRecords(ports.records),
-      draw,
-      suffers,
-    });
+    const ids = new ProtocolIds(draw);
+    const records = copyOfRecords(ports.records);
+    const member = ids.during(0, () => this.#protocol.member({ ...ports, records, draw, suffers }));
+    if (!isMember(member)) return member;
+    return {
+      step: (input) => ids.during(input.at, () => member.step(input)),
+      state: () => member.state(),
+    };
   }
 }
+
+const isMember = (member: ProtocolMember | undefined): boolean =>
+  typeof member?.step === 'function' && typeof member.state === 'function';
 
 /** Copies the records, since a member may mutate the map and the byte arrays in it. */
 const copyOfRecords = (records: MemberPorts['records']): MemberPorts['records'] =>

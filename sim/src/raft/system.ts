@@ -216,7 +216,9 @@ export class RaftSystem implements System {
     const history = this.clients.history();
     this.#checked = history.length;
     const verdict = check(history, this.world.plan.blackBox);
-    return verdict.outcome === 'inconclusive' ? inconclusive(verdict.reason) : PASS;
+    if (verdict.outcome === 'inconclusive') return inconclusive(verdict.reason);
+    this.#run?.checkAtEnd?.();
+    return PASS;
   }
 
   checkHistorySoFar(): RunOutcome {

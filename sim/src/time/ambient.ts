@@ -87,6 +87,8 @@ export function withSubstitutes<T>(given: Substitutes | null, action: () => T): 
   }
 }
 
+export const currentSubstitutes = (): Substitutes | null => substitutes;
+
 let isSet = false;
 let isRunning = false;
 
@@ -151,6 +153,7 @@ export function setTraps(hasOwnCode = true): () => void {
     });
   const undo = [
     ...setAll(TRAPPED, trapFor),
+    ...(hasOwnCode ? [setTimeOriginTrap()] : []),
     ...setAll(hasOwnCode ? BLOCKING : [], blockingTrapFor),
   ];
   if (hasOwnCode) syncImports();
@@ -194,6 +197,28 @@ function setTrap(owner: string, holder: Bag, name: string, create: typeof trapFo
   };
 }
 
+function setTimeOriginTrap(): () => void {
+  const performance = objectAt('performance');
+  if (performance === undefined) return () => {};
+  const { timeOrigin } = performance;
+  const descriptor = Object.getOwnPropertyDescriptor(performance, 'timeOrigin');
+  const get = trapFor('performance.timeOrigin', () => timeOrigin) as () => unknown;
+  Reflect.defineProperty(performance, 'timeOrigin', { get, configurable: true });
+  return () => {
+    if (descriptor === undefined) delete performance.timeOrigin;
+    else Reflect.defineProperty(performance, 'timeOrigin', descriptor);
+  };
+}
+
+const traps = new WeakSet<object>();
+
+/** Replaces a function of `crypto` that a library has stored before the traps were set. */
+export function trapStored(holder: Bag, name: string): void {
+  const stored = holder[name];
+  if (!isRunning || typeof stored !== 'function' || traps.has(stored)) return;
+  Reflect.set(holder, name, trapFor(`crypto.${name}`, stored as HostFunction));
+}
+
 /**
  * Replaces a function or class, and keeps its static members. Creating a Date from a given time is
  * allowed.
@@ -214,6 +239,7 @@ function trapFor(name: string, original: HostFunction): HostFunction {
     if (new.target === undefined) return Reflect.apply(original, this, given);
     return Reflect.construct(original, given, new.target === trap ? original : new.target);
   }
+  traps.add(trap);
   trap.prototype = original.prototype;
   return Object.setPrototypeOf(trap, original) as HostFunction;
 }

@@ -75,7 +75,10 @@ export class FinalOperations {
     this.#before = { count: seen.operations.length, history };
 
     const failing = iterations.hasAfterwards ? yield* this.#poll() : null;
-    const [failed] = failing ?? (yield* this.#resume(model));
+    let [failed] = failing ?? (yield* this.#resume(model));
+    // If only `afterwards` makes that operation, the workload shows whether the service is broken.
+    if (failing !== null && failed !== undefined && seen.successes > 0 && !this.#hasWorked(failed))
+      failed = (yield* this.#resume(model)).find((one) => this.#hasWorked(one)) ?? failed;
     // A run without any success is inconclusive, and has its own explanation.
     if (failed !== undefined && seen.successes > 0) throw this.#errorFor(failed);
   }
@@ -158,20 +161,23 @@ export class FinalOperations {
     return operations.filter((one) => this.#parts.seen.hasSucceeded(one));
   }
 
+  /** After a fault, any success of that name counts, since the run may not have read this key before. */
+  #hasWorked(failed: SeenOperation): boolean {
+    const { world, seen } = this.#parts;
+    return this.#successesIn(seen.operations).some((one) =>
+      world.plan.faults.length > 0 ? one.name === failed.name : keyOf(one) === keyOf(failed),
+    );
+  }
+
   /** An operation that used to work is a finding. One that never has is a mistake in the client. */
   #errorFor(failed: SeenOperation): Error {
-    const { world, seen, startups } = this.#parts;
+    const { startups } = this.#parts;
     const { name, input, outcome, error } = failed;
     const call = `${name}${input === undefined ? '' : ` ${shown(input)}`}`;
     const how = outcome === 'open' ? 'it got no answer' : (error ?? 'the server reported an error');
-    const successes = this.#successesIn(seen.operations);
-    // After a fault, any success of that name counts, since the run may not have read this key before.
-    const hasWorked = successes.some((one) =>
-      world.plan.faults.length > 0 ? one.name === name : keyOf(one) === keyOf(failed),
-    );
     const remedy =
       'If that is a correct answer, as for a missing key, let the operation return it instead of throwing';
-    if (!hasWorked) {
+    if (!this.#hasWorked(failed)) {
       return new UserMistake(
         `the final operation ${call} has never succeeded (${how}), so the model cannot tell whether data was lost. ${remedy}. If the service fails only after a fault, the service has a bug`,
       );

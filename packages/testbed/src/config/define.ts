@@ -28,6 +28,7 @@ import {
 import { UsageError } from '#support/exit-codes';
 import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
 import { definedSystem } from '../machine/system.ts';
+import { hookLoadedIdLibraries } from './id-libraries/already-loaded.ts';
 import { validateKnown } from './known.ts';
 
 interface CampaignKeys {
@@ -154,6 +155,7 @@ function plainSystemOf(config: Config): NonNullable<RunOptions['own']> {
       "a config with programs must be loaded from its file: const config = await loadConfig('seedraft.config.ts');",
     );
   }
+  if ('protocol' in config) hookLoadedIdLibraries();
   return 'protocol' in config ? config.protocol : machineSystemOf(config);
 }
 

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { type Bundle, bundleConfig } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import { learnAround } from '#support/secrets/learn';
+import { hookedIdLibraries } from './id-libraries/in-bundles.ts';
 import { projectFolders } from './project.ts';
 
 const NAME = 'seedraft.config';
@@ -36,7 +37,7 @@ export async function locateConfig(given: string | boolean | undefined): Promise
 
   // Other threads may load the config and run the programs, while this one prints the results.
   learnAround(path.dirname(file));
-  const bundle = await bundleConfig(file);
+  const bundle = await bundleConfig(file, [hookedIdLibraries]);
   // Prefer a path that is also valid on other machines.
   const written = file.startsWith('..') ? file : bundle.file;
   return { bundle, words: file === defaultFile ? [] : ['--config', written] };

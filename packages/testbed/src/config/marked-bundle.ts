@@ -10,6 +10,7 @@ import { type AnyNode, type Function as FunctionNode, parse } from 'acorn';
 import { HOSTS, setTraps } from '#simulator';
 import { defaultOf } from '#support/import-bundle';
 import { importBundle } from '#support/link-bundle';
+import { withPrologues } from '../function-source.ts';
 import { type Config, configOf } from './define.ts';
 import { loadOn } from './load-reads.ts';
 import { filesOfBundle } from './own-source.ts';
@@ -95,19 +96,9 @@ function nameOf(node: AnyNode, parent: AnyNode): string | undefined {
 }
 
 function withMarks(text: string, functions: readonly Marked[]): string {
-  const insertions = functions.flatMap(({ node: { body } }, index) =>
-    body.type === 'BlockStatement'
-      ? [{ at: body.start + 1, code: `${CALLED}[${index}] = 1;` }]
-      : [
-          { at: body.start, code: `(${CALLED}[${index}] = 1, ` },
-          { at: body.end, code: ')' },
-        ],
-  );
-  let marked = `export const ${CALLED} = new Uint8Array(${functions.length});`;
-  let copied = 0;
-  for (const { at, code } of insertions.sort((one, other) => one.at - other.at)) {
-    marked += text.slice(copied, at) + code;
-    copied = at;
-  }
-  return marked + text.slice(copied);
+  const marks = functions.map(({ node: { body } }, index) => ({
+    body,
+    code: `${CALLED}[${index}] = 1`,
+  }));
+  return `export const ${CALLED} = new Uint8Array(${functions.length});${withPrologues(text, marks)}`;
 }

@@ -52,7 +52,7 @@ export function callerFor<Own>(
 
 const prepared = new WeakMap<Schema, Inputs>();
 
-function inputsOfCaller(input: Schema): Inputs {
+export function inputsOfCaller(input: Schema): Inputs {
   if (!prepared.has(input)) prepared.set(input, inputsOf('caller', { input, examples: undefined }));
   return prepared.get(input)!;
 }

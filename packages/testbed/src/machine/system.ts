@@ -1,7 +1,7 @@
 /** Builds the simulator's `UserSystem` from the config of a machine made by `defineMachine`. */
 
 import { isMachineDefinition, type Spec } from '#machine';
-import type { UserSystem } from '#simulator';
+import type { CheckedRun, HandlerCount, UserSystem } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import { Checker } from './checks/checker.ts';
@@ -25,6 +25,7 @@ import { Outcomes } from './step.ts';
 import { TableApplication } from './tables/application.ts';
 import type { TableMember } from './tables/member.ts';
 import { tableRuns } from './tables/run.ts';
+import { unreachedBranches } from './unreached-branches.ts';
 import { viewOf } from './view.ts';
 import { RunsWithoutCluster } from './without-cluster.ts';
 import { drawnWorkload, userWorkload, type Workload } from './workload.ts';
@@ -40,12 +41,23 @@ const systems = new WeakMap<object, UserSystem>();
 export function definedSystem(config: DefinitionConfig): UserSystem {
   if (!systems.has(config)) {
     const system = complete(config);
+    const unreached = unreachedBranches(config);
     const versions = [config.machine.spec, config.before?.spec] as const;
-    const forRun: UserSystem['forRun'] = (setting) =>
-      withWrittenCalls(system.forRun!(setting), versions, setting);
+    const forRun: UserSystem['forRun'] = (setting) => {
+      const run = withWrittenCalls(system.forRun!(setting), versions, setting);
+      return setting.written === undefined ? withUntested(run, unreached) : run;
+    };
     systems.set(config, { ...system, forRun });
   }
   return systems.get(config)!;
+}
+
+function withUntested(run: CheckedRun, untested: readonly HandlerCount[]): CheckedRun {
+  const observed: CheckedRun['observed'] = () => {
+    const { handlers = [], ...rest } = run.observed();
+    return { ...rest, handlers: [...handlers, ...untested] };
+  };
+  return { ...run, observed };
 }
 
 function complete(config: DefinitionConfig): UserSystem {

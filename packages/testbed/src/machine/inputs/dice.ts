@@ -1,5 +1,6 @@
 /** The random choices from which one input is made. */
 import type { UserDraw } from '#simulator';
+import type { BranchSearch } from './branches.ts';
 import { type Known, knownFor } from './known.ts';
 import type { Below } from './pattern.ts';
 
@@ -51,6 +52,8 @@ export class Dice {
   dived = 0;
   /** Whether a value was drawn that the machine may be unable to store. */
   isOdd = false;
+  /** Set only while a schema is prepared. */
+  branches: BranchSearch | null = null;
   readonly below: Below;
   readonly #draw: Draw;
   readonly #sources: Sources;

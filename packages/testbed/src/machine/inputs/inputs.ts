@@ -7,14 +7,19 @@ import {
   type Schema,
   UnstorableError,
 } from '#machine';
-import { shown, withoutAmbient } from '#simulator';
+import { type HandlerCount, shown, withoutAmbient } from '#simulator';
 import { UsageError } from '#support/exit-codes';
+import { type Attempt, BranchSearch, type UnreachedBranch } from './branches.ts';
 import { Dice, type Draw, type Sources } from './dice.ts';
 import { DeadEnd, type Generate, generatorOf, type JsonSchema } from './json-schema.ts';
 import { fixedRandom } from './pools.ts';
 import { type ZodSchema, zodGenerator } from './zod.ts';
 
-export type Inputs = (draw: Draw, sources?: Sources) => unknown;
+export interface Inputs {
+  (draw: Draw, sources?: Sources): unknown;
+  /** The branches of the schema for which no valid value was found, as items that were not tested. */
+  readonly unreached?: readonly HandlerCount[];
+}
 
 /** The number of attempts to generate a valid value: initially, and later for each input. */
 const FIRST_ATTEMPTS = 300;
@@ -22,6 +27,8 @@ const ATTEMPTS = 20;
 /** One input in this many is deeply nested, if its schema allows it, within a member's limit. */
 const DIVE_EVERY = 100;
 const DIVES = [40, 40, 120, 250, 480];
+/** One input in this many takes a branch that random inputs seldom reach, if the schema has one. */
+const RARE_EVERY = 6;
 
 /**
  * Returns a generator of an operation's inputs, or throws UsageError if no valid input is found.
@@ -42,7 +49,13 @@ export function inputsOf(
   const generate = generatorFor(path, schema);
   const samples = samplesOf(path, schema, generate);
   const nests = canNest(schema, generate);
-  return (draw, sources) => {
+  const search = new BranchSearch();
+  const unreached = searchBranches(search, schema, generate).map((one) => untested(path, one));
+  const { rareInputs } = search;
+  for (const input of rareInputs) assertValid(`${path}.input`, schema, input);
+  const inputs: Inputs = (draw, sources) => {
+    if (rareInputs.length > 0 && draw.integer(1, RARE_EVERY) === RARE_EVERY)
+      return rareInputs[draw.integer(0, rareInputs.length - 1)];
     for (let left = ATTEMPTS; left > 0; left -= 1) {
       const dice = new Dice(draw, sources);
       if (nests && dice.below(DIVE_EVERY) === DIVE_EVERY - 1)
@@ -52,6 +65,26 @@ export function inputsOf(
     }
     return samples[draw.integer(0, samples.length - 1)];
   };
+  return Object.assign(inputs, { unreached });
+}
+
+function searchBranches(
+  search: BranchSearch,
+  schema: Schema,
+  generate: Generate,
+): UnreachedBranch[] {
+  const draw = fixedDraw();
+  const once = (): Attempt =>
+    attempt(schema, generate, Object.assign(new Dice(draw), { branches: search }));
+  // Random attempts discover the branches, and reach most of them.
+  for (let left = ATTEMPTS; left > 0; left -= 1) search.observe(once);
+  return search.tryEach(once);
+}
+
+function untested(operation: string, { path, refusal }: UnreachedBranch): HandlerCount {
+  const name = `${operation}.input${path}`;
+  const sentence = `${name} was never sent, since its schema rejects every generated value (${refusal}). Give that part of the schema valid values with .meta({ examples: [...] }), or list whole inputs next to the schema: examples: [...]`;
+  return { kind: 'branch', name, sentence, accepted: 0, rejected: 0 };
 }
 
 const prepared = new WeakMap<object, Inputs>();
@@ -111,11 +144,7 @@ function samplesOf(path: string, schema: Schema, generate: Generate): unknown[] 
   return samples;
 }
 
-function attempt(
-  schema: Schema,
-  generate: Generate,
-  dice: Dice,
-): { readonly ok: true; readonly input: unknown } | { readonly ok: false; message: string } {
+function attempt(schema: Schema, generate: Generate, dice: Dice): Attempt {
   try {
     const isDeep = dice.dive > 0;
     const input = generate(dice, 0);

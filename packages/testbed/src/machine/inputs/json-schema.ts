@@ -5,6 +5,7 @@
 
 import { shown } from '#simulator';
 import { INHERITED } from '../checks/built-ins.ts';
+import { type Branch, optionLabel } from './branches.ts';
 import type { Dice, Domain } from './dice.ts';
 import {
   MAX_LENGTH,
@@ -95,7 +96,7 @@ export function generatorOf(root: JsonSchema, generators: readonly Generate[] = 
     }
     const types = typeof node.type === 'object' ? node.type.map((type) => ({ type })) : undefined;
     const options = anyOf ?? oneOf ?? types;
-    if (options !== undefined) return oneAmong(options.map((one) => lazy(merged(rest, one))));
+    if (options !== undefined) return unionOf(options, (one) => lazy(merged(rest, one)));
     return ofType(node, lazy);
   };
 
@@ -149,6 +150,21 @@ function oneAmong(options: readonly Generate[]): Generate {
   };
 }
 
+function unionOf(nodes: readonly Node[], lazy: (node: Node) => Generate): Generate {
+  const options = nodes.map(lazy);
+  const random = oneAmong(options);
+  const possible = options.filter((_, at) => !isNever(nodes[at]!));
+  return (dice, depth) => {
+    const { branches } = dice;
+    if (branches === null || possible.length === 0) return random(dice, depth);
+    const at = branches.option(possible, dice.below(possible.length));
+    return branches.within(optionLabel(at), possible[at], () => possible[at]!(dice, depth));
+  };
+}
+
+/** Whether the schema is meant to refuse every value, as `z.never()` is. */
+const isNever = (node: Node): boolean => node === false || (node !== true && 'not' in node);
+
 /** Generates lists of random length. `at` returns the generator for each position. */
 export function listOf(
   at: (position: number) => Generate,
@@ -187,18 +203,29 @@ function objectOf(node: JsonSchema, lazy: (node: Node) => Generate): Generate {
   const key = lazy(merged({ type: 'string', ...(pattern && { pattern }) }, propertyNames ?? true));
   const entry: Generate = (dice, depth) => [key(dice, depth), lazy(value ?? true)(dice, depth)];
   const isRecord = names.length === 0 && Boolean(value);
+  const optional = new Map<string, Branch>(
+    names
+      .filter((name) => !required.includes(name) && !isNever(properties[name]!))
+      .map((name) => [name, {}]),
+  );
 
   return (dice, depth) => {
     if (isRecord) return Object.fromEntries(listOf(() => entry, {})(dice, depth) as [string, 0][]);
-    const present = names.filter(
-      (name) =>
-        required.includes(name) ||
-        dice.dive > 0 ||
-        (depth < SHALLOW ? dice.below(2) === 1 : dice.fillsDeepPart()),
-    );
+    const { branches } = dice;
+    const present = names.filter((name) => {
+      if (required.includes(name) || dice.dive > 0) return true;
+      const isDrawn = depth < SHALLOW ? dice.below(2) === 1 : dice.fillsDeepPart();
+      if (branches === null) return isDrawn;
+      const branch = optional.get(name);
+      return branch !== undefined && branches.hasKey(branch, name, isDrawn);
+    });
     const entries = present.map((name) => {
       dice.field = name;
-      return [name, lazy(properties[name] ?? others ?? true)(dice, depth + 1)];
+      const generate = (): unknown => lazy(properties[name] ?? others ?? true)(dice, depth + 1);
+      return [
+        name,
+        branches === null ? generate() : branches.within(`.${name}`, optional.get(name), generate),
+      ];
     });
     return Object.fromEntries(entries);
   };

@@ -5,6 +5,7 @@ import { type Spec, TUNING } from '#machine';
 import type { Plan } from '#simulator';
 import { isRecord } from '#simulator';
 import { UsageError } from '#support/exit-codes';
+import { hookLoadedIdLibraries } from '../../config/id-libraries/already-loaded.ts';
 import { candidatesOf, type SimulatedCaller } from '../callers.ts';
 import { Checker } from '../checks/checker.ts';
 import { TABLES } from '../checks/kinds.ts';
@@ -46,6 +47,7 @@ export class TableApplication {
   constructor(config: DefinitionConfig) {
     const [spec, earlier] = [config.machine.spec, config.before?.spec];
     assertValid(config, spec, earlier);
+    hookLoadedIdLibraries();
     this.config = config;
     this.spec = spec;
     this.earlier = earlier;

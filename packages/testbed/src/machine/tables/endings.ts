@@ -1,6 +1,6 @@
 /** Picks a random outcome for each run of an effect. The effect's real handler is never called. */
 
-import { parseInput, type Schema, type Spec } from '#machine';
+import { type Operation, parseInput, type Schema, type Spec } from '#machine';
 import type { Stream } from '#simulator';
 import { FIRST_DATE, isRecord, withSubstitutes } from '#simulator';
 import type { Draw, Sources } from '../inputs/dice.ts';
@@ -67,6 +67,15 @@ export function seededSchema(schema: Schema | undefined): Schema | undefined {
   });
 }
 
+const prepared = new WeakMap<Operation, Inputs>();
+
+/** The inputs of an `onResult` command. */
+export function resultInputsFor(path: string, command: Operation): Inputs {
+  if (!prepared.has(command))
+    prepared.set(command, inputsOf(path, { ...command, input: seededSchema(command.input) }));
+  return prepared.get(command)!;
+}
+
 /** The effects of one version, as the simulator runs them. */
 export class DrawnEffects {
   readonly #spec: Spec;
@@ -89,10 +98,7 @@ export class DrawnEffects {
       if (onResult === undefined) continue;
       const path = `${this.#prefix}commands.${onResult}`;
       const command = this.#spec.commands.get(onResult)!;
-      this.#inputs.set(
-        onResult,
-        inputsOf(path, { ...command, input: seededSchema(command.input) }),
-      );
+      this.#inputs.set(onResult, resultInputsFor(path, command));
     }
   }
 

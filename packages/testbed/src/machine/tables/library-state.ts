@@ -1,6 +1,6 @@
 /**
- * Recognizes a library that keeps random bytes or a counter in its module, as nanoid and uuid do.
- * That is harmless on a member. But what a run gets from it depends on all earlier runs of the
+ * Recognizes a library that keeps random bytes or a counter in its module, and that the simulator
+ * does not reset as one for ids. That is harmless on a member. But what a run gets from it depends on all earlier runs of the
  * process, so the run could not be replayed.
  */
 import { framesIn, packageAround } from '#frames';
@@ -49,17 +49,7 @@ function callsOf(repeat: () => unknown): ReadonlyMap<string, string | null> {
   return made;
 }
 
-const REMEDIES = new Map([
-  [
-    'nanoid',
-    'customRandom(urlAlphabet, 21, (size) => crypto.getRandomValues(new Uint8Array(size)))(), with both names imported from nanoid',
-  ],
-  ['uuid', 'v7({ msecs: time, random: crypto.getRandomValues(new Uint8Array(16)) })'],
-]);
-
 function advice(library: string | null, kept: string): string {
   const subject = library === null ? 'a library' : `the package ${library}`;
-  const own =
-    REMEDIES.get(library ?? '') ?? 'give it new bytes from crypto.getRandomValues() in each call';
-  return `Likely cause: ${subject} keeps ${kept} between calls. That is harmless on a member, but a simulated run could not be replayed. Use crypto.randomUUID(), or ${own}.`;
+  return `Likely cause: ${subject} keeps ${kept} between calls. That is harmless on a member, but a simulated run could not be replayed. Use crypto.randomUUID(), or give it new bytes from crypto.getRandomValues() in each call.`;
 }

@@ -1,0 +1,143 @@
+/**
+ * Finds the state in a file of a library for ids, and writes the calls of the simulator's hooks
+ * (sim/src/time/id-libraries.ts) with which its functions must begin.
+ */
+import type { AnyNode, Function as FunctionNode } from 'acorn';
+import { ID_HOOKS } from '#simulator';
+import { childrenOf, parsedFile } from '../../function-source.ts';
+
+export interface HookCall {
+  /** The body of the function. */
+  readonly body: FunctionNode['body'];
+  /** An expression, which does nothing outside of the simulator. */
+  readonly code: string;
+  /** If false, the call only tells the simulator that the library is running. */
+  readonly hasState: boolean;
+}
+
+/** A function, or the whole file. */
+interface Scope {
+  readonly node: AnyNode;
+  /** Its nodes, without those inside nested functions. */
+  readonly nodes: readonly AnyNode[];
+  /** Its variables, with their initial values. Null stands for undefined, and 'given' for an argument. */
+  readonly variables: ReadonlyMap<string, AnyNode | null | 'given'>;
+  readonly outer: Scope | null;
+}
+
+export const HOOKS = `globalThis[Symbol.for('${ID_HOOKS}')]`;
+const RANDOM_FUNCTION = /^(randomUUID|randomBytes|randomFillSync|getRandomValues)$/;
+
+const isFunction = (node: AnyNode): node is AnyNode & FunctionNode => 'params' in node;
+
+/** `file` must differ between the files of a process. */
+export function hookCallsIn(file: string, source: string): HookCall[] {
+  // A counter is all that tells ids apart if they have no random part, so it must not be reset.
+  const program = /random|rng|uuid/i.test(source) ? parsedFile(source) : null;
+  if (program === null) return [];
+  const textOf = ({ start, end }: AnyNode): string => source.slice(start, end);
+
+  return scopesIn(program, null).flatMap((scope) => {
+    if (!isFunction(scope.node)) return [];
+    // Each function that a factory returns has its own variables.
+    const instance = (scope.outer && returns(scope.outer, scope.node) && scope.node.id?.name) || '';
+    const calls = [
+      ...Array.from(
+        resetsIn(scope, textOf),
+        ([name, reset]) =>
+          `reset(${JSON.stringify(`${file} ${name}`)}, () => { ${reset} }, ${instance})`,
+      ),
+      ...storedFunctionsIn(scope, textOf),
+    ];
+    const hasState = calls.length > 0;
+    const code = (hasState ? calls : ['enter()']).map((call) => `${HOOKS}?.${call}`).join(', ');
+    return [{ body: scope.node.body, code, hasState }];
+  });
+}
+
+function scopesIn(node: AnyNode, outer: Scope | null): Scope[] {
+  const within = (one: AnyNode): AnyNode[] =>
+    isFunction(one) ? [one] : [one, ...childrenOf(one).flatMap(within)];
+  const nodes = childrenOf(node).flatMap(within);
+  const variables = new Map<string, AnyNode | null | 'given'>();
+  const declare = (pattern: AnyNode, initial: AnyNode | null | 'given'): void => {
+    if (pattern.type === 'Identifier') variables.set(pattern.name, initial);
+    else if (pattern.type === 'AssignmentPattern') declare(pattern.left, pattern.right);
+    else if (pattern.type === 'Property') declare(pattern.value, 'given');
+    else for (const part of childrenOf(pattern)) declare(part, 'given');
+  };
+  for (const parameter of isFunction(node) ? node.params : []) declare(parameter, 'given');
+  for (const one of nodes) if (one.type === 'VariableDeclarator') declare(one.id, one.init ?? null);
+
+  const scope = { node, nodes, variables, outer };
+  return [scope, ...nodes.filter(isFunction).flatMap((inner) => scopesIn(inner, scope))];
+}
+
+/** The scope that declares the variable, if the variable outlives the calls of the function `user`. */
+function lastingScopeOf(name: string, user: Scope): Scope | null {
+  let owner: Scope | null = user;
+  while (owner !== null && !owner.variables.has(name)) owner = owner.outer;
+  if (owner === null || owner === user) return null;
+  return isModule(owner) || returns(owner, user.node) ? owner : null;
+}
+
+/** CommonJS code may be wrapped in a function, by its loader or by its own build. */
+const isModule = ({ outer, variables }: Scope): boolean =>
+  outer === null || variables.has('exports');
+
+function returns({ node, nodes }: Scope, inner: AnyNode): boolean {
+  const name = inner.type === 'FunctionDeclaration' ? inner.id?.name : undefined;
+  const results = nodes.flatMap((one) => (one.type === 'ReturnStatement' && one.argument) || []);
+  if (isFunction(node) && node.body === inner) return true;
+  return results.some((one) => one === inner || (one.type === 'Identifier' && one.name === name));
+}
+
+/** For each variable in which the function keeps state, the statement that resets it. */
+function resetsIn(scope: Scope, textOf: (node: AnyNode) => string): Map<string, string> {
+  const namesIn = (nodes: readonly AnyNode[]): string[] =>
+    nodes.flatMap((one) => (one.type === 'Identifier' ? one.name : []));
+  const targets = scope.nodes.flatMap((one): AnyNode[] =>
+    one.type === 'AssignmentExpression'
+      ? [one.left]
+      : one.type === 'UpdateExpression'
+        ? [one.argument]
+        : [],
+  );
+  const assigned = namesIn(targets);
+
+  const resets = new Map<string, string>();
+  // hyperid keeps state in a property of the function that its factory returns.
+  if (scope.outer !== null && returns(scope.outer, scope.node)) {
+    const properties = targets.filter(({ type }) => type === 'MemberExpression').map(textOf);
+    for (const one of scope.outer.nodes) {
+      if (one.type === 'AssignmentExpression' && properties.includes(textOf(one.left)))
+        resets.set(textOf(one.left), textOf(one));
+    }
+  }
+  for (const name of new Set(namesIn(scope.nodes))) {
+    const owner = lastingScopeOf(name, scope);
+    const initial = owner?.variables.get(name);
+    if (owner === null || initial === undefined || initial === 'given') continue;
+    // cuid2 draws its counter and its fingerprint in the default values of a factory's options.
+    const isDrawnDefault =
+      initial?.type === 'CallExpression' &&
+      isFunction(owner.node) &&
+      initial.end <= owner.node.body.start;
+    // uuid keeps its last time and sequence number in `const _state = {}`.
+    const isStateObject = initial !== null && /state/i.test(name) && textOf(initial) === '{}';
+    if (assigned.includes(name) || isDrawnDefault)
+      resets.set(name, `${name} = ${initial === null ? 'undefined' : `(${textOf(initial)})`}`);
+    else if (isStateObject) resets.set(name, `for (const key in ${name}) delete ${name}[key]`);
+  }
+  return resets;
+}
+
+/** Finds calls such as `native.randomUUID()` of uuid, whose object has a copy of Node's function. */
+function storedFunctionsIn(scope: Scope, textOf: (node: AnyNode) => string): string[] {
+  return scope.nodes.flatMap((one) => {
+    if (one.type !== 'CallExpression' || one.callee.type !== 'MemberExpression') return [];
+    const [holder, name] = [textOf(one.callee.object), textOf(one.callee.property)];
+    const isStored = RANDOM_FUNCTION.test(name) && /^\w*native\w*(\.default)?$/i.test(holder);
+    return isStored ? `trapStored(${holder}, '${name}')` : [];
+  });
+}

@@ -1,0 +1,57 @@
+/** Proves: the snapshots of a class are tested on a state that is large enough for several chunks. */
+import { expect, test } from 'vitest';
+import { checkLargeSnapshot } from '../../sim/src/machine/large-snapshot.ts';
+import { Counters, counters } from './user-machines.ts';
+
+class Chunked extends Counters {
+  size = 1000;
+  *chunksOf(rows) {
+    for (let at = 0; at < rows.length; at += this.size) yield rows.slice(at, at + this.size);
+  }
+  snapshot() {
+    return this.chunksOf([...this.counts]);
+  }
+  restore(chunks) {
+    this.counts = new Map([...chunks].flat());
+  }
+}
+
+const check = (over) =>
+  checkLargeSnapshot(counters({ machine: () => Object.assign(new Chunked(), over) }));
+
+test('correct classes pass, with one chunk and with several', () => {
+  expect(checkLargeSnapshot(counters())).toBe(1);
+  expect(check({})).toBeGreaterThan(2);
+});
+
+test.each([
+  ['keeps the last chunk', { restore: Counters.prototype.restore }, /has not rebuilt the state/],
+  [
+    'writes only the first chunk',
+    {
+      *snapshot() {
+        yield [...this.counts].slice(0, this.size);
+      },
+    },
+    /one chunk.*returns .* instead of/,
+  ],
+  [
+    'reads later chunks from the live state',
+    {
+      *snapshot() {
+        for (let at = 0; at < this.counts.size; at += this.size)
+          yield [...this.counts].slice(at, at + this.size);
+      },
+    },
+    /changed while commands ran between its chunks/,
+  ],
+])('a class that %s breaks S22', (_, over, message) => {
+  expect(() => check(over)).toThrow(message);
+});
+
+test('a workload that only knows a few keys is no finding', () => {
+  const workload = () => ({
+    next: (draw) => ({ f: 'add', command: [{ k1: 'a' }[draw.key()].trim(), 1] }),
+  });
+  expect(checkLargeSnapshot(counters({ workload }))).toBe(0);
+});
