@@ -1,6 +1,6 @@
 /** Proves: the snapshots of a class are tested on a state that is large enough for several chunks. */
 import { expect, test } from 'vitest';
-import { checkLargeSnapshot } from '../../sim/src/machine/large-snapshot.ts';
+import { checkLargeSnapshot } from '../../sim/src/workloads/large-snapshot.ts';
 import { Counters, counters } from './user-machines.ts';
 
 class Chunked extends Counters {

@@ -64,7 +64,7 @@ interface Shared {
 
 interface CheckedClasses {
   create(): SampledMachine;
-  readonly counts: Record<string, number>;
+  readonly counts: Readonly<Record<string, number>>;
   close(): void;
 }
 

@@ -1,9 +1,7 @@
 /** Where a run gets a user's machines, which check themselves. */
 import { withContractChecks } from './checked-class.ts';
-import { CLASS_COUNTS } from './class-counts.ts';
 import { HostUses } from './host-uses.ts';
 import { clientInMix } from './in-mix.ts';
-import { checkLargeSnapshot } from './large-snapshot.ts';
 import type { CheckedRun, RunSetting, UserSystem } from './system.ts';
 import { writtenWorkload } from './written-calls.ts';
 
@@ -18,11 +16,6 @@ export function checkedRunOf(system: UserSystem, run: RunSetting): CheckedRun {
     replay: classes.create,
     counts: classes.counts,
     close: classes.close,
-    checkAtEnd() {
-      // A scenario with written calls tests only those.
-      if (written === undefined && checkLargeSnapshot(system) > 1)
-        classes.counts[CLASS_COUNTS.moreChunks] ??= 1;
-    },
     workload: written?.client ?? ((client) => clientInMix(system.workload(client))),
     observed: () => ({ warnings: [...uses.warnings, ...(written?.notes() ?? [])] }),
   };

@@ -199,8 +199,6 @@ export interface CheckedRun extends Pick<UserSystem, 'machine' | 'workload'> {
   readonly application?: Application;
   /** With a class: how often it has met some situations. */
   readonly counts?: Readonly<Record<string, number>>;
-  /** With a class: a further check, after the run has passed all others. Throws a violation. */
-  checkAtEnd?(): void;
   /** Closes the machines that own a directory. */
   close?(): void;
   observed(): Pick<RunResult, 'handlers' | 'warnings'>;

@@ -11,7 +11,6 @@ import type { Waiting } from '../engine/turn.ts';
 import type { MemberView } from '../plan/observer.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Clock, Micros } from '../time/clock.ts';
-import { ProtocolIds } from '../time/id-libraries.ts';
 import type { Stream } from '../time/random.ts';
 import { msg } from '../violations/text.ts';
 import { type Violation, violated } from '../violations/violation.ts';
@@ -19,6 +18,7 @@ import { WorkloadDraw } from '../workloads/user-workload.ts';
 import { asReceived, MAX_VALUE_BYTES } from './carried.ts';
 import { clientName } from './client-numbers.ts';
 import { BrokenContract, memberFailure } from './effects.ts';
+import { ProtocolIds } from './id-libraries.ts';
 import { IdCounter } from './ids.ts';
 import { Outbox, type OutboxHost } from './outbox.ts';
 import type {

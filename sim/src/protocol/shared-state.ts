@@ -8,9 +8,9 @@ import { isRecord } from '#codec';
 import { withConsole } from '../engine/log-lines.ts';
 import type { RunResult } from '../engine/result.ts';
 import { withoutAmbient } from '../time/ambient.ts';
-import { ProtocolIds } from '../time/id-libraries.ts';
 import { asSent } from './carried.ts';
 import { isProtocol } from './contract.ts';
+import { ProtocolIds } from './id-libraries.ts';
 import type {
   MemberPorts,
   Protocol,

@@ -12,6 +12,7 @@ import { inconclusive, outcomeOfError, PASS, type RunOutcome } from '../engine/s
 import type { Phase, System, Wait } from '../engine/system.ts';
 import { faultNamed } from '../faults/index.ts';
 import { checkedRunOf } from '../machine/checked-run.ts';
+import { CLASS_COUNTS } from '../machine/class-counts.ts';
 import { SampledStates } from '../machine/sampled-states.ts';
 import {
   type AnsweredQuery,
@@ -28,6 +29,7 @@ import { identityOf } from '../violations/identity.ts';
 import { BrokenMachine } from '../violations/machine.ts';
 import { upToLastAnswer } from '../workloads/history.ts';
 import type { Subject } from '../workloads/kv.ts';
+import { checkLargeSnapshot } from '../workloads/large-snapshot.ts';
 import { subjectOf } from '../workloads/subject.ts';
 import { Archive } from './archive/archive.ts';
 import { ApplicationEnd } from './checkers/application-end.ts';
@@ -63,6 +65,8 @@ export class RaftSystem implements System {
   /** Null unless the plan has `steady`. */
   readonly #steady: SteadyRun | null;
   #checked = 0;
+  /** What the test of a class's large state adds to the counts of situations. */
+  #ofLargeState: Readonly<Record<string, number>> = {};
   /** The commands of the newest entry that any member has begun to apply. */
   #latestAnswers: AppliedCommand[] = [];
   #latestQuery: AnsweredQuery | undefined;
@@ -217,7 +221,14 @@ export class RaftSystem implements System {
     this.#checked = history.length;
     const verdict = check(history, this.world.plan.blackBox);
     if (verdict.outcome === 'inconclusive') return inconclusive(verdict.reason);
-    this.#run?.checkAtEnd?.();
+    // A scenario with written calls tests only those.
+    const isClass = this.#user !== null && this.#user.forRun === undefined;
+    if (
+      isClass &&
+      this.world.plan.workload.calls === undefined &&
+      checkLargeSnapshot(this.#user!) > 1
+    )
+      this.#ofLargeState = { [CLASS_COUNTS.moreChunks]: 1 };
     return PASS;
   }
 
@@ -269,7 +280,7 @@ export class RaftSystem implements System {
         LIN: this.#checked,
       },
       messages,
-      sometimes: { ...this.#rulebook.sometimes(), ...this.#run?.counts },
+      sometimes: { ...this.#rulebook.sometimes(), ...this.#ofLargeState, ...this.#run?.counts },
       ...(handlers !== undefined && { handlers }),
       ...(warnings.length > 0 && { warnings }),
     };

@@ -4,17 +4,13 @@
  * therefore lets their functions call the hooks below. The first call in each handler gives those
  * variables their initial values again, and the library then takes new bytes from the seed.
  */
-import { UserMistake } from '../engine/stop-reason.ts';
-import { FIRST_DATE } from '../plan/wall-clocks.ts';
 import {
   callingLibrary,
   currentSubstitutes,
   type Substitutes,
   trapStored,
   withAmbient,
-  withSubstitutes,
 } from './ambient.ts';
-import { SUBSTITUTES } from './substitutes.ts';
 
 /** The hooks are a global under `Symbol.for(ID_HOOKS)`. Saved bundles rely on their names. */
 export const ID_HOOKS = 'seedraft.ids';
@@ -73,43 +69,12 @@ Object.defineProperty(globalThis, Symbol.for(ID_HOOKS), {
   configurable: true,
 });
 
-interface Draw {
-  integer(lowest: number, highest: number): number;
-}
-
-/**
- * Serves the libraries for ids in one member or client of a protocol, from its `draw`. Other code
- * must still take the time from its input, and random values from `draw`.
- */
-export class ProtocolIds {
-  readonly #draw: Draw;
-  #timeOrigin: number | undefined;
-
-  constructor(draw: Draw) {
-    this.#draw = draw;
-  }
-
-  /** `at` is the member's clock in ms. It counts from 0, unless the scenario gives a date. */
-  during<T>(at: number, action: () => T): T {
-    const substitutes: Substitutes = (name) => {
-      // Each boot has another origin, since a protocol may tell boots apart by it.
-      if (name === 'performance.timeOrigin')
-        return () => (this.#timeOrigin ??= FIRST_DATE - this.#draw.integer(0, 1_000_000_000));
-      const substitute = SUBSTITUTES.get(name);
-      if (substitute === undefined || !(resetFor.has(substitutes) || isCalledByIdPackage()))
-        return undefined;
-      const clocks = () => ({ date: FIRST_DATE + (at % FIRST_DATE), uptime: at });
-      const word = (): number => this.#draw.integer(0, 0xffff_fffe);
-      return (...given) => substitute({ clocks, word }, ...given);
-    };
-    const result = withSubstitutes(substitutes, action);
-    if (escaped?.handler !== substitutes) return result;
-    throw new UserMistake(
-      `the protocol has called ${escaped.cause}, so the run could not be repeated. Load the config with await loadConfig('seedraft.config.ts') instead of importing it`,
-    );
-  }
-}
-
-function isCalledByIdPackage(): boolean {
+/** Whether such a library is making the current call, or has already run in this handler. */
+export function isIdLibraryAtWork(handler: Substitutes): boolean {
+  if (resetFor.has(handler)) return true;
   return isIdPackage(withAmbient(() => callingLibrary(new Error()))) && enter() !== undefined;
 }
+
+/** What the handler has called that takes no values from the seed, or null. */
+export const escapeOf = (handler: Substitutes): string | null =>
+  escaped?.handler === handler ? escaped.cause : null;

@@ -39,8 +39,9 @@ export function hookCallsIn(file: string, source: string): HookCall[] {
 
   return scopesIn(program, null).flatMap((scope) => {
     if (!isFunction(scope.node)) return [];
-    // Each function that a factory returns has its own variables.
-    const instance = (scope.outer && returns(scope.outer, scope.node) && scope.node.id?.name) || '';
+    // Each function that a factory returns has its own variables. A debugger may not see its name.
+    const self = scope.outer && returns(scope.outer, scope.node) && scope.node.id?.name;
+    const instance = self ? `typeof ${self} === 'function' ? ${self} : undefined` : '';
     const calls = [
       ...Array.from(
         resetsIn(scope, textOf),

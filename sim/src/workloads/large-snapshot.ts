@@ -5,17 +5,17 @@
  * instance must restore exactly the state from which that snapshot began.
  */
 import { decodeOrThrow, encode } from '#codec';
+import { withContractChecks } from '../machine/checked-class.ts';
+import { withHandlerLogs } from '../machine/handler-logs.ts';
+import { HostUses } from '../machine/host-uses.ts';
+import type { SampledMachine, UserClient, UserOperation, UserSystem } from '../machine/system.ts';
 import type { WorkloadPlan } from '../plan/plan.ts';
 import { Randomness } from '../time/random.ts';
 import { shown } from '../values/show.ts';
 import { BrokenMachine } from '../violations/machine.ts';
 import { Text } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
-import { WorkloadDraw } from '../workloads/user-workload.ts';
-import { withContractChecks } from './checked-class.ts';
-import { withHandlerLogs } from './handler-logs.ts';
-import { HostUses } from './host-uses.ts';
-import type { SampledMachine, UserClient, UserOperation, UserSystem } from './system.ts';
+import { WorkloadDraw } from './user-workload.ts';
 
 /** The state grows until its snapshot has `ENOUGH_CHUNKS`, or the workload has made `MAX_OPERATIONS`. */
 const MAX_OPERATIONS = 6400;
