@@ -268,7 +268,7 @@ test('steps are not used where removing one would invent a failure', () => {
   const fail = () => {
     throw violation('never', 'it happened');
   };
-  const check = (_, { input }) => input?.type === 'Receive' && fail();
+  const check = (_, { input }) => input?.type !== 'Receive' || fail();
   expect(stepsWith({ check })).toHaveLength(2);
   expect(stepsWith({ check }, { without: ['pause'] })).toBeUndefined();
   expect(stepsWith({ check }, { without: ['drop'] })).toBeUndefined();
@@ -284,7 +284,7 @@ test('steps are not used where removing one would invent a failure', () => {
     step: ({ request }) => request && { replies: [{ request: request.id }] },
   });
   const workload = (_, f = 'lock') => ({ next: () => ({ f }), learn: () => (f = 'unlock') });
-  const unlocks = (_, { input }) => input?.request?.f === 'unlock' && fail();
+  const unlocks = (_, { input }) => input?.request?.f !== 'unlock' || fail();
   expect(stepsWith({ check: unlocks }, { member, workload }).join()).toMatch(
     /^\S+ lock at n\d,\S+ unlock at n\d$/,
   );

@@ -1,7 +1,7 @@
 /** Small published protocols. Each takes the name of a classic mistake, or none. */
 import assert from 'node:assert';
 import { register } from 'seedraft/check';
-import { defineProtocol } from '#simulator';
+import { defineProtocol, NOTHING_TO_CHECK } from '#simulator';
 
 /** Makes a member from a handler for each type of input and message. */
 function memberOf(create) {
@@ -164,7 +164,7 @@ export const lease = (mistake) =>
     rules: rule('only the owner uses the lock', () => ({
       check({ members }, { input, member }) {
         if (input?.type !== 'Tick' || !members.find(({ name }) => name === member).state.holds)
-          return false;
+          return NOTHING_TO_CHECK;
         return (members[0].state?.owner ?? member) === member || `${member} has no lease`;
       },
     })),

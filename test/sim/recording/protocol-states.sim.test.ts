@@ -73,7 +73,7 @@ test('a large state is read seldom, marked where it is old, and exact at the fai
   };
   const recording = recorded(
     { member },
-    (_, { effects }) => effects?.persist?.tag === 1000 && 'the count of n1 is 1000',
+    (_, { effects }) => effects?.persist?.tag !== 1000 || 'the count of n1 is 1000',
   );
   expect(reads).toBeLessThan(recording.events.length / 10);
   const changes = recording.events.flatMap(({ did }) =>
@@ -111,7 +111,7 @@ test.each([
   };
   const recording = recorded(
     protocol,
-    (_, { input }) => input?.type === 'Receive' && `n2 lacks item ${item}`,
+    (_, { input }) => input?.type !== 'Receive' || `n2 lacks item ${item}`,
   );
   const told = relevantPast(recording)
     .steps.map(({ why }) => why)
