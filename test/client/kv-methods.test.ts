@@ -97,6 +97,42 @@ test('a transaction is applied atomically if its guards hold, and otherwise not 
   expect(results.map(({ status }) => status)).toEqual(['sketched', 'incremented']);
 });
 
+test('concurrent transactions share a log entry only if they have no key in common', async () => {
+  const shared = client.kv('shared');
+  const revisionsOf = async (count, stepsOf, guardsOf = (_) => []) => {
+    const calls = Array.from({ length: count }, (_, at) =>
+      shared.transact(guardsOf(at), stepsOf(at)),
+    );
+    return new Set((await Promise.all(calls)).map(({ results }) => results[0].revision)).size;
+  };
+  const transfer = (from, to) => [
+    ['increment', from, -1],
+    ['increment', to, 1],
+  ];
+  expect(await revisionsOf(20, (at) => transfer(`from${at}`, `to${at}`))).toBeLessThan(5);
+  expect(await revisionsOf(20, (at) => transfer(`from${at}`, 'hot'))).toBe(20);
+  const guarded = () => [['absent', ['absent']]];
+  expect(await revisionsOf(20, (at) => [['put', `own${at}`, 1]], guarded)).toBe(20);
+  // These steps return items, for which a neighbour could leave no room.
+  expect(await revisionsOf(20, (at) => [['put', `own${at}`, 2, { previous: true }]])).toBe(20);
+  expect(
+    await revisionsOf(20, (at) => [
+      ['put', `own${at}`, 3],
+      ['delete', `to${at}`],
+    ]),
+  ).toBe(20);
+});
+
+test('a transaction fails for its own reason, although its neighbours fill the answer', async () => {
+  const large = client.kv('large');
+  const keys = Array.from({ length: 12 }, (_, at) => `key${at}`);
+  for (const key of keys) await large.put(key, new Uint8Array(900_000));
+  const calls = keys.map((key) => large.transact([], [['cas', key, ['absent'], 1]]));
+  const codes = (await Promise.allSettled(calls)).map(({ reason }) => reason.code);
+  expect(new Set(codes)).toEqual(new Set(['STEP_CONFLICT']));
+  await large.flush();
+});
+
 test('a step that fails undoes its transaction, also under a lock, and not its batch', async () => {
   await kv.put('from', 100);
   await kv.put('to', 0.5);

@@ -35,7 +35,7 @@ import {
   resultsOf,
   unlessMissing,
 } from './kv-answers.ts';
-import { commandsOf, doneOrUnmet, transactionOf } from './transaction.ts';
+import { commandsOf, doneOrUnmet, keysToShareBy, transactionOf } from './transaction.ts';
 import { keepWatching, type Watcher } from './watch.ts';
 
 export interface ReadOptions extends CallOptions {
@@ -357,7 +357,8 @@ export class Kv {
     options?: CallOptions,
   ): Promise<KvDone | KvUnmet> {
     const held = guards.map(([key, expected]) => [this.namespace, key, expected] as const);
-    return this.#write(null, transactionOf(held, this.namespace, steps), options, doneOrUnmet);
+    const transaction = transactionOf(held, this.namespace, steps);
+    return this.#write(keysToShareBy(transaction), transaction, options, doneOrUnmet);
   }
 
   /**
@@ -421,15 +422,16 @@ export class Kv {
     }
   }
 
-  /** Sends a command. `key` is the only key that it touches, or null if there are several. */
+  /** Sends a command that touches only `keys`. With null, the command gets its own log entry. */
   #write<T>(
-    key: string | null,
+    keys: string | readonly string[] | null,
     command: readonly unknown[],
     options: CallOptions | undefined,
     read: (answer: Answered) => T,
     known: object = CALL_OPTIONS,
   ): Promise<T> {
-    const apart = key === null ? null : `${this.namespace}\u0000${key}`;
+    const qualified = (key: string): string => `${this.namespace}\u0000${key}`;
+    const apart = typeof keys === 'string' ? qualified(keys) : (keys?.map(qualified) ?? null);
     return this.#driver.ask(
       { type: 'command', command, apart, retryAlone: isTooLarge },
       options,
@@ -497,5 +499,7 @@ function pageOf(answer: Answered): KvPage {
 
 /** The commands of one entry share a limit for the size of their answers. */
 function isTooLarge(result: unknown): boolean {
-  return (result as { readonly code?: unknown } | null)?.code === 'TOO_LARGE';
+  const known = result as KvResult | null;
+  const failure = known?.status === 'undone' ? known.result : known;
+  return failure?.status === 'refused' && failure.code === 'TOO_LARGE';
 }

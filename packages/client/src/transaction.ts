@@ -7,6 +7,16 @@ import { answeredAs, type KvDone, type KvStep, type KvUnmet } from './kv-answers
 
 const TRANSACTED = answeredAs('done', 'unmet', 'undone');
 
+/** Steps on one key whose result has no item if they succeed; `put` only without `previous`. */
+const SUCCEED_WITHOUT_ITEM: ReadonlySet<string> = new Set<KvStep[0]>([
+  'put',
+  'cas',
+  'increment',
+  'append',
+  'expire',
+  'persist',
+]);
+
 /** Turns steps into commands, by inserting the namespace. */
 export function commandsOf(namespace: string, steps: readonly KvStep[]): KvTransact[2] {
   return steps.map(([name, ...operands]) => [name, namespace, ...operands]) as never;
@@ -18,6 +28,23 @@ export function transactionOf(
   steps: readonly KvStep[],
 ): KvTransact {
   return atomic(guards, commandsOf(namespace, steps));
+}
+
+/**
+ * Returns the keys of a transaction that may share a log entry with commands on other keys, or null
+ * if it needs its own entry. The commands of an entry share one limit for the items in their answers.
+ * Below feature level 6, a step over that limit fails while the other steps are applied. So only
+ * steps that succeed without returning an item may share.
+ */
+export function keysToShareBy(transaction: KvTransact): string[] | null {
+  const [, guards, steps] = transaction;
+  const keys = guards.slice(0, -1).map(([, key]) => key);
+  for (const step of steps) {
+    const [name, , key] = step;
+    if (!SUCCEED_WITHOUT_ITEM.has(name) || (name === 'put' && step[4]?.previous)) return null;
+    keys.push(String(key));
+  }
+  return keys;
 }
 
 /** Reads the answer to `transactionOf`. */

@@ -26,19 +26,19 @@ export function nextGroup(waiting: Fifo<Call>, { maxCommands, maxBytes }: Batchi
   if (first === undefined) return [];
 
   const group = [first];
-  const apart = apartOf(first);
-  if (apart === null || maxCommands <= 1) return group;
+  const firstKeys = keysOf(first);
+  if (firstKeys === null || maxCommands <= 1) return group;
 
-  const errors = new Set([apart]);
+  const touched = new Set(firstKeys);
   let bytes = sizeOf(first);
   for (dropSettled(waiting); group.length < maxCommands; dropSettled(waiting)) {
     const next = waiting.first();
     if (next === undefined) break;
-    const key = apartOf(next);
-    if (key === null || errors.has(key)) break;
+    const keys = keysOf(next);
+    if (keys === null || keys.some((key) => touched.has(key))) break;
     bytes += sizeOf(next);
     if (bytes > maxBytes) break;
-    errors.add(key);
+    for (const key of keys) touched.add(key);
     group.push(next);
     waiting.shift();
   }
@@ -49,8 +49,10 @@ function dropSettled(waiting: Fifo<Call>): void {
   for (let first = waiting.first(); first?.open === false; first = waiting.first()) waiting.shift();
 }
 
-function apartOf({ ask }: Call): string | null {
-  return ask.type === 'command' ? ask.apart : null;
+/** The keys of the data that a call touches, or null if the call must be sent alone. */
+function keysOf({ ask }: Call): readonly string[] | null {
+  if (ask.type !== 'command') return null;
+  return typeof ask.apart === 'string' ? [ask.apart] : ask.apart;
 }
 
 /**

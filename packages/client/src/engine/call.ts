@@ -9,14 +9,15 @@ import type { Unit } from './unit.ts';
 
 export type Ask =
   /**
-   * A command. Commands with different `apart` keys touch different data and may share a batch;
-   * with null, it is always sent alone. Commands on the same data must not share one, since all
-   * commands of a batch have the same index, and a state machine may use the index as a version.
+   * A command. `apart` names the data that the command touches, by one key or several. Commands
+   * without a common key may share a batch; with null, the command is always sent alone. Commands on
+   * the same data must not share one, since all commands of a batch have the same index, and a state
+   * machine may use the index as a version.
    */
   | {
       readonly type: 'command';
       readonly command: unknown;
-      readonly apart: string | null;
+      readonly apart: string | readonly string[] | null;
       /** True for a result that had no effect, and may differ if the command is sent alone. */
       readonly retryAlone?: (result: unknown) => boolean;
       /** True for a small command that must not wait behind others, such as a lock's renewal. */
