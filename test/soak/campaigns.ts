@@ -199,6 +199,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('flips'),
     smoke: '--flips 24',
   },
+  'power-cuts': {
+    title: 'a lone member starts from the states that a power cut may leave',
+    command: program('power-cuts/main'),
+    smoke: '--states 48',
+  },
   damage: {
     title: 'one flipped bit on one disk, or in one record on several',
     command: program('damage'),

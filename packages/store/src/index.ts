@@ -21,6 +21,7 @@ export { rowsInForce, withRows } from './format/without-bytes.ts';
 export { decodeWrites, encodeWrites } from './format/writes.ts';
 export { ByteWriter } from './leveldb-reader/byte-writer.ts';
 export { type Directory, readWhole } from './leveldb-reader/directory.ts';
+export { CURRENT_FILE, logName, manifestName, tableName } from './leveldb-reader/file-names.ts';
 export {
   FULL,
   fragmentChecksum,
@@ -31,15 +32,8 @@ export {
 } from './leveldb-reader/log-format.ts';
 export { readLog } from './leveldb-reader/log-reader.ts';
 export { writeBatch, writeFrames } from './leveldb-reader/log-writer.ts';
-export {
-  CURRENT_FILE,
-  isTableWhole,
-  logName,
-  manifestName,
-  scanLevelDirectory,
-  tableName,
-  tablesOf,
-} from './leveldb-reader/scan.ts';
+export { findManifestRepair } from './leveldb-reader/manifest.ts';
+export { isTableWhole, scanLevelDirectory, tablesOf } from './leveldb-reader/scan.ts';
 export { readTable, TABLE_MAGIC } from './leveldb-reader/table-reader.ts';
 export {
   TAG_COMPARATOR,

@@ -37,7 +37,7 @@ import type { Disk, DiskHost, DiskOptions, Recovery } from './disk.ts';
 import { resolveCrash, TransientFault } from './disk-faults.ts';
 import { SimulatedFiles } from './files.ts';
 import { flipBit } from './flip-bit.ts';
-import { SimulatedLevel } from './leveldb.ts';
+import { repairManifest, SimulatedLevel } from './leveldb.ts';
 import { LogReadBack } from './log-read-back.ts';
 import { RecordAudit } from './record-audit.ts';
 import { SimulatedRows } from './rows.ts';
@@ -235,6 +235,7 @@ export class ByteDisk implements Disk, Engine {
     const fate = resolveCrash(how, this.#host, this.#options.knobs);
     const isTailMarkerKept = this.#tainted || fate === 'kept';
     this.#isTailMarkerLost = !isTailMarkerKept && this.files.hasDirty(TAIL_MARKER_FILE);
+    if (fate === 'torn') this.#level?.interruptWork();
     this.files.crash((name) => (name === TAIL_MARKER_FILE && isTailMarkerKept ? 'kept' : fate));
     this.#faults.crash();
     this.#rows?.crash(fate);
@@ -284,6 +285,7 @@ export class ByteDisk implements Disk, Engine {
       this.#writeSlot(slot, bytes);
       this.files.fsync(TAIL_MARKER_FILE);
     }
+    repairManifest(this.files);
     this.#level = SimulatedLevel.open(this.files, this.#writeBuffer);
   }
 

@@ -16,6 +16,7 @@ import {
   ByteWriter,
   CURRENT_FILE,
   decodeWriteBatch,
+  findManifestRepair,
   logName,
   manifestName,
   type Put,
@@ -111,6 +112,8 @@ export class SimulatedLevel {
   #nextFile = 1;
   #sequence = 0;
   #steps: (() => void)[] = [];
+  /** Appends the edit of the next step without syncing it. Null if that step is no edit. */
+  #appendNextEdit: (() => void) | null = null;
 
   private constructor(files: LevelFiles, writeBuffer: number, keys: KeyCoding) {
     this.#files = files;
@@ -196,6 +199,14 @@ export class SimulatedLevel {
   /** Executes the next background step, which ends with an fsync of its files. */
   work(): void {
     this.#steps.shift()?.();
+  }
+
+  /**
+   * Call this when a power cut strikes. If the step in progress is an edit, LevelDB has appended it,
+   * but has synced neither the MANIFEST nor the names of the files that the edit adds.
+   */
+  interruptWork(): void {
+    this.#appendNextEdit?.();
   }
 
   /**
@@ -355,16 +366,22 @@ export class SimulatedLevel {
     logs: readonly string[],
   ): void {
     const built = rows.length === 0 ? null : buildTable(this.#nextFile++, level, rows, this.#keys);
+    const appendEdit = (): void => {
+      this.#appendNextEdit = null;
+      this.#appendManifest(inputs, built === null ? [] : [tableOf(built)]);
+    };
     this.#steps.push(
       () => {
         if (built !== null) this.#writeTable(built);
+        this.#appendNextEdit = appendEdit;
       },
       () => {
         this.#tables = this.#tables.filter((table) => !inputs.includes(table));
         if (built !== null) this.#tables.push(tableOf(built));
         for (const { number } of inputs) this.#indexes.delete(number);
         if (level === 0) this.#immutable = new Map();
-        this.#appendEdit(inputs, built);
+        appendEdit();
+        this.#syncManifest();
       },
       () => {
         for (const log of logs) this.#files.remove(log);
@@ -422,11 +439,6 @@ export class SimulatedLevel {
     this.#files.fsync(name);
   }
 
-  #appendEdit(inputs: readonly TableFile[], built: BuiltTable | null): void {
-    this.#appendManifest(inputs, built === null ? [] : [tableOf(built)]);
-    this.#syncManifest();
-  }
-
   /** Also syncs the names of all files, as LevelDB does. */
   #syncManifest(): void {
     this.#files.fsync(this.#manifest);
@@ -477,6 +489,12 @@ export class SimulatedLevel {
     for (const name of obsolete) this.#files.remove(name);
     this.#syncManifest();
   }
+}
+
+/** Drops an edit that a power cut has interrupted, as a member does before LevelDB opens. */
+export function repairManifest(files: SimulatedFiles): void {
+  const { manifest, length = null } = findManifestRepair(files) ?? {};
+  if (length !== null) files.truncate(manifest!, length);
 }
 
 function recordsOf(log: Uint8Array): ReturnType<typeof readLog>['records'] {

@@ -24,7 +24,7 @@ import { ContentTable } from './contents.ts';
 import type { DiskHost, DiskOptions } from './disk.ts';
 import type { TransientFault } from './disk-faults.ts';
 import { SimulatedFiles } from './files.ts';
-import { SimulatedLevel } from './leveldb.ts';
+import { repairManifest, SimulatedLevel } from './leveldb.ts';
 import { RowsAudit } from './rows-audit.ts';
 import { ReadBackRows } from './rows-read-back.ts';
 import { storeViolation } from './store-violation.ts';
@@ -127,6 +127,7 @@ class LevelTable implements Table {
   }
 
   crash(fate: 'kept' | 'dropped' | 'torn'): void {
+    if (fate === 'torn') this.#level.interruptWork();
     this.files.crash(() => fate);
   }
 
@@ -137,6 +138,7 @@ class LevelTable implements Table {
   open(): boolean {
     const tables = tablesOf(this.files);
     if (!tables?.every((name) => isTableWhole(this.files, name))) return false;
+    repairManifest(this.files);
     this.#level = SimulatedLevel.open(this.files, this.#writeBuffer);
     return true;
   }

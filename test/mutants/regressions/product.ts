@@ -79,6 +79,11 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
     replace:
       "if (from >= this.#own.storedFrom && !this.#own.keeps(from)) throw new Error('reached'); return;",
   },
+  'edit-without-its-table': {
+    file: 'packages/store/src/leveldb-reader/manifest.ts',
+    find: 'return isWhole ? { version: earlier.version, length } : null;',
+    replace: 'return null;',
+  },
   'deleted-entries-counted-on': {
     file: 'packages/replica/src/snapshots/own-snapshots.ts',
     find: 'Math.max(wanted, this.#firstStored)',

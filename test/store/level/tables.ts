@@ -2,7 +2,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { RealDirectory } from '../../../packages/store/src/level/files.ts';
-import { logName, tableName, tablesOf } from '../../../packages/store/src/leveldb-reader/scan.ts';
+import { logName, tableName } from '../../../packages/store/src/leveldb-reader/file-names.ts';
+import { tablesOf } from '../../../packages/store/src/leveldb-reader/scan.ts';
 import { readTable } from '../../../packages/store/src/leveldb-reader/table-reader.ts';
 import {
   buildTable,

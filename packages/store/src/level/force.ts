@@ -28,7 +28,7 @@ import {
   removeUnfinished,
 } from './generation.ts';
 import { type Identity, readIdentity } from './identity.ts';
-import { restoreAllLogs } from './log-replay.ts';
+import { repairInterruptions } from './interrupted.ts';
 import { planJump } from './planned-jump.ts';
 import { type Refused, refused } from './refusal.ts';
 import { forcingCommand } from './remedy.ts';
@@ -80,7 +80,7 @@ async function force(
 ): Promise<Forced> {
   if (found.newest === 0) return noMember(directory);
   removeUnfinished(files, directory, found);
-  restoreAllLogs(files, directory);
+  repairInterruptions(files, directory);
   const own = read(directory);
   if ('outcome' in own) return own;
   const { identity } = own;

@@ -5,8 +5,8 @@
  */
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
+import { CURRENT_FILE, liveLogs, logName, tableName } from '../leveldb-reader/file-names.ts';
 import { ManifestFollower } from '../leveldb-reader/manifest-follower.ts';
-import { CURRENT_FILE, liveLogs, logName, tableName } from '../leveldb-reader/scan.ts';
 import type { Database } from './database.ts';
 import { DirectoryNames, removedError, type Sync } from './directory-names.ts';
 import { RealDirectory } from './files.ts';

@@ -6,17 +6,16 @@
  * Otherwise the logs are put back under new numbers. To replay all of them again does no harm,
  * since their batches keep their sequence numbers.
  */
-import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { readWhole } from '../leveldb-reader/directory.ts';
+import { CURRENT_FILE, liveLogs, logName } from '../leveldb-reader/file-names.ts';
 import { readLog } from '../leveldb-reader/log-reader.ts';
 import { ManifestFollower } from '../leveldb-reader/manifest-follower.ts';
-import { CURRENT_FILE, liveLogs, logName } from '../leveldb-reader/scan.ts';
 import type { Version } from '../leveldb-reader/version.ts';
 import { lastSequence } from '../leveldb-reader/write-batch.ts';
 import { type Database, openDatabase, type Tuning } from './database.ts';
 import { type DurableFiles, RealDirectory } from './files.ts';
-import { DATABASE_FOLDER } from './own-files.ts';
 import { codeOf } from './refusal.ts';
 
 const HELD = '.held';
@@ -43,8 +42,8 @@ export async function openReplayed(
       assertReplayed(location, logs);
       // LevelDB has synced the tables that it made of the logs, but not the new name of CURRENT.
       files.syncDirectory(location);
-      // The first write syncs the directory again.
-      for (const name of logs) rmSync(path.join(location, name + HELD), { force: true });
+      // In order, and each durably: an older log must never be replayed without the later ones.
+      for (const name of logs) files.remove(path.join(location, name + HELD));
       return database;
     } catch (thrown) {
       await database.close();
@@ -55,16 +54,8 @@ export async function openReplayed(
   }
 }
 
-/**
- * Puts back the logs of an opening that failed or was killed, in each database of a data directory.
- * It needs the lock, and must run before they are verified.
- */
-export function restoreAllLogs(files: DurableFiles, directory: string): void {
-  for (const name of readdirSync(directory))
-    if (DATABASE_FOLDER.test(name)) restoreLogs(files, path.join(directory, name));
-}
-
-function restoreLogs(files: DurableFiles, location: string): void {
+/** Puts back the logs of an opening that failed or was interrupted. */
+export function restoreLogs(files: DurableFiles, location: string): void {
   const directory = new RealDirectory(location);
   const names = directory.list();
   const held = names.filter((name) => name.endsWith(`.log${HELD}`)).sort(byNumber);
@@ -72,12 +63,21 @@ function restoreLogs(files: DurableFiles, location: string): void {
 
   const version = readVersion(directory);
   if (version === null) return;
+  // A power cut can keep the deletion of a log, and lose the MANIFEST that has replaced the log.
+  const firstNames = held.map((name) => name.slice(0, -HELD.length));
+  const deleted = liveLogs(version, firstNames).find((name) => !names.includes(name));
+  if (deleted !== undefined) {
+    files.rename(path.join(location, deleted + HELD), path.join(location, deleted));
+    restoreLogs(files, location);
+    return;
+  }
+
   const live = liveLogs(version, names);
   const newestIn = (logs: readonly string[]): number =>
     Math.max(0, ...logs.map((name) => newestSequence(directory, name)));
   // An earlier release may have written since, and its rows must not be replaced by older ones.
   const isNeeded =
-    held.some((name) => !live.includes(name.slice(0, -HELD.length))) &&
+    firstNames.some((name) => !live.includes(name)) &&
     newestIn(held) >= Math.max(version.lastSequence, newestIn(live));
 
   let number = Math.max(version.nextFileNumber, ...live.map((name) => Number.parseInt(name, 10)));

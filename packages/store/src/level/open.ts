@@ -27,10 +27,11 @@ import {
   removeUnfinished,
 } from './generation.ts';
 import { type Identity, repairIdentity } from './identity.ts';
+import { repairInterruptions } from './interrupted.ts';
 import { LaterEvents } from './later-store.ts';
 import { LevelEngine, type LevelEngineOptions } from './level-engine.ts';
 import { type LevelRows, LOG_TUNING, openRows } from './level-rows.ts';
-import { openReplayed, restoreAllLogs } from './log-replay.ts';
+import { openReplayed } from './log-replay.ts';
 import { ownBytes, refusalOfAbandoned } from './own-files.ts';
 import { readJump } from './planned-jump.ts';
 import { orElse, type Refused, refusalOf, refused } from './refusal.ts';
@@ -165,7 +166,7 @@ class Start {
     if (found.newest === 0) return refusalOfUnfinishedRestore(directory) ?? { outcome: 'empty' };
     removeUnfinished(this.#files, directory, found);
     const folder = generationPath(directory, found.newest);
-    restoreAllLogs(this.#files, directory);
+    repairInterruptions(this.#files, directory);
 
     this.#rowsBefore = newestIn(directory);
     const isOnDisk = this.#options.state === 'disk';

@@ -12,8 +12,9 @@ import { recordsOf } from '../leveldb-reader/scan.ts';
 import { type Database, openDatabase } from './database.ts';
 import { type Exclusive, takeExclusively } from './exclusive.ts';
 import { DurableFiles, isLinked, RealDirectory, writeFully } from './files.ts';
+import { repairInterruptions } from './interrupted.ts';
 import { LiveFiles } from './live-files.ts';
-import { openReplayed, restoreAllLogs } from './log-replay.ts';
+import { openReplayed } from './log-replay.ts';
 import { isFree, RECORDS_DIRECTORY } from './own-files.ts';
 import { type Refused, refusalOf, refused } from './refusal.ts';
 
@@ -70,7 +71,7 @@ export async function openRecords(
     lock = taken;
 
     if (!existsSync(folder)) await create(files, folder);
-    restoreAllLogs(files, directory);
+    repairInterruptions(files, directory);
     const contents = readContents(folder);
     if ('outcome' in contents) return contents;
     database = await openReplayed(files, folder);

@@ -1,9 +1,9 @@
 /** Follows the MANIFEST of a database that may be open, and reads each of its edits only once. */
-import { utf8Decode } from '#codec';
 import { type Directory, readExtent } from './directory.ts';
+import { CURRENT_FILE } from './file-names.ts';
 import { LOG_BLOCK_BYTES } from './log-format.ts';
 import { readLog } from './log-reader.ts';
-import { CURRENT_FILE, MANIFEST_LINE } from './scan.ts';
+import { manifestNamedIn } from './manifest.ts';
 import { Version } from './version.ts';
 
 export class ManifestFollower {
@@ -17,8 +17,8 @@ export class ManifestFollower {
   /** This and `read` throw if a file is missing or cannot be read. */
   constructor(directory: Directory) {
     this.#directory = directory;
-    const name = MANIFEST_LINE.exec(utf8Decode(this.#bytesFrom(CURRENT_FILE, 0)) ?? '')?.[1];
-    if (name === undefined) throw unreadableError(CURRENT_FILE);
+    const name = manifestNamedIn(this.#bytesFrom(CURRENT_FILE, 0));
+    if (name === null) throw unreadableError(CURRENT_FILE);
     this.name = name;
   }
 

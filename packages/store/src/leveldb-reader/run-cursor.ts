@@ -4,7 +4,7 @@
  */
 import { ByteReader } from './byte-reader.ts';
 import { type Directory, readExtent } from './directory.ts';
-import { tableName } from './scan.ts';
+import { tableName } from './file-names.ts';
 import {
   BLOCK_TRAILER_BYTES,
   BlockCursor,

@@ -4,45 +4,23 @@
  * skip damage, or abort the process; its binding offers neither `paranoid_checks` nor
  * `verify_checksums`.
  *
- * If CURRENT or the MANIFEST is damaged, every log and table in the directory is read instead. Keys
+ * After a power cut, the version that manifest.ts finds is read. If CURRENT or the MANIFEST is damaged, every log and table in the directory is read instead. Keys
  * are never written twice, so an obsolete file can only add records that are no longer needed, and
  * the chain of groups tells which.
  *
  * Memory: the live logs, one table at a time, and for each key the position of its newest value.
  * Values in tables are read when they are used.
  */
-import { utf8Decode } from '#codec';
 import type { Defect, FoundRecord, Place, Scan, SlotCopies } from '../format/engine.ts';
 import { SLOT_BYTES, SLOT_OFFSETS, TAIL_MARKER_FILE } from '../format/tail-marker.ts';
 import { type Directory, type FileContents, readWhole } from './directory.ts';
+import { CURRENT_FILE, isLive, LOG_NAME, logName, TABLE_NAME, tableName } from './file-names.ts';
 import { type FileDefect, readLog } from './log-reader.ts';
+import { findManifestRepair, hasAllFiles, manifestNamedIn, parseManifest } from './manifest.ts';
 import { readTable, verifyTable } from './table-reader.ts';
 import { TableRecord, TableValues } from './table-values.ts';
-import { Version } from './version.ts';
+import type { Version } from './version.ts';
 import { decodeWriteBatch } from './write-batch.ts';
-
-export const CURRENT_FILE = 'CURRENT';
-
-const numbered = (number: number): string => number.toString().padStart(6, '0');
-export const logName = (number: number): string => `${numbered(number)}.log`;
-export const tableName = (number: number): string => `${numbered(number)}.ldb`;
-export const manifestName = (number: number): string => `MANIFEST-${numbered(number)}`;
-
-const LOG_NAME = /^(\d+)\.log$/;
-const TABLE_NAME = /^(\d+)\.ldb$/;
-export const MANIFEST_LINE = /^(MANIFEST-\d+)\n$/;
-
-/** The logs among `names` that LevelDB replays, the oldest first. */
-export function liveLogs(version: Version, names: readonly string[]): string[] {
-  const numbers = names.flatMap((name) => LOG_NAME.exec(name)?.[1] ?? []).map(Number);
-  return numbers
-    .filter((number) => isLive(version, number))
-    .sort((one, other) => one - other)
-    .map(logName);
-}
-
-const isLive = ({ logNumber, previousLogNumber }: Version, log: number): boolean =>
-  log >= logNumber || log === previousLogNumber;
 
 export function scanLevelDirectory(directory: Directory): Scan {
   return new DirectoryScan(directory).scan();
@@ -134,7 +112,7 @@ class DirectoryScan {
   }
 
   tables(): readonly string[] | null {
-    const version = this.#readVersion(true);
+    const version = this.#readVersion();
     if (version === null) return null;
     this.#readLogs(this.#liveLogs(version, this.#numbersOf(LOG_NAME)), false);
     const tables = [...version.tables.keys()].map(tableName);
@@ -142,7 +120,7 @@ class DirectoryScan {
   }
 
   wanted(): readonly FoundRecord[] | null {
-    const version = this.#readVersion(true);
+    const version = this.#readVersion();
     if (version === null) return null;
     this.#readLive(version);
     return this.#isWhole ? this.#records() : null;
@@ -164,30 +142,22 @@ class DirectoryScan {
     return [SLOT_OFFSETS[0].map(copy), SLOT_OFFSETS[1].map(copy)];
   }
 
-  /**
-   * Reads the set of live files. Returns null if CURRENT or the MANIFEST is damaged. With
-   * `isTornAllowed` the last edit may be incomplete, as LevelDB allows.
-   */
-  #readVersion(isTornAllowed = false): Version | null {
+  /** Reads the set of live files. Returns null if CURRENT or the MANIFEST is damaged. */
+  #readVersion(): Version | null {
     if (!this.#names.has(CURRENT_FILE)) return this.#rejectManifest(CURRENT_FILE, 0, 'is missing');
-    const line = utf8Decode(this.#readFile(CURRENT_FILE));
-    const name = line === null ? null : (MANIFEST_LINE.exec(line)?.[1] ?? null);
+    const name = manifestNamedIn(this.#readFile(CURRENT_FILE));
     if (name === null) return this.#rejectManifest(CURRENT_FILE, 0, 'does not name a MANIFEST');
+    const repaired = (): Version | undefined => findManifestRepair(this.#directory)?.version;
     if (!this.#names.has(name))
-      return this.#rejectManifest(name, 0, 'is missing, but CURRENT names it');
+      return repaired() ?? this.#rejectManifest(name, 0, 'is missing, but CURRENT names it');
 
-    const version = new Version();
-    const { records, damages, tail } = readLog(this.#readFile(name));
-    const [damage] = damages;
-    if (damage !== undefined) return this.#rejectManifest(name, damage.offset, damage.reason);
-    for (const { offset, bytes } of records) {
-      if (!version.apply(bytes))
-        return this.#rejectManifest(name, offset, 'an edit cannot be decoded');
-    }
-    if (records.length === 0) return this.#rejectManifest(name, 0, 'has no intact edit');
-    if (tail === null || isTornAllowed) return version;
-    // The cause is either a crash during an append, or damage to the last edit. Reading all files
-    // is right for both.
+    const parsed = parseManifest(this.#readFile(name));
+    if (!('version' in parsed)) return this.#rejectManifest(name, parsed.offset, parsed.reason);
+    const { version, tail } = parsed;
+    if (hasAllFiles(version, this.#names)) return version;
+    const whole = repaired();
+    if (whole !== undefined || tail === null) return whole ?? version;
+    // Files were deleted because of the last edit, so it was complete, and is damaged now.
     this.#add('torn', name, tail);
     this.#rewrite = true;
     return null;
