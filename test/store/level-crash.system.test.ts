@@ -126,7 +126,7 @@ describe('a crash at each file operation', () => {
       new Uint8Array(900).fill(3),
     );
     const spoilt = scratch.copyOf(directory);
-    writeFileSync(path.join(storeOf(spoilt), 'CURRENT'), 'MANIFEST-0\n');
+    writeFileSync(path.join(storeOf(spoilt), 'CURRENT'), 'MANIFEST-999\n');
     const copyOfIdentity = scratch.copyOf(directory);
     const identity = path.join(storeOf(copyOfIdentity), 'IDENTITY');
     writeFileSync(identity, readFileSync(identity).fill(1, 0, 20));

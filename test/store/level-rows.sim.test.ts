@@ -24,6 +24,7 @@ import { checksumOfKey } from '../../packages/store/src/format/keys.ts';
 import { encodeRecord } from '../../packages/store/src/format/record.ts';
 import { ContentFiles } from '../../packages/store/src/level/content-files.ts';
 import { openDatabase } from '../../packages/store/src/level/database.ts';
+import { repairInterruptions } from '../../packages/store/src/level/interrupted.ts';
 import { type LevelRows, openRows } from '../../packages/store/src/level/level-rows.ts';
 import { verifyTable } from '../../packages/store/src/leveldb-reader/table-reader.ts';
 import { coalesceReads } from '../../packages/store/src/rows/coalesce-reads.ts';
@@ -76,7 +77,10 @@ it('one changed byte leaves the complete state at one index, or no state', async
   const seed = fc.readConfigureGlobal().seed!;
   const draw = drawFrom(seed);
   const states: State[] = [new Map()];
-  const open = (directory: string) => openRows(new DurableFiles(), directory, () => {});
+  const open = (directory: string) => {
+    repairInterruptions(new DurableFiles(), directory);
+    return openRows(new DurableFiles(), directory, () => {});
+  };
 
   const closed = mkdtempSync(path.join(place, 'closed-'));
   const killed = path.join(place, 'killed');

@@ -212,5 +212,7 @@ test('the tail marker is written only when what a kill left of the log is durabl
   // LevelDB deletes a log after it has synced a table with its contents.
   const files = new DurableFiles((step) => existsSync(log) || steps.push(step));
   await (await openMember(directory, 'default', { files })).close();
-  expect(steps).toEqual([`sync ${folder}`, `overwrite ${path.join(folder, 'WITNESS')}`]);
+  const synced = `sync ${folder}`;
+  const marked = `overwrite ${path.join(folder, 'WITNESS')}`;
+  expect(steps).toEqual([synced, `remove ${log}.held`, synced, marked]);
 });

@@ -67,7 +67,7 @@ const UNREADABLE = new Uint8Array(0);
 /**
  * Opens the rows of a directory; they are created if there are none, healed if an earlier release
  * has opened them, and emptied if they are damaged. `onDamage` is called if that is found later:
- * then the next start empties them, and the member must stop.
+ * then the next start empties them, and the member must stop. `repairInterruptions` comes first.
  */
 export async function openRows(
   files: DurableFiles,
