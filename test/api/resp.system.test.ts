@@ -99,6 +99,16 @@ test('TTLs count down without writes, and keys expire', async () => {
       ['EVAL', "#!lua flags=allow-oom,no-writes\nreturn redis.pcall('set', 'short', 1)", '0'],
       '-ERR Write commands are not allowed from read-only scripts.\r\n',
     ],
+    [['EVAL', '#!lua', '0'], '-ERR Invalid script shebang\r\n'],
+    [['EVAL', '#!js\nreturn 1', '0'], '-ERR Unexpected engine in script shebang: #!js\r\n'],
+    [['EVAL', '#!lua x\nreturn 1', '0'], '-ERR Unknown lua shebang option: x\r\n'],
+    [
+      ['SCRIPT', 'LOAD', '#!lua flags=no-write\n'],
+      '-ERR Unexpected flag in script shebang: no-write\r\n',
+    ],
+    [['EVAL', '#!lua flags= \r\nreturn 1', '0'], ':1\r\n'],
+    [['COMMAND', 'INFO', 'eval'], /^(?!.*readonly).*eval/s],
+    [['COMMAND', 'INFO', 'eval_ro', 'get'], /readonly.*readonly/s],
     [['EXPIRE', 'nothing', '5'], ':0\r\n'],
     [['SET', 'k', 'v'], OK],
     [['EXPIRE', 'k', '100', 'XX', 'LT'], ':0\r\n'],
@@ -363,6 +373,16 @@ test.each([
   expect(await stranger.reply()).toBe('+PONG\r\n');
   expect(await stranger.reply()).toContain(`-ERR Protocol error: ${message}`);
   expect(await stranger.reply()).toBe('closed');
+});
+
+test('after a protocol error, a client that keeps sending is disconnected', async () => {
+  const { port } = await cluster.follower();
+  const socket = connect({ host: '127.0.0.1', port, allowHalfOpen: true });
+  socket.on('error', () => {}).write('*1\r\n:x\r\n');
+  expect(`${(await once(socket, 'data'))[0]}`).toMatch(/^-ERR Protocol error/);
+  const sending = setInterval(() => socket.write('x'), 20);
+  await new Promise((resolve) => socket.once('close', resolve));
+  clearInterval(sending);
 });
 
 test('an oversized request is refused once received, and the connection stays open', async () => {

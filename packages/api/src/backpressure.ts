@@ -61,6 +61,27 @@ export async function waitForDrain(
   });
 }
 
+/** How long a client has to close its side of a connection that the member has ended. */
+const LINGER_MS = 1000;
+
+/**
+ * Ends a connection after its last reply. Further input is read and dropped, since unread bytes
+ * would cause a reset, which can destroy that reply. But input does not keep the connection open.
+ */
+export function endAndLinger(socket: Socket, limits: StallLimits): void {
+  if (socket.destroyed) return;
+  socket.setTimeout(0);
+  socket.end();
+  socket.resume();
+  let hadReplies = socket.writableLength > 0;
+  const timer = setInterval(() => {
+    const hasJustDrained = hadReplies && socket.writableLength === 0;
+    hadReplies = socket.writableLength > 0;
+    if (!hasJustDrained && !isStillReading(socket, limits)) socket.destroy();
+  }, LINGER_MS);
+  socket.once('close', () => clearInterval(timer));
+}
+
 interface Handle {
   readonly bytesWritten?: number;
   readonly writeQueueSize?: number;

@@ -7,7 +7,7 @@
  */
 import type { Socket } from 'node:net';
 import type { KvValue } from '#kv';
-import { isStillReading, waitForDrain } from '../backpressure.ts';
+import { endAndLinger, isStillReading, waitForDrain } from '../backpressure.ts';
 import { ByteQueue } from '../byte-queue.ts';
 import { type ParsedJson, parseJsonBytes } from '../json-value.ts';
 import type { ProtocolContext } from '../protocol.ts';
@@ -15,11 +15,6 @@ import { UnfinishedRequest } from '../unfinished-request.ts';
 import { JsonScanner } from './json-scanner.ts';
 import { type Answer, answer, errorAnswer, unreadable } from './requests.ts';
 
-/**
- * After closing, remaining input is read and dropped for this long, because a TCP reset would
- * destroy the answer.
- */
-const LINGER_MS = 1000;
 const NEWLINE = 0x0a;
 const TOO_SLOW = 'The rest of the request did not arrive in time.';
 
@@ -173,7 +168,7 @@ export class RaftnodeConnection {
     if (this.#isBusy && this.#socket.writableLength === 0) return;
     if (isStillReading(this.#socket, this.#context.limits))
       this.#socket.setTimeout(this.#socket.timeout ?? 0);
-    else if (this.#isClosing || this.#socket.writableLength > 0) this.#socket.destroy();
+    else if (this.#socket.writableLength > 0) this.#socket.destroy();
     else if (this.#unread.length > 0) {
       this.#refuse('TIMEOUT', TOO_SLOW);
     } else this.#end();
@@ -200,8 +195,6 @@ export class RaftnodeConnection {
     if (this.#isClosing) return;
     this.#isClosing = true;
     this.#unread.drop(this.#unread.length);
-    this.#socket.end();
-    this.#socket.resume();
-    this.#socket.setTimeout(LINGER_MS);
+    endAndLinger(this.#socket, this.#context.limits);
   }
 }

@@ -5,7 +5,7 @@
  * before AUTH or within a command, since Redis clients keep idle connections for hours.
  */
 import type { Socket } from 'node:net';
-import { isStillReading, waitForDrain } from '../backpressure.ts';
+import { endAndLinger, isStillReading, waitForDrain } from '../backpressure.ts';
 import { UnfinishedRequest } from '../unfinished-request.ts';
 import { Failure, type Reply, ReplyWriter, type RespVersion } from './codec/reply.ts';
 import { type Arguments, type Parsed, RequestParser } from './codec/request-parser.ts';
@@ -18,11 +18,6 @@ const MAX_BATCH = 512;
 const MAX_ARGUMENTS = 1024 * 1024;
 /** Replies are sent when this many bytes have accumulated. */
 const SEND_BYTES = 64 * 1024;
-/**
- * After closing, remaining input is read and dropped for this long, because a TCP reset would
- * destroy the last replies.
- */
-const LINGER_MS = 1000;
 const THROTTLE_MS = 5;
 
 export class RedisConnection implements ReplySink {
@@ -191,8 +186,7 @@ export class RedisConnection implements ReplySink {
   #onTimeout(): void {
     if (isStillReading(this.#socket, this.#session.server.context.limits))
       this.#socket.setTimeout(this.#socket.timeout ?? 0);
-    else if (this.#isBusy || this.#isClosing || this.#socket.writableLength > 0)
-      this.#socket.destroy();
+    else if (this.#isBusy || this.#socket.writableLength > 0) this.#socket.destroy();
     else this.#end();
   }
 
@@ -205,8 +199,6 @@ export class RedisConnection implements ReplySink {
   #end(): void {
     if (this.#isClosing) return;
     this.#isClosing = true;
-    this.#socket.end();
-    this.#socket.resume();
-    this.#socket.setTimeout(LINGER_MS);
+    endAndLinger(this.#socket, this.#session.server.context.limits);
   }
 }

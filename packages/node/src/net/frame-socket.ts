@@ -210,7 +210,10 @@ export class FrameSocket implements Flushable {
 export function turnAway(socket: Socket, last: Uint8Array): void {
   const end = (): void => void socket.destroy();
   // Keeps reading: unread bytes would cause a reset, which can destroy the last frame.
-  socket.on('error', end).on('timeout', end).setTimeout(LINGER_MS).resume().end(last);
+  socket.on('error', end).resume().end(last);
+  // The socket's own timeout would begin again with each byte that arrives.
+  const timer = setTimeout(end, LINGER_MS).unref();
+  socket.once('close', () => clearTimeout(timer));
 }
 
 export interface SocketContext {

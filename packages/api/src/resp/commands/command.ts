@@ -25,6 +25,8 @@ export interface RedisCommand {
   readonly keys?: readonly [first: number, last: number, step: number];
   /** True if scripts may not use the command. */
   readonly isNoScript?: boolean;
+  /** Whether COMMAND calls it read-only. Default: it is a command on data that needs only `read`. */
+  readonly isReadOnly?: boolean;
   /** Executed at once, even in a transaction. */
   readonly isImmediate?: boolean;
   /** Plans the command. Throws a Failure for invalid arguments. */

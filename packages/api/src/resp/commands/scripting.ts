@@ -12,6 +12,7 @@ import type { Work } from '../optimistic/transaction.ts';
 import { answer, deferred, NOT_ALLOWED, type Plan, replyIn } from '../plan.ts';
 import { type LuaValue, luaOf } from '../scripts/lua-values.ts';
 import type { Script } from '../scripts/scripts.ts';
+import { flagsOf } from '../scripts/shebang.ts';
 import type { RedisSession } from '../session.ts';
 import { type CommandTable, commandFactory, planCommand, type RedisCommand } from './command.ts';
 
@@ -19,8 +20,10 @@ const command = commandFactory({ group: 'scripting', isNoScript: true });
 
 /** `table` returns all commands, which scripts can call. */
 export function scriptCommands(table: () => CommandTable): CommandTable {
-  const evalCommand = (summary: string, mode: EvalMode): RedisCommand =>
-    command('read', -3, summary, (args, session) => planEval(args, session, table(), mode));
+  const evalCommand = (summary: string, mode: EvalMode): RedisCommand => ({
+    ...command('read', -3, summary, (args, session) => planEval(args, session, table(), mode)),
+    isReadOnly: mode.isReadOnly === true,
+  });
 
   return {
     eval: evalCommand('Runs a Lua script on the given keys, as one transaction.', {}),
@@ -46,9 +49,6 @@ interface EvalMode {
   readonly isReadOnly?: boolean;
 }
 
-/** The other flags of a script's first line concern Redis's replicas, cluster and memory. */
-const NO_WRITES = /^#![^\n]*[=,]no-writes\b/;
-
 function planEval(
   [, text, count, ...rest]: Arguments,
   session: RedisSession,
@@ -63,13 +63,14 @@ function planEval(
 
   const { scripts } = session.server;
   const sourceOrSha = text!.toString('latin1');
-  const sha = mode.isBySha ? sourceOrSha.toLowerCase() : scripts.add(sourceOrSha);
-  const source = scripts.sourceOf(sha);
+  const source = mode.isBySha ? scripts.sourceOf(sourceOrSha.toLowerCase()) : sourceOrSha;
   if (source === undefined) throw failure('NOSCRIPT No matching script. Please use EVAL.');
+  const flags = flagsOf(source);
+  const sha = mode.isBySha ? sourceOrSha.toLowerCase() : scripts.add(source);
 
   const [keys, args] = [rest.slice(0, Number(keyCount)), rest.slice(Number(keyCount))];
   const script: Script = { sha, source, keys, args, seed: randomUUID() };
-  const isReadOnly = mode.isReadOnly === true || NO_WRITES.test(source);
+  const isReadOnly = mode.isReadOnly === true || flags?.includes('no-writes') === true;
   const { namespace, readsStale } = session;
   const scriptSession = session.forScript();
   const work: Work = {
@@ -143,8 +144,11 @@ function planScript(args: Arguments, { server, access }: RedisSession): Plan {
   }
 
   switch (word) {
-    case 'LOAD':
-      return deferred(() => scripts.load(args[2]!.toString('latin1')));
+    case 'LOAD': {
+      const source = args[2]!.toString('latin1');
+      flagsOf(source);
+      return deferred(() => scripts.load(source));
+    }
     case 'EXISTS':
       return answer(args.slice(2).map((sha) => Number(scripts.has(sha.toString().toLowerCase()))));
     case 'KILL':

@@ -133,12 +133,22 @@ function planCommandInfo(args: Arguments, table: CommandTable): Plan {
   }
 }
 
+const DATA_GROUPS: ReadonlySet<RedisCommand['group']> = new Set([
+  'generic',
+  'string',
+  'hyperloglog',
+  'bf',
+]);
+
 /**
  * Describes a command as Redis 7 does: name, arity, flags and keys, then categories, tips, key
  * specifications and subcommands.
  */
-function infoOf(name: string, { arity, needs, keys = [0, 0, 0] }: RedisCommand): Reply {
-  const flags = needs === 'write' ? ['write'] : needs === 'none' ? ['no_auth'] : ['readonly'];
+function infoOf(name: string, command: RedisCommand): Reply {
+  const { arity, needs, group, keys = [0, 0, 0], isReadOnly = DATA_GROUPS.has(group) } = command;
+  // Clients send a command with `readonly` to replicas, and repeat it after a lost connection.
+  const reading = isReadOnly ? ['readonly'] : [];
+  const flags = needs === 'write' ? ['write'] : needs === 'none' ? ['no_auth'] : reading;
   return [name, arity, flags, ...keys, [], [], [], []];
 }
 

@@ -8,6 +8,7 @@ import type { OptimisticTransaction, Work } from '../optimistic/transaction.ts';
 import { Lua, type LuaJob, sha1Of } from './lua.ts';
 import { replyOf } from './lua-values.ts';
 import { randomWords } from './random-words.ts';
+import { withoutShebang } from './shebang.ts';
 
 /**
  * Limit for all stored scripts; the least recently used one is dropped first, and clients send it
@@ -138,9 +139,4 @@ export class Scripts {
       throw new Failure(`ERR the script failed, and nothing was changed: ${String(thrown)}`);
     }
   }
-}
-
-/** Blanks a first line such as `#!lua flags=no-writes`, so that line numbers stay the same. */
-function withoutShebang(source: string): string {
-  return source.startsWith('#!') ? source.replace(/^[^\n]*/, '') : source;
 }
