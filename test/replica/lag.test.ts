@@ -127,3 +127,27 @@ test('changes of leader do not put off the end', () => {
 
   expect([replica.raft.currentTerm - before, ends]).toEqual([3, ['WATCH_LOST']]);
 });
+
+test('it keeps up with a few entries left to apply, and not once one of them is overdue', () => {
+  const { cluster, replica, write, lag, dropEntries } = watched();
+  const { passes } = cluster;
+  write();
+  dropEntries();
+  write();
+  expect([lag(), replica.lag.keepsUp]).toEqual([1, true]);
+  cluster.run(4 * TIMEOUT);
+  expect(replica.lag.keepsUp).toBe(false);
+  cluster.passes = passes;
+  cluster.run(2 * TIMEOUT);
+  expect([lag(), replica.lag.keepsUp]).toEqual([0, true]);
+});
+
+test('after it has lost its leader, it keeps up only once it has what it missed', () => {
+  const { cluster, replica, write, lag, dropEntries } = watched();
+  cluster.passes = ({ to }) => to !== replica.id;
+  write();
+  cluster.run(2 * TIMEOUT);
+  dropEntries();
+  write();
+  expect([replica.raft.leader, lag(), replica.lag.keepsUp]).toEqual([cluster.leader(), 2, false]);
+});

@@ -93,7 +93,7 @@ test("a client's watch ends with one reply, whatever ends it", () => {
     '2 event 0',
     '3 event 0',
     '4 event 0',
-    '5 OVERLOADED',
+    '5 BAD_REQUEST',
     '2 Ok',
     '3 event 1',
     '4 WATCH_LOST',

@@ -244,6 +244,8 @@ export class Member implements RunningNode {
       ),
       joining: this.#asksForVote() ? this.#joinRecord.whyUnfinished(this.#replica.raft) : null,
       leaderCommitIndex: this.#replica.lag.leaderCommitIndex,
+      keepsUp: this.#replica.lag.keepsUp,
+      whyNoReads: this.#stopping === null ? this.#replica.whyNoReads : 'This member is stopping.',
       ...rowsStatus(this.#environment, this.#replica),
       ...archived,
       ...(options.isDev && { isDev: true }),

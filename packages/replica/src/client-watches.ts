@@ -39,7 +39,8 @@ export class ClientWatches {
 
   begin(requestId: number, query: unknown): void {
     if (this.#open.size >= this.#maxWatches) {
-      this.#refuse(requestId, 'OVERLOADED');
+      const reason = `This client has ${this.#maxWatches} watches and live queries open, which is the limit. End one, watch a shorter prefix in place of many, or connect a second client.`;
+      this.#end(requestId, { ...this.#refusal('BAD_REQUEST'), reason });
       return;
     }
     const reason = this.#replica.whyWrong ?? (this.#replica.lag.admitWatch() ? null : BEHIND);

@@ -30,6 +30,9 @@ export class Lag {
   #waited = 0;
   #isOverdue = false;
   #checkedAt = 0;
+  /** Whether the timed entry was chosen while the member had an entry of a known leader. */
+  #isAwaitedCurrent = false;
+  #hasCaughtUp = false;
   /** What a leader had committed when this member first heard one. */
   #firstCommitIndex: Index = 0;
   /**
@@ -50,6 +53,14 @@ export class Lag {
     return state.index < raft.deliveredIndex && (this.#isBehind || isStarting);
   }
 
+  /**
+   * Whether the member has caught up with its present leader, and has applied committed entries in
+   * time since. Under steady writes, such a member nearly always has a few entries left to apply.
+   */
+  get keepsUp(): boolean {
+    return this.#hasCaughtUp && !this.#isBehind;
+  }
+
   /** Returns whether a client may begin a watch. If not, counts the refusal. */
   admitWatch(): boolean {
     if (!this.#isBehind) return true;
@@ -68,7 +79,11 @@ export class Lag {
     this.#checkedAt = now;
 
     const isArriving = input.type === 'Arriving' && input.from === raft.leader;
-    if (state.index >= Math.min(this.#awaited, committed)) this.#await(committed);
+    const hasHeardLeader = this.#member.isLeader || this.#leaderTerm === raft.currentTerm;
+    const isCurrent = raft.leader !== 0 && hasHeardLeader && raft.log.lastTerm === raft.currentTerm;
+    this.#isAwaitedCurrent &&= isCurrent;
+    this.#hasCaughtUp &&= isCurrent;
+    if (state.index >= Math.min(this.#awaited, committed)) this.#await(committed, isCurrent);
     else if (isArriving && this.#slowMessage !== 'arrived') {
       this.#slowMessage = 'arriving';
       this.#waited = 0;
@@ -92,8 +107,12 @@ export class Lag {
    * Starts timing the entry at index `committed`. The member stops counting as lagging if it
    * applied the previous timed entry in time, or has applied all committed entries.
    */
-  #await(committed: Index): void {
-    this.#isBehind = this.#isOverdue && this.#member.state.index < committed;
+  #await(committed: Index, isCurrent: boolean): void {
+    const { state, raft } = this.#member;
+    // A new leader's commit index may be stale until an entry of its own term is committed.
+    this.#hasCaughtUp ||= this.#isAwaitedCurrent && state.term === raft.currentTerm;
+    this.#isAwaitedCurrent = isCurrent;
+    this.#isBehind = this.#isOverdue && state.index < committed;
     this.affectsWatches &&= this.#isBehind;
     this.#awaited = committed;
     this.#waited = 0;

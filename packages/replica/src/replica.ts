@@ -162,6 +162,11 @@ export class Replica {
     return whyWrong(this.#state);
   }
 
+  /** @internal Why the member refuses all reads, or null. That includes `whyWrong`. */
+  get whyNoReads(): string | null {
+    return this.#components.clients.queries.whyNoReads;
+  }
+
   /** @internal The last index at which another member had the same state, or 0. */
   get comparedIndex(): number {
     return this.#components.comparison.agreedIndex;

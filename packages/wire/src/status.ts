@@ -75,6 +75,10 @@ export interface MemberStatus {
   readonly commitIndex: Index;
   /** The last entry that a leader has reported as committed. This member may lack it. */
   readonly leaderCommitIndex?: Index;
+  /** Whether it has caught up with its present leader, and has applied entries in time since. */
+  readonly keepsUp?: boolean;
+  /** Why it refuses all reads, or null. */
+  readonly whyNoReads?: string | null;
   readonly appliedIndex: Index;
   readonly lastIndex: Index;
   /** Term of the entry at lastIndex. */

@@ -4,10 +4,12 @@
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { setImmediate as turn } from 'node:timers/promises';
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { KvMachine } from '#kv';
 import { readBackup } from '#store/level';
+import { whyNotReady } from '../../../packages/server/src/serve/readiness.ts';
 import { openDatabase } from '../../../packages/store/src/level/database.ts';
 import { locationOf, newestIn } from '../../../packages/store/src/level/row-folders.ts';
 import { handlers } from '../../machine/tables/alone.ts';
@@ -96,6 +98,9 @@ test('two wrong members of three find it out, and take the rows of the third', a
     new Set(
       events.filter((e) => e.type === type && e.code === 'STATE_CORRUPT').map(({ at }) => at),
     );
+  // A repair takes several turns of the event loop, in which nobody writes.
+  while (!nodes[1].status().whyNoReads?.includes('being replaced')) await turn();
+  expect(whyNotReady({ ...nodes[1].status(), problems: [] })).not.toBeNull();
   await until('both repairs', () => logged('ProblemRaised').size === 2 && !nodes.some(problemOf));
 
   expect(logged('ProblemRaised')).toEqual(new Set([0, 1]));

@@ -5,7 +5,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
-import { whyNotReady } from '../../../packages/server/src/serve/http.ts';
+import { whyNotReady } from '../../../packages/server/src/serve/readiness.ts';
 import { reportRows } from '../../../packages/server/src/tables-view.ts';
 import { freeAddress, startMember, temporaryFolder } from '../../tools/members.ts';
 import { until } from '../../tools/until.ts';
@@ -30,7 +30,7 @@ test.each([
     return startMember({ ...place, peers, machine });
   };
   const nodes = await Promise.all(places.map(start));
-  await until('all are ready', () => nodes.every((node) => whyNotReady(node) === null));
+  await until('all are ready', () => nodes.every((node) => whyNotReady(node.status()) === null));
   const leader = nodes.find((node) => node.status().role === 'leader');
   const at = nodes.findIndex((node) => node !== leader);
   await nodes[at].stop();
@@ -38,7 +38,7 @@ test.each([
   const { commitIndex } = leader.status();
 
   const node = await start(places[at]);
-  while (whyNotReady(node) !== null) await turn();
+  while (whyNotReady(node.status()) !== null) await turn();
   expect(node.status().appliedIndex).toBeGreaterThanOrEqual(commitIndex);
 });
 

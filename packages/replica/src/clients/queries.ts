@@ -11,7 +11,7 @@ import type { ClientReply, ReplyRoom } from '../contract/request.ts';
 import { MachineError, MemberStopped, SnapshotThrew } from '../contract/stopped.ts';
 import { Budget, type Work } from '../evaluation/budget.ts';
 import type { Tables } from '../evaluation/tables.ts';
-import { wrongStateRefusal } from '../guards/wrong-state.ts';
+import { whyWrong, wrongStateRefusal } from '../guards/wrong-state.ts';
 import type { Member } from '../member.ts';
 import type { IndexJump } from '../membership/index-jump.ts';
 import type { Snapshots } from '../snapshots/snapshots.ts';
@@ -99,6 +99,14 @@ export class Queries {
   /** The same for requests for the whole state, which wait until it is saved. */
   get oldestCapture(): number {
     return oldest(this.#captures);
+  }
+
+  /** Why the member refuses even stale reads of its state, or null if it answers them. */
+  get whyNoReads(): string | null {
+    const reason = whyWrong(this.#member.state);
+    if (reason !== null) return reason;
+    if (!this.#snapshots.loader.hasLoaded) return 'This member is loading a snapshot.';
+    return this.#hasState() ? null : NO_STATE.reason;
   }
 
   runDue(at: number): void {

@@ -11,10 +11,9 @@ import { formatAddress, type NameRetry, type RunningNode, retryUnresolved } from
 import type { BackupMetrics } from '#replica';
 import { withLocalCommands } from '#support/shell';
 import type { ClusterReport } from '#viewer';
-import { describeLag } from '../lag.ts';
-import { blocksWrites, wrongStateIn } from '../problems-of.ts';
 import type { Answer, FromThread, MonitoringPort, ToThread } from './http-thread.ts';
 import type { MonitoredMember } from './monitored-member.ts';
+import { whyNotReady } from './readiness.ts';
 
 export interface HttpListener {
   readonly address: string;
@@ -115,9 +114,9 @@ async function answer(path: string, member: MonitoredMember): Promise<Answer> {
       return { status: 200, type: 'text/plain; version=0.0.4', body };
     }
     case '/readyz': {
-      const why = node === null ? starting : whyNotReady(node);
-      const problems =
-        node?.status({ digest: false }).problems.map((problem) => problem.sentence) ?? [];
+      const status = node?.status({ digest: false });
+      const why = status === undefined ? starting : whyNotReady(status);
+      const problems = status?.problems.map((problem) => problem.sentence) ?? [];
       const lines = new Set([why ?? 'ready', ...problems]);
       return text(why === null ? 200 : 503, [...lines].join('\n'));
     }
@@ -147,31 +146,4 @@ function statusOf(node: RunningNode, backups: BackupMetrics | null) {
   const { lastSuccess, ...rest } = backups;
   const last = lastSuccess === 0 ? null : new Date(lastSuccess).toISOString();
   return { ...node.status(), backup: { lastSuccess: last, ...rest } };
-}
-
-/**
- * Returns why the member cannot serve clients, or null if it can. Without a leader, or with
- * committed entries that it lacks or has not applied, it would refuse them or keep them waiting.
- * A rollout stops the next member once this one is ready, so a joiner must also vote by then.
- */
-export function whyNotReady(node: RunningNode): string | null {
-  const status = node.status({ digest: false });
-  const { leader, commitIndex, appliedIndex, configuration, id, damaged, founding, rows } = status;
-  if (damaged !== null) return damaged;
-  if (founding !== null) return founding;
-  const problem = wrongStateIn(status) ?? status.problems.find(blocksWrites);
-  if (problem !== undefined) return problem.sentence;
-  if (leader === 0) return 'no leader is known';
-  if (!configuration.members.some((member) => member.id === id)) {
-    return 'this member is not yet in the configuration of the cluster';
-  }
-  const lag = describeLag(status);
-  if (lag !== null) return `catching up: ${lag}`;
-  if (appliedIndex > commitIndex) return `revisions are jumping ahead to ${appliedIndex}`;
-  if (appliedIndex < commitIndex)
-    return `catching up: has applied ${appliedIndex} of ${commitIndex} committed entries`;
-  if (typeof status.joining === 'string') return status.joining;
-  // Until the member has the rows, it cannot tell whether its version fits them.
-  if (rows?.version === 0) return 'waiting for the tables from the leader';
-  return rows?.whyNoQueries ?? null;
 }

@@ -77,7 +77,9 @@ class Page {
 
   /** Adds a gauge or a counter with one value for each set of labels. */
   labelled(name: string, help: string, values: readonly (readonly [Labels, number])[]): void {
-    const labelNames = Object.keys(values[0]?.[0] ?? {});
+    // Without names of labels, prom-client would print one value of 0.
+    if (values.length === 0) return;
+    const labelNames = Object.keys(values[0]![0]);
     const options = { name: `seedraft_${name}`, help, labelNames, registers: [this.#registry] };
     const metric = name.endsWith('_total') ? new Counter(options) : new Gauge(options);
     for (const [labels, value] of values) metric.inc(labels, value);
@@ -193,7 +195,7 @@ function tables(page: Page, machine: MachineInfo, rows: NonNullable<MemberStatus
 
   const ofEach = (name: string, help: string, value: (table: TableStatus) => number): void => {
     const values = rows.tables.map((table) => [{ table: table.name }, value(table)] as const);
-    if (values.length > 0) page.labelled(name, help, values);
+    page.labelled(name, help, values);
   };
   ofEach('table_rows', 'Rows of the table.', (table) => table.rows);
   ofEach('table_bytes', 'Size of its rows and their index entries.', (table) => table.bytes);
