@@ -38,12 +38,15 @@ spec:
             - >-
               exec node packages/seedraft/bin/seedraft.js fuzz swarm
               --seeds 160000
+              --workers 4
               --shard "$((JOB_COMPLETION_INDEX + 1))/16"
               --results "/results/$JOB_COMPLETION_INDEX.ndjson"
               --junit "/results/$JOB_COMPLETION_INDEX.xml"
               --out "/results/runs"
+          # Change --workers with the CPUs. Without that flag, each core of the host gets a worker.
           resources:
             requests: { cpu: "4", memory: 4Gi }
+            limits: { memory: 4Gi }
           volumeMounts:
             - name: results
               mountPath: /results

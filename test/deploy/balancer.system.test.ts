@@ -1,8 +1,10 @@
 /**
  * Runs deploy/haproxy.cfg in front of three real members. Proves: a Redis client that knows one
- * address continues when the member that serves it is killed.
+ * address finds members that have moved, and continues when the member that serves it is killed.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -23,6 +25,24 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
+/** A name server that answers each question for an IPv4 address with `addressNow()`. */
+async function serveNames(addressNow) {
+  const server = createSocket('udp4');
+  server.prependListener('message', (query, from) => {
+    const end = query.indexOf(0, 12) + 5;
+    const isIpv4 = query.readUInt16BE(end - 4) === 1;
+    const header = [query[0], query[1], 0x81, 0x80, 0, 1, 0, Number(isIpv4), 0, 0, 0, 0];
+    const answer = isIpv4 ? [0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 1, 0, 4, ...addressNow()] : [];
+    server.send(
+      Buffer.from([...header, ...query.subarray(12, end), ...answer]),
+      from.port,
+      from.address,
+    );
+  });
+  await once(server.bind(0, '127.0.0.1'), 'listening');
+  return server;
+}
+
 test.skipIf(!hasProgram('haproxy', 'haproxy'))(
   'a client with one address outlives its member',
   async () => {
@@ -38,17 +58,25 @@ test.skipIf(!hasProgram('haproxy', 'haproxy'))(
     }
     for (const one of [0, 1, 2]) await until(`${one} is ready`, () => isReady(at(one, 2)));
 
+    // Each name leads to an address without a member at first.
+    let address = [127, 0, 0, 2];
+    const nameServer = await serveNames(() => address);
     const own = first + 12;
     const settings = readFileSync(new URL('../../deploy/haproxy.cfg', import.meta.url), 'utf8')
       .replace('bind :6379', `bind 127.0.0.1:${own}`)
       .replace(' port 7402', '')
+      .replace('parse-resolv-conf', `nameserver test 127.0.0.1:${nameServer.address().port}`)
+      .replace('last,libc,none', 'none')
       .replaceAll(/server (\w) \w:6379/g, (_, host: string) => {
         const one = 'abc'.indexOf(host);
-        return `server ${host} ${at(one, 3)} port ${at(one, 2).split(':')[1]}`;
+        return `server ${host} ${at(one, 3).replace('127.0.0.1', `${host}.test`)} port ${at(one, 2).split(':')[1]}`;
       });
     const file = path.join(folder, 'haproxy.cfg');
     writeFileSync(file, settings);
     balancer = spawn('haproxy', ['-f', file], { stdio: 'inherit' });
+
+    await once(nameServer, 'message');
+    address = [127, 0, 0, 1];
 
     const redis = new Redis(own, '127.0.0.1', { maxRetriesPerRequest: 0 });
     redis.on('error', () => {});
@@ -64,5 +92,6 @@ test.skipIf(!hasProgram('haproxy', 'haproxy'))(
     const total = await until('the total', () => redis.get('n').catch(() => null));
     expect(tally.check(Number(total))).toBeNull();
     redis.disconnect();
+    nameServer.close();
   },
 );

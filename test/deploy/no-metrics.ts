@@ -8,7 +8,7 @@ const NO_TIMES = { boundsMilliseconds: [1], counts: [0, 0], count: 0, sumMillise
 const NO_BYTES = { bytesReceived: 0, bytesSent: 0, framesReceived: 0, framesSent: 0, writes: 0 };
 
 export const NO_METRICS = {
-  problems: [],
+  problems: [{ code: 'NO_LEADER', subject: '' }],
   resources: {
     diskFreeBytes: 0,
     maxStateBytes: 1,
@@ -70,7 +70,7 @@ export const NO_METRICS = {
     cpuUserMicroseconds: 0,
     cpuSystemMicroseconds: 0,
     turnsTotal: 0,
-    stalledMillisecondsTotal: {},
+    stalledMillisecondsTotal: { cpu: 0 },
     turn: NO_TIMES,
   },
 } as unknown as NodeMetrics;

@@ -204,6 +204,16 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('power-cuts/main'),
     smoke: '--states 48',
   },
+  alerts: {
+    title: 'the alert rules on series of real members, healthy and in each situation',
+    command: program('monitoring/alerts'),
+    smoke: '--only all-down,paused',
+  },
+  probes: {
+    title: '/readyz under steady writes, with one slow disk',
+    command: program('monitoring/probes'),
+    smoke: '--seconds 2 --election-timeout 4s',
+  },
   damage: {
     title: 'one flipped bit on one disk, or in one record on several',
     command: program('damage'),
