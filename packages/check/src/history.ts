@@ -111,7 +111,20 @@ export interface Model<State = unknown> {
   withFewerStates?(
     operations: readonly Operation[],
   ): { readonly operations: readonly Operation[]; readonly model: Model } | null;
+  /**
+   * @internal For the operations of one partition, if their search is long. Returns null if it
+   * cannot help.
+   */
+  shortcut?(operations: readonly Operation[]): Shortcut | null;
 }
+
+/**
+ * @internal An order that is probably legal, or a part of the history that is probably illegal, and
+ * is legal if the whole is. The checker verifies both.
+ */
+export type Shortcut =
+  | { readonly order: readonly Operation[] }
+  | { readonly suspects: readonly Operation[] };
 
 /** An operation with its linearization point: invoked <= point <= returned. */
 export interface Linearized {

@@ -36,9 +36,12 @@ const ROOM_PER_STEP = 16;
 
 interface Partition {
   readonly name: string | null;
+  readonly operations: readonly Operation[];
   readonly automaton: Automaton;
   readonly problem: Problem;
   readonly search: Search;
+  /** A legal order that a shortcut has found. */
+  order?: readonly Operation[];
 }
 
 /**
@@ -85,13 +88,56 @@ export function checkLinearizability<S>(
       steps += search.steps - spent;
       if (progress === null) return exhausted('memory', partition, steps);
       if (progress === 'illegal') return illegal(partition, steps, options);
-      if (progress === 'running') undecided.push(partition);
+      if (progress === 'legal') continue;
+
+      const shortcut = slice === FIRST_SLICE ? model.shortcut?.(partition.operations) : null;
+      if (shortcut && 'suspects' in shortcut) {
+        const verdict = checkSuspects(shortcut.suspects, model, options, maxSteps - steps);
+        steps += verdict.steps;
+        if (verdict.verdict === 'illegal') return { ...verdict, steps };
+      } else if (shortcut && isLegalOrder(partition, shortcut.order)) {
+        partition.order = shortcut.order;
+        continue;
+      }
+      undecided.push(partition);
     }
     open = undecided;
   }
 
   const verdict: Verdict = { verdict: 'ok', operations: operations.length, steps };
   return options.linearization ? { ...verdict, linearization: linearize(all) } : verdict;
+}
+
+/** Checks a part of a history, with at most half of the remaining steps. */
+function checkSuspects<S>(
+  suspects: readonly Operation[],
+  model: Model<S>,
+  options: CheckOptions,
+  stepsLeft: number,
+): Verdict {
+  const ofPart: Model<S> = {
+    ...model,
+    shortcut: () => null,
+    show: (state) => `${model.show?.(state) ?? model.key(state)} (unrelated items left out)`,
+  };
+  return checkLinearizability(suspects, ofPart, { ...options, maxSteps: stepsLeft / 2 });
+}
+
+/** Whether an order has every completed operation, respects real time, and fits the model. */
+function isLegalOrder(
+  { name, operations, automaton: { model } }: Partition,
+  order: readonly Operation[],
+): boolean {
+  const placed = new Set(order);
+  if (operations.some((one) => one.returned !== Infinity && !placed.has(one))) return false;
+  let state = model.initial(name);
+  let point = -Infinity;
+  for (const operation of order) {
+    point = Math.max(point, operation.invoked);
+    state = model.step(state, operation);
+    if (state === null || operation.returned < point) return false;
+  }
+  return placed.size === order.length;
 }
 
 /** Returns null if the states have used up their room. */
@@ -151,7 +197,7 @@ function split(
     const automaton = new Automaton(model, name);
     const problem = layOut(automaton, members);
     const search = new Search(automaton, problem, [automaton.initial], strategy);
-    return { name, automaton, problem, search };
+    return { name, operations: members, automaton, problem, search };
   });
 }
 
@@ -174,9 +220,9 @@ function exhausted(what: 'steps' | 'memory', partition: Partition, steps: number
  * partition.
  */
 function linearize(partitions: readonly Partition[]): Linearized[] {
-  const all = partitions.flatMap(({ search }) => {
+  const all = partitions.flatMap(({ search, order = search.order() }) => {
     let point = -Infinity;
-    return search.order().map((operation): Linearized => {
+    return order.map((operation): Linearized => {
       point = Math.max(point, operation.invoked);
       return { operation, point };
     });

@@ -55,11 +55,12 @@ export interface HistoryOptions {
   readonly blackBox: boolean;
   /** Default: the model of the key-value state machine. */
   readonly model?: Model;
-  /** Number of steps after which the search gives up as inconclusive. Default 2 million. */
+  /** Number of steps after which the search gives up. */
   readonly maxSteps?: number;
 }
 
-const MAX_STEPS = 2_000_000;
+/** The search gets more steps if the verdict depends on it alone. */
+const MAX_STEPS = { confirming: 2_000_000, deciding: 20_000_000 };
 
 /** Checks the history of a whole run (see workloads/history.ts). Throws a Violation of `LIN`. */
 export function assertHistory(
@@ -77,7 +78,7 @@ export function assertHistory(
     return { outcome: 'linearizable', operations: operations.length, steps: 0 };
   }
 
-  const maxSteps = options.maxSteps ?? MAX_STEPS;
+  const maxSteps = options.maxSteps ?? MAX_STEPS[decided ? 'confirming' : 'deciding'];
   const searched = checkLinearizability(operations, model, { maxSteps });
   if (searched.verdict === 'illegal') throw notLinearizable(searched, model);
 

@@ -13,8 +13,13 @@ import { notLinearizable } from '../properties/history.ts';
 import { guidesFor } from './history/guides.ts';
 import { hasLikelyOrder } from './history/likely-order.ts';
 
-/** Bounds the search for a linearization, since each step calls the user's model. */
-const SEARCH_STEPS = 500_000;
+/**
+ * Bounds the last search for a linearization. Few histories need it, and one that it leaves
+ * undecided fails the campaign, so it may take some seconds.
+ */
+const SEARCH_STEPS = 4_000_000;
+/** The steps for the search of a reduced history, and for its explanation. */
+const REDUCED = { maxSteps: SEARCH_STEPS, windowSteps: 500_000 };
 /** The steps for a second search, whose only purpose is to name the possible states. */
 const EXPLAINING_STEPS = 20_000;
 /** The steps for each operation in a long search near a likely order. */
@@ -89,10 +94,7 @@ function unproven(
 function searchReduced(operations: readonly Operation[], model: Model): Verdict | null {
   const reduced = model.withFewerStates?.(operations);
   if (!reduced) return null;
-  const verdict = checkLinearizability(reduced.operations, reduced.model, {
-    maxSteps: 4 * SEARCH_STEPS,
-    windowSteps: SEARCH_STEPS,
-  });
+  const verdict = checkLinearizability(reduced.operations, reduced.model, REDUCED);
   if (verdict.verdict !== 'illegal') return verdict;
   const until = verdict.blocking.returned;
   const failing = operations.filter(

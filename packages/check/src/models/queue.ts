@@ -5,10 +5,11 @@
  */
 import type { Model } from '../history.ts';
 import { type Box, defineModel } from './define.ts';
+import { orderOfQueue } from './queue-order.ts';
 
 /** A queue: enqueue, dequeue. */
 export function queue(initial: readonly unknown[] = []): Model<Box<readonly unknown[]>> {
-  return defineModel<readonly unknown[]>({
+  const model = defineModel<readonly unknown[]>({
     name: 'queue',
     initial,
     operations: {
@@ -23,4 +24,12 @@ export function queue(initial: readonly unknown[] = []): Model<Box<readonly unkn
       },
     },
   });
+  return {
+    ...model,
+    shortcut(operations) {
+      // A model that was built from this one may have other rules.
+      const isPlain = this.step === model.step && this.initial === model.initial;
+      return isPlain && initial.length === 0 ? orderOfQueue(operations) : null;
+    },
+  };
 }
