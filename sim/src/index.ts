@@ -266,6 +266,7 @@ export { hasSearch, searchPlan } from './scenario/search.ts';
 export { ENTRY_BYTES } from './scenario/tables.ts';
 export { WARM_UP } from './scenario/time-scale.ts';
 export { variedSeed } from './scenario/variation.ts';
+export { drawSlowDisk, drawWriteFault } from './scenario/write-faults.ts';
 export { ddmin } from './shrink/ddmin.ts';
 export { withoutSplitWrites } from './shrink/edits.ts';
 export {

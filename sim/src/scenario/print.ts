@@ -121,7 +121,7 @@ function printFault(planned: FaultPlan): FaultLineInput {
 }
 
 /** Formats numbers with the units of their fields. */
-function printWith(schema: ZodType, value: unknown): unknown {
+export function printWith(schema: ZodType, value: unknown): unknown {
   if (typeof value === 'number') {
     const unit = metaOf(schema, 'unit');
     if (unit === 'duration' || unit === 'signed-duration') return formatDuration(value);

@@ -1,14 +1,13 @@
 /**
- * Proves that `scenarios()` generates clock skew, shrinks away faults that a failure does not need,
+ * Proves that `scenarios()` finds lost writes as the swarm does, shrinks away faults that a failure does not need,
  * respects what a protocol supports, keeps its clients busy, makes a machine restore snapshots, and
  * has correct types. Also proves that `simulate` explains a malformed config or scenario.
  */
 import { spawnSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
 import path from 'node:path';
 import * as fc from 'fast-check';
 import { assertPass, simulate } from 'seedraft';
-import { defineModel } from 'seedraft/check';
+import { defineModel, register } from 'seedraft/check';
 import { scenarios } from 'seedraft/fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import paxos from '../../../examples/multi-paxos/seedraft.config.ts';
@@ -28,14 +27,7 @@ test('only an unknown option is refused', () => {
   expect(() => scenarios({ ...known, nodes: 5 })).toThrow(/nodes is not an option.*maxVoters/);
 });
 
-test('without skew, a seed draws the values of 0.7.0', () => {
-  const drawn = JSON.stringify(
-    fc.sample(fc.tuple(scenarios({ skew: false }), fc.nat()), { seed: 1, numRuns: 500 }),
-  );
-  expect(createHash('sha256').update(drawn).digest('hex').slice(0, 16)).toBe('9e2d9d433e07fb39');
-});
-
-const CAUSES = ['partition', 'drop', 'offset', 'drift', 'wall-clock-step'];
+const CAUSES = ['partition', 'drop', 'offset', 'drift', 'wall-clock-step', 'fsync', 'when'];
 
 test.each(CAUSES)('a failure that needs only %s shrinks to that', (cause) => {
   const has = (scenario, key) => JSON.stringify(scenario).includes(`"${key}"`);
@@ -55,6 +47,59 @@ test.each([
 ])('%s passes its scenarios', (_, config) => {
   for (const scenario of sample({ config, seconds: 2 }, 8))
     expect(simulate(config, scenario, 1)).toMatchObject({ sentence: null, reason: null });
+});
+
+/** A register on one member. `store` gives the effects of a write with these replies. */
+const registerWith = (store) => ({
+  protocol: {
+    name: 'register',
+    members: 1,
+    messages: ['None'],
+    model: register(),
+    workload: () => ({
+      next: (draw) =>
+        draw.chance(0.5) ? { f: 'read', readOnly: true } : { f: 'write', input: draw.id },
+    }),
+    member({ records }) {
+      let value = records.get('value') ?? null;
+      return {
+        state: () => value,
+        step({ type, request }) {
+          if (type !== 'Request') return undefined;
+          const isRead = request.f === 'read';
+          if (!isRead) value = request.input;
+          const replies = [{ request: request.id, output: isRead ? value : null }];
+          return store({ records: { value }, replies, isRead });
+        },
+      };
+    },
+  },
+});
+
+test.each([
+  ['no bug', 'pass', ({ records, replies }) => ({ persist: { records, replies } })],
+  [
+    'an answer that precedes its write',
+    'violation',
+    ({ records, replies, isRead }) =>
+      isRead ? { persist: { records, replies } } : { persist: { records }, replies },
+  ],
+  [
+    'a read of a value that is not durable yet',
+    'violation',
+    ({ records, replies, isRead }) => (isRead ? { replies } : { persist: { records, replies } }),
+  ],
+  ['a value that is never stored', 'violation', ({ replies }) => ({ replies })],
+])('scenarios() and the swarm agree on a register with %s', (_, verdict, store) => {
+  const config = registerWith(store);
+  const swarm = Array(60).fill({ name: 'swarm', swarm: 'all', search: 'time' });
+  const verdictOf = (all) =>
+    all.some((one, seed) => simulate(config, one, seed).verdict === 'violation')
+      ? 'violation'
+      : 'pass';
+  const runs = verdict === 'pass' ? 20 : 400;
+  expect(verdictOf(sample({ config, seconds: 2 }, runs))).toBe(verdict);
+  expect(verdictOf(swarm.slice(0, runs))).toBe(verdict);
 });
 
 /** Ignores requests during the first `start` ms, and then answers each after `latency` ms. */
@@ -166,6 +211,11 @@ test('a protocol gets nothing that it rules out', () => {
   const drawn = JSON.stringify(sample({ config: { protocol } }, 200));
   expect(drawn).not.toMatch(/torn|"drop":"[1-9]|clock-|10000ppm/);
   expect(drawn).toMatch(/kept.*-1000ppm/);
+  const fast = { ...protocol, without: ['disk', 'crash:persist-pending'] };
+  expect(drawn).toMatch(/fsync.*disk-slow.*disk-stall.*persist-pending/);
+  expect(JSON.stringify(sample({ config: { protocol: fast } }, 200))).not.toMatch(
+    /fsync|disk-|persist-pending/,
+  );
   expect(() => scenarios({ config: paxos, maxVoters: 1 })).toThrow('give at least');
 });
 

@@ -1,10 +1,12 @@
 /**
  * A fast-check arbitrary for small scenarios. They are plain data, and shrink to fewer faults,
- * fewer members, no clock skew and a reliable network.
+ * fewer members, no clock skew, a reliable network and fast disks.
  */
 import * as fc from 'fast-check';
 import {
   classesFor,
+  drawSlowDisk,
+  drawWriteFault,
   maxDriftOf,
   type Protocol,
   type ScenarioInput,
@@ -52,9 +54,12 @@ const PROTOCOL_CLIENTS = { min: 8, max: 13 };
  */
 const frequentSnapshots = fc.constant({ everyEntries: 5, keep: 0 });
 
+/** Seeds a draw of the swarm. A smaller seed would draw nothing simpler, so it does not shrink. */
+const swarmSeed = fc.noBias(fc.noShrink(fc.nat()));
+
 /**
- * Random scenarios with partitions, dropped messages, clock skew and crashes, which a correct
- * cluster passes. Each fault ends before the run does.
+ * Random scenarios with partitions, dropped messages, clock skew, slow disks and crashes, also
+ * during a write. A correct cluster passes them. Each fault ends before the run does.
  *
  * @example
  * ```ts
@@ -85,6 +90,9 @@ export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<S
     .record({
       voters: tested.voters,
       network: fc.option(lossyNetwork(tested), { nil: undefined }),
+      disk: tested.allows('disk-latency')
+        ? fc.option(swarmSeed.map(drawSlowDisk), { nil: undefined, freq: 2 })
+        : fc.constant(undefined),
       clients: fc.integer(isProtocol ? PROTOCOL_CLIENTS : { min: 1, max: 6 }),
       rate: fc.constantFrom(20, 60, 120),
       keys: fc.integer({ min: 1, max: 5 }),
@@ -96,7 +104,7 @@ export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<S
       // A new field would change what a seed draws, so it exists only for a machine.
       ...(hasMachine && { snapshot: fc.option(frequentSnapshots, { nil: undefined }) }),
     })
-    .map(({ voters, network, clients, rate, keys, faults, clocks, snapshot }) => {
+    .map(({ voters, network, disk, clients, rate, keys, faults, clocks, snapshot }) => {
       const skewed = clocks
         .slice(0, voters)
         .flatMap((clock, at) =>
@@ -107,6 +115,7 @@ export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<S
         ...(bare && { bare }),
         cluster: { voters, ...(snapshot && { snapshot }) },
         ...(network && { network }),
+        ...(disk && { disk }),
         ...(skewed.length > 0 && { clocks: Object.fromEntries(skewed) }),
         workload: { ...(tested.hasClients && { clients, rate, keys }), for: `${seconds}s` },
         faults,
@@ -175,6 +184,10 @@ function skewedClock({
     .map(([offset, drift]) => ({ ...(offset && { offset }), ...(drift && { drift }) }));
 }
 
+/** In µs. A crash waits at most this long for a write, and a disk stalls no longer. */
+const LONGEST_WRITE_FAULT = 300_000;
+/** After a long outage all clients wait for lost answers, and none would notice a lost write. */
+const quickRestart = fc.constantFrom('1ms', '20ms', '100ms');
 const CLOCK_STEPS = ['200ms', '1500ms', '30s'];
 /** A member that only receives, or only sends, fails differently from an isolated one. */
 const ISOLATIONS: Readonly<Record<string, string>> = {
@@ -218,10 +231,25 @@ function faultKinds(
       ? instant(name, who, { by: fc.constantFrom(...CLOCK_STEPS.map((by) => sign + by)) })
       : [];
 
+  /** The parameters that the swarm draws for a fault, with those of `own` in their place. */
+  const ofSwarm = (
+    name: Parameters<typeof drawWriteFault>[0],
+    own: Record<string, fc.Arbitrary<string>> = {},
+  ): fc.Arbitrary<object> =>
+    fc
+      .tuple(swarmSeed, fc.record({ target: who, ...own }))
+      .map(([seed, given]) => ({ ...drawWriteFault(name, seed, LONGEST_WRITE_FAULT), ...given }));
+  const fates = variants('crash', ['kept', 'dropped', 'torn']);
+  const crashInWrite = (allows('crash:persist-pending') ? fates : []).flatMap((disk) =>
+    instant('crash', ofSwarm('crash', { disk, restart: quickRestart })),
+  );
+
   return [
-    variants('crash', ['kept', 'dropped', 'torn']).flatMap((disk) =>
-      instant('crash', who, { disk, restart: milliseconds(20, 800) }),
-    ),
+    fates.flatMap((disk) => instant('crash', who, { disk, restart: milliseconds(20, 800) })),
+    // Only this fault shows an answer that precedes its write, and only if the write is lost.
+    crashInWrite,
+    crashInWrite,
+    crashInWrite,
     variants('partition', ['isolate-leader', 'half', 'majorities-ring']).flatMap((shape) =>
       windowed('partition', shape),
     ),
@@ -234,6 +262,8 @@ function faultKinds(
       ),
     ),
     windowed('pause', who),
+    windowed('disk-slow', ofSwarm('disk-slow')),
+    instant('disk-stall', ofSwarm('disk-stall')),
     windowed('swizzle', fc.constant({ fraction: '50%', spread: '200ms' })),
     windowed('clock-freeze', who),
     instant('transfer', fc.constant('follower')),
