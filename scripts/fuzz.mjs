@@ -1,14 +1,28 @@
 #!/usr/bin/env node
-// `npm run fuzz`: `seedraft fuzz` with the given arguments, or without any a campaign that ends
-// within a minute. All shipped scenarios need longer than that for their first seed alone.
-const SHORT = ['bare', 'swarm', 'steady', 'steps', '--for', '45s'];
+// `npm run fuzz`: `seedraft fuzz` with the given arguments, or without any two campaigns that take
+// about a minute together. All shipped scenarios need longer than that for their first seed alone.
+import { spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+
+const COMMAND = new URL('../packages/seedraft/bin/seedraft.js', import.meta.url);
+const LOCKS = ['--config', 'test/locks/seedraft.config.ts', '--seeds', '3'];
+const CLUSTERS = ['bare', 'swarm', 'steady', 'steps', 'doubts', '--for', '52s'];
 
 if (process.argv.length === 2) {
   console.error(
-    `npx seedraft fuzz ${SHORT.join(' ')}\n` +
-      'Each seed tests bare Raft cores, and whole members under random faults, under lasting ones, and step by step. For all scenarios: npx seedraft fuzz\n',
+    `npx seedraft fuzz ${LOCKS.join(' ')}\n` +
+      "Each seed tests the client's locks, with holders and waiters that crash.\n",
   );
-  process.argv.push(...SHORT);
+  const { status } = spawnSync(process.execPath, [fileURLToPath(COMMAND), 'fuzz', ...LOCKS], {
+    stdio: 'inherit',
+  });
+  if (status !== 0) process.exit(status ?? 1);
+
+  console.error(
+    `\nnpx seedraft fuzz ${CLUSTERS.join(' ')}\n` +
+      'Each seed tests bare Raft cores, and whole members under random faults, under lasting ones, step by step, and with writes in doubt. For all scenarios: npx seedraft fuzz\n',
+  );
+  process.argv.push(...CLUSTERS);
 }
 process.argv.splice(2, 0, 'fuzz');
-await import('../packages/seedraft/bin/seedraft.js');
+await import(COMMAND.href);

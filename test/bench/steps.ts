@@ -18,7 +18,7 @@ const ROOTS = ['a', 'b', 'c'];
 const LIMIT_SECONDS = 10;
 const SPEED_SEEDS = { warmUp: 6, measured: 16 };
 
-/** The scenarios of a campaign take turns. `fuzz` is the campaign of `npm run fuzz`. */
+/** The scenarios of a campaign take turns. `fuzz` is the part of `npm run fuzz` that aims at the core. */
 const CAMPAIGNS: Readonly<Record<string, readonly string[]>> = {
   bare: ['bare'],
   steps: ['steps'],

@@ -95,6 +95,7 @@ export function refusalsOf(scenario: Scenario, hasOwnMachine = false): string[] 
     ['expect', expect !== 'pass', 'a chaos run is always expected to pass'],
     ['drill', scenario.drill === true, 'its time limits hold only in simulated time'],
     ['steady', scenario.steady !== undefined, 'its time limits hold only in simulated time'],
+    ['situation', scenario.situation !== undefined, 'its faults need the simulator'],
     ['cluster.learners', (cluster.learners ?? 0) > 0, 'let them join with the fault add'],
     ['cluster.logs', cluster.logs !== undefined, 'real members start with an empty log'],
     ['cluster.terms', cluster.terms !== undefined, 'real members start with an empty log'],
@@ -134,6 +135,7 @@ const CLIENT_SETTINGS = [
   'visitors',
   'strangers',
   'newcomers',
+  'bursts',
   'watchers',
   'sessionTimeout',
 ] as const;

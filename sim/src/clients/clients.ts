@@ -73,6 +73,7 @@ export class Clients extends Invocations implements ClientHandlers {
   readonly #pace: Pace;
   /** Number of processes that share a client, as callers in one program do. */
   readonly #callers: number;
+  readonly #bursts: number;
   readonly #watches: Watches;
   /** While the clients are frozen: the inputs that wait, and the function that thaws them. */
   #frozen: { readonly inputs: (() => void)[]; readonly thaw: () => void } | null = null;
@@ -82,9 +83,10 @@ export class Clients extends Invocations implements ClientHandlers {
   #caller: Client | null = null;
 
   constructor(world: Engine<Process>, subject: Subject) {
-    const { kind, clients, callers, rate } = world.plan.workload;
+    const { kind, clients, callers, rate, bursts = 0 } = world.plan.workload;
     super(world, subject, clients);
     this.#world = world;
+    this.#bursts = bursts;
     this.#watches = new Watches();
     world.network.onClientLoss = (message, loss) =>
       this.#lost(message as Submission | Submitted, loss);
@@ -227,7 +229,21 @@ export class Clients extends Invocations implements ClientHandlers {
     else this.#invoke(client, intent);
     if (client.watching !== null) this.#watch(client, client.watching);
     if (client.live !== null && intent?.readOnly && intent.isChecked) this.#offer(client, intent);
+    if (this.#bursts > 0 && client.arrival.chance(this.#bursts)) this.#burst(client);
     client.driver.turn();
+  }
+
+  /** Begins an operation for each idle caller of this client, so that they share a request. */
+  #burst({ driver }: Client): void {
+    for (const other of this.#clients.filter((one) => one.driver === driver)) {
+      if (other.operation !== null || (other.workload.nextAt?.() ?? 0) > this.#world.now) continue;
+      const id = this.operations.length + 1;
+      this.#world.executed(EventKind.ClientInvoke, CLIENT_BASE + other.index, 0, id);
+      const intent = other.workload.next(id);
+      if (intent === null) continue;
+      this.#pace.silence(other);
+      this.#invoke(other, intent);
+    }
   }
 
   /** Each read of a live query is an operation of a process of its own. */

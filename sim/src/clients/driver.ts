@@ -326,7 +326,10 @@ export class ClientDriver implements Port {
       }
       const known = reply.type === 'Refused' && isDuplicated ? IN_DOUBT : reply;
       // A refusal does not count if the client has already left that member for being silent.
-      const isAwaited = known.type === 'Refused' && this.#carriedBy(id, requestId).length > 0;
+      const [refused] = known.type === 'Refused' ? this.#carriedBy(id, requestId) : [];
+      const isAwaited = refused !== undefined;
+      if (known.type === 'Refused' && 'sequence' in request && refused?.call.unit?.doubt)
+        this.#world.note(`in doubt:${known.code}`);
       const operation = isAwaited ? submission.operation : null;
       this.#limitRules.onReply(this.#world.now, request.type, operation, known);
       const isLost = known.type === 'Refused' && known.code === 'SESSION_EXPIRED';

@@ -67,11 +67,10 @@ export abstract class Invocations implements Observer {
   onApply(_member: MemberView, entry: Entry, result?: unknown): void {
     if (entry.index <= this.#appliedTo) return;
     this.#appliedTo = entry.index;
-    // No operation has taken effect in an entry that was evaluated on another state.
-    const isStale =
-      this.subject.inputAt !== undefined &&
-      (result as Outcome | undefined)?.refused === 'NOT_READY';
-    if (!isStale) this.#applied.push(entry);
+    // No operation has taken effect in an entry that was evaluated on another state, or paused.
+    const refused = (result as Outcome | undefined)?.refused;
+    const isStale = this.subject.inputAt !== undefined && refused === 'NOT_READY';
+    if (!isStale && refused !== 'COMMANDS_PAUSED') this.#applied.push(entry);
   }
 
   protected invoked(asked: Asked): Mutable<Invocation> {

@@ -19,10 +19,10 @@ export const switches = defineFault({
   window: [100_000, 1_000_000],
   draw: (draw) => ({ paused: draw.pick('paused', KINDS) }),
   inject(world: RaftFaultWorld, { paused }) {
-    if (
-      world.pauseSwitches === undefined ||
-      world.members.some(({ machine }) => machine && !machine.evaluation)
-    )
+    // The rules of the built-in store expect keys to expire on time, so its timers must run.
+    const isOfStore = paused === 'commands' && world.plan.workload.kind !== 'own';
+    const lacksTables = world.members.some(({ machine }) => machine && !machine.evaluation);
+    if (world.pauseSwitches === undefined || (lacksTables && !isOfStore))
       throw new UserMistake('the fault switches needs a definition with tables');
     const names = paused === 'both' ? (['commands', 'timers'] as const) : [paused];
     const shown = names.join(' and ');

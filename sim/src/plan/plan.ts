@@ -145,6 +145,8 @@ export interface WorkloadPlan {
   readonly strangers?: number;
   /** Share of the clients that are given one address, and must learn the others. */
   readonly newcomers?: number;
+  /** Share of the operations with which all idle callers of the same client begin one too. */
+  readonly bursts?: number;
   /** Share of the clients that stay with one member, whether it leads or not. */
   readonly sticky?: number;
   /** Share of the clients of the key-value store that also watch its keys. */

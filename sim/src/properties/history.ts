@@ -43,6 +43,9 @@ export const LINEARIZABILITY: RuleDefinition = {
     'DEADLINE-KEPT',
     'HASTY-FAILURE',
     'SECOND-SESSION',
+    'REFUSAL-ENDS-DOUBT',
+    'SPLIT-IN-DOUBT',
+    'REDIRECT-ENDS-DOUBT',
   ],
 };
 

@@ -95,6 +95,7 @@ export class StoreMatchesModel extends Rule implements Hooks {
 
     const outcome = this.ledger.sessions[index];
     if (sessionId !== 0 && outcome?.kind !== 'executed') return;
+    if ((result as { refused?: string } | undefined)?.refused === 'COMMANDS_PAUSED') return;
     const answers = (kind === BATCH ? result : [result]) as readonly KvResult[];
     for (const [position, command] of ((kind === BATCH ? body : [body]) as KvCommand[]).entries()) {
       const actual = withoutReasons(answers[position]!);

@@ -11,6 +11,7 @@ import { type Draw, Randomness } from '../time/random.ts';
 import { planArchive } from './archive.ts';
 import { CALM_RAFT, CALM_SNAPSHOT, CALM_WORKLOAD, DEFAULTS } from './defaults.ts';
 import { withFrozenClients } from './frozen-clients.ts';
+import { withWritesInDoubt } from './in-doubt.ts';
 import {
   drawClock,
   drawClusterDuration,
@@ -123,6 +124,8 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
   if (scenario.search === 'steps') return plan;
 
   if (scenario.steady !== undefined) return planSteady(scenario, plan);
+  if (scenario.situation === 'in-doubt')
+    return derived(withWritesInDoubt(plan, new Randomness(plan.root).draw('plan.in doubt', 0)));
 
   const { drill: isNeeded, ...whole } = leavesAllToSeed(scenario)
     ? derived(planSituations(scenario, plan, base, faultsFrom))

@@ -51,6 +51,7 @@ export function isFullyRandom(scenario: Scenario): boolean {
     scenario.search !== 'steps' &&
     !scenario.bare &&
     scenario.steady === undefined &&
+    scenario.situation === undefined &&
     SWARM_GROUPS.every((group) => scenario.swarm.includes(group)) &&
     [cluster, network, disk, clocks, workload].every((part) => Object.keys(part).length === 0)
   );

@@ -213,6 +213,8 @@ const workloadSchema = z.strictObject({
   visitors: ratio().optional(),
   strangers: ratio().optional(),
   newcomers: ratio().optional(),
+  /** Share of the operations with which all idle callers of the same client begin one too. */
+  bursts: ratio().optional(),
   /** Share of the clients that stay with one member, whether it leads or not. */
   sticky: ratio().optional(),
   watchers: ratio().optional(),
@@ -404,6 +406,8 @@ export const scenarioSchema = z.strictObject({
    * pending. With `drawn` and `swarm: all`, the seed draws a state, and faults that cause it.
    */
   steady: z.enum([...STEADY_LOADS, 'drawn']).optional(),
+  /** The seed draws the cluster, the workload and the faults that bring this situation about. */
+  situation: z.enum(['in-doubt']).optional(),
   expect: z
     .union(
       [

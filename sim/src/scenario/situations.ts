@@ -15,6 +15,7 @@ import type { LatencyKnobs } from '../time/latency.ts';
 import type { Draw, Randomness } from '../time/random.ts';
 import { CALM_DISK, CALM_RAFT } from './defaults.ts';
 import { withLongFault } from './long-fault.ts';
+import { crash, fault, withFaults } from './planned-faults.ts';
 import { atADistance, withSlowLinks } from './slow-links.ts';
 import { withWrongStates } from './wrong-states.ts';
 
@@ -503,24 +504,7 @@ function busy(plan: Plan, changes: Partial<WorkloadPlan>): WorkloadPlan {
   return { ...workload, ...changes, kind, clients, readers: 0 };
 }
 
-function fault(at: Micros, name: string, parameters: Fault['parameters'], duration = 0): Fault {
-  return { at, duration, fault: name, parameters };
-}
-
-function crash(at: Micros, target: string, restart: Micros): Fault {
-  return fault(at, 'crash', { target, disk: 'drawn', within: 0, restart });
-}
-
 /** Limits the length of a run whose situation needs many events. */
 function shortened(plan: Plan, most: Micros): Plan {
   return withFaults([], { ...plan, duration: Math.min(plan.duration, most) });
-}
-
-/** Adds faults, and ends all of them with the run at the latest. */
-function withFaults(added: readonly Fault[], plan: Plan): Plan {
-  const firstId = plan.faults.reduce((next, { id }) => Math.max(next, id + 1), 0);
-  const faults = [...plan.faults, ...added.map((one, n) => ({ id: firstId + n, ...one }))]
-    .filter(({ at }) => at < plan.duration)
-    .map((one) => ({ ...one, duration: Math.min(one.duration, plan.duration - one.at) }));
-  return { ...plan, faults };
 }

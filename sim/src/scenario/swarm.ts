@@ -284,7 +284,7 @@ export function hasMembershipFault(faults: readonly Pick<FaultPlan, 'fault'>[]):
 }
 
 /** Whether a fault damages stored data or stops a disk; such runs use real bytes. */
-export function touchesDisk(faults: readonly FaultPlan[]): boolean {
+export function touchesDisk(faults: readonly Pick<FaultPlan, 'fault'>[]): boolean {
   const groups = new Map<string, FaultGroup>(FAULTS.map((fault) => [fault.name, fault.group]));
   return faults.some((planned) => groups.get(planned.fault) === 'disk');
 }

@@ -35,6 +35,7 @@ export function validate(scenario: Scenario, own?: readonly string[]): Problem[]
     ...checkCalls(scenario),
     ...checkDrill(scenario),
     ...checkBare(scenario),
+    ...checkSituation(scenario),
     ...checkRuleAndMessageNames(scenario),
   ];
 }
@@ -268,6 +269,21 @@ function checkBare(scenario: Scenario): Problem[] {
       BARE_FAULTS.includes(fault) ? [] : problem(['faults', index], `${fault} ${NOT_BARE}`),
     ),
   ];
+}
+
+/** A situation would silently replace these settings. */
+function checkSituation(scenario: Scenario): Problem[] {
+  if (scenario.situation === undefined) return [];
+  const { cluster, network, disk, workload, faults, steady, schedule, bare, search } = scenario;
+  const parts = Object.entries({ cluster, network, disk, workload, faults }).map(
+    ([key, part]) => [key, Object.values(part).some((one) => one !== undefined)] as const,
+  );
+  return [
+    ...parts,
+    ...Object.entries({ steady, schedule, bare, search: search === 'steps' }),
+  ].flatMap(([key, isSet]) =>
+    isSet ? problem([key], `a situation draws the whole run: remove ${key}, or situation`) : [],
+  );
 }
 
 function checkCalls({ calls, faults, swarm, schedule, races }: Scenario): Problem[] {

@@ -138,6 +138,7 @@ const OF_CLIENTS = [
   'visitors',
   'strangers',
   'newcomers',
+  'bursts',
   'sticky',
   'watchers',
   'roaming',
