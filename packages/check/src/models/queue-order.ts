@@ -121,7 +121,7 @@ class Schedule {
     for (const one of this.#candidates) {
       if (isEmptyDequeue(one)) {
         if (this.#lastExit <= entersBy) return one;
-      } else if (one.dequeue!.invoked <= (first?.dequeue!.invoked ?? leavesBy)) first = one;
+      } else if (one.dequeue!.invoked <= (first?.dequeue?.invoked ?? leavesBy)) first = one;
     }
     return first;
   }
