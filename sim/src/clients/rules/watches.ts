@@ -52,6 +52,9 @@ interface Begun {
   onSettled(outcome: Outcome): void;
 }
 
+/** A watch beyond the limit of its connection is refused with the code of a malformed one. */
+const AT_LIMIT = /watches and live queries open, which is the limit/;
+
 export class Watches {
   readonly #all: Watch[] = [];
 
@@ -65,7 +68,7 @@ export class Watches {
     const onEvent = (index: Index, value: unknown): void =>
       receive(watch, index, value as KvChange | null);
     const onSettled = (outcome: Outcome): void => {
-      if (outcome.ok || outcome.code !== 'BAD_REQUEST') return;
+      if (outcome.ok || outcome.code !== 'BAD_REQUEST' || AT_LIMIT.test(outcome.reason)) return;
       throw violation(client, msg`is refused as malformed: ${JSON.stringify(query)}`);
     };
     return { ask: { type: 'watch', query, onEvent }, onSettled };
