@@ -20,7 +20,7 @@ export type {
   Injected,
   RaftFaultWorld,
 } from './engine/fault.ts';
-export { HeldFinding, RunFindings, seeking, soughtBy } from './engine/findings.ts';
+export { HeldFinding, passingKnown, RunFindings, seeking, soughtBy } from './engine/findings.ts';
 export { Injector } from './engine/injector.ts';
 export type { Flight, Link } from './engine/link.ts';
 export { linkWaitText } from './engine/link-wait.ts';
@@ -146,7 +146,9 @@ export type { DrivenMember } from './properties/driver/driven-member.ts';
 export {
   assertHistory,
   type HistoryVerdict,
+  isUndecidedHistory,
   LINEARIZABILITY,
+  UNDECIDED_HISTORY,
 } from './properties/history.ts';
 export { RULES } from './properties/index.ts';
 export type { Rule } from './properties/rule.ts';
@@ -243,7 +245,9 @@ export {
   type Expected,
   expectedOf,
   expectedOfPrograms,
+  type Gap,
   missingFaults,
+  namedGaps,
   VACUITY_RUNS,
   vacuityGaps,
 } from './run/vacuity.ts';
@@ -327,7 +331,7 @@ export { encodedOr, frozen, isRecord, sorted } from './values/copy.ts';
 export { hasSameBytes } from './values/equality.ts';
 export { acceptedByJson, asTable, shown } from './values/show.ts';
 export type { CheckDefinition } from './violations/checks.ts';
-export type { FindingIdentity, KnownFinding } from './violations/identity.ts';
+export type { FindingIdentity, KnownFinding, Waivers } from './violations/identity.ts';
 export {
   entryFor,
   exceptionOf,

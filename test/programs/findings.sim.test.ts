@@ -69,7 +69,7 @@ describe('a bank whose client retries a charge', async () => {
     writeFileSync(
       path.join(folder.path, 'known.config.ts'),
       `import bank from './settles.config.ts';
-      const known = [{ rule: 'broken', reason: 'ends each run early' }];
+      const known = [{ rule: 'broken', reason: 'is broken at once, and then muted' }];
       export default { ...bank, always: { broken: () => false }, known };`,
     );
     const untestedWith = async (liveness, config = 'settles.config.ts') => {
@@ -83,7 +83,7 @@ describe('a bank whose client retries a charge', async () => {
     const skipped = 'the rule settles never had anything to check';
     expect(await untestedWith(true)).toEqual([14, neverHeld]);
     expect(await untestedWith(false)).toEqual([14, neverHeld, skipped]);
-    expect(await untestedWith(true, 'known.config.ts')).toEqual([14, neverHeld, skipped]);
+    expect(await untestedWith(true, 'known.config.ts')).toEqual([14, neverHeld]);
   });
 
   test('gets no signal that does not exist', () => {

@@ -165,7 +165,7 @@ test('a pass notes a swarm without a target, and code in the client', async () =
     'fuzz pauses.yaml --config client.config.js --seeds 2 --workers 1',
   );
   expect(code).toBe(0);
-  expect(text).toContain('note: the swarm of pauses.yaml struck no fault');
+  expect(text).toContain('not tested: the swarm of pauses struck no fault');
   expect(text).toContain('note: clients are never paused');
 
   write(

@@ -97,10 +97,10 @@ test('after the time limit only the first failure of a kind is saved, and after 
   expect(await saved(true, AbortSignal.abort())).toEqual([false, false, false]);
 });
 
-test('a swarm is noted only if none of its runs has struck a fault', () => {
+test('a swarm is noted only if its runs have disturbed nothing but single messages', () => {
   const unreached = new Unreached(['struck.yaml', 'idle.yaml', null]);
   for (const [unit, faults] of [{ pause: 1 }, {}, {}, {}].entries())
-    unreached.take({ unit, faults, tried: { faults } });
+    unreached.take({ unit, faults: { drop: 1 }, tried: { faults } });
   expect(unreached.notes).toEqual([expect.stringContaining('idle.yaml')]);
 });
 

@@ -13,7 +13,7 @@ const definition = defineMachine({
   state: () => ({ n: 0 }),
   commands: { add: (state) => (state.n += 1) },
 });
-const shared = { model: counter(), settles: 1000, scenarios: [], known: [] };
+const shared = { model: counter(), settles: 1000, scenarios: [], known: [], waive: {} };
 
 /** For each kind, configs that together have all its keys. */
 const CONFIGS = {

@@ -33,7 +33,11 @@ function reportOf(units: readonly UnitResult[], gaps: readonly string[] = []): C
   const tally = new CampaignTally();
   for (const unit of units) tally.take(unit);
   const result = { tally, interrupted: false, wallSeconds: 2, workers: 1 };
-  const vacuity = { runs: 99, isEnforced: true, gaps };
+  const vacuity = {
+    runs: 99,
+    isEnforced: true,
+    gaps: gaps.map((sentence) => ({ kind: 'fault', name: 'wipe', sentence })),
+  };
   return {
     result,
     failures: tally.failures.map(
@@ -47,7 +51,10 @@ function reportOf(units: readonly UnitResult[], gaps: readonly string[] = []): C
       }),
     ),
     vacuity,
-    verdict: campaignVerdict(result, tally.failures, vacuity),
+    verdict: campaignVerdict(result, tally.failures, vacuity, {
+      strictness: 'full',
+      scenarios: [],
+    }),
     scenarios: 2,
     root: '',
     seeds: '1..4',
@@ -119,7 +126,9 @@ describe('JUnit XML', () => {
     const report = reportOf([unitResult(0)], ['the fault wipe never occurred']);
     const [, campaign] = suitesOf(report);
     expect(campaign).toMatchObject({ failures: '1' });
-    expect(campaign!.testcase[0]!.failure!.text).toBe('the fault wipe never occurred');
+    expect(campaign!.testcase[0]!.failure!.text).toMatch(
+      /^not tested: the fault wipe never occurred\n.*waive: \{ 'fault wipe': /s,
+    );
   });
 });
 
@@ -178,7 +187,7 @@ describe('text of a pass', () => {
     const writtenFaults = [...'aaaaaaabbbcdefg'].map((fault, id) => ({ ...missed, id, fault }));
     const handlers = [{ kind: 'command' as const, name: 'book', accepted: 0, rejected: 0 }];
     const report = reportOf([unitResult(0, { writtenFaults, handlers })]);
-    expect(linesOf(report).slice(0, -1)).toEqual([
+    expect(linesOf(report).slice(0, 2)).toEqual([
       'not tested: 15 written faults never struck: 7 a, 3 b, 1 c, 1 d, 1 e, 2 others (--verbose)',
       'not tested: the command book was never called',
     ]);
@@ -237,7 +246,10 @@ describe('GitHub', () => {
   test('annotations are empty on success, and name the campaign if it failed as a whole', () => {
     expect(annotations(reportOf([unitResult(0)]))).toEqual([]);
     const whole = annotations(reportOf([unitResult(0)], ['x']));
-    expect(whole).toEqual([expect.stringContaining('::error title=seedraft::1 thing')]);
+    expect(whole).toEqual([
+      expect.stringMatching(/^::error title=seedraft::.*1 part was not tested/),
+      '::warning title=not tested::x',
+    ]);
   });
 
   test('the summary is a table that text cannot break', () => {

@@ -101,6 +101,13 @@ describe('the order', () => {
   });
 });
 
+test('the required seeds are completed after the time limit, unless a run fails', () => {
+  const world = { forMilliseconds: 5, minSeeds: 4, keepsOrder: true };
+  expect(play(world).seeds).toEqual([2, 3, 4, 5]);
+  expect(play({ ...world, forMilliseconds: 1000 }).seeds).toEqual([2, 3, 4, 5, 6]);
+  expect(play({ ...world, verdictOf: failing({ 3: 'violation' }) }).seeds).toEqual([2, 3]);
+});
+
 describe('without a given number of workers', () => {
   const world = { workers: 4, startMilliseconds: 500, durationOf: () => 200 };
   const seeds = (count: number) => ({ first: 2, last: count + 1 });

@@ -25,6 +25,9 @@ import {
 import { campaignVerdict } from '../../packages/testbed/src/campaign/verdict.ts';
 import { unitResult } from './unit-results.ts';
 
+const FULL = { strictness: 'full', scenarios: [{ name: 'one' }] };
+const sentences = (gaps) => gaps.map(({ sentence }) => sentence);
+
 interface Case {
   readonly verdicts: readonly UnitVerdict[];
   readonly interrupted?: boolean;
@@ -44,8 +47,12 @@ function resultOf({ verdicts, interrupted = false }: Case): CampaignResult {
 
 function exitOf(of: Case): number {
   const result = resultOf(of);
-  const vacuity = { runs: 64, isEnforced: of.isEnforced ?? true, gaps: of.gaps ?? [] };
-  return campaignVerdict(result, result.tally.failures, vacuity).exit;
+  const vacuity = {
+    runs: 64,
+    isEnforced: of.isEnforced ?? true,
+    gaps: (of.gaps ?? []).map((name) => ({ kind: 'rule', name, sentence: name })),
+  };
+  return campaignVerdict(result, result.tally.failures, vacuity, FULL).exit;
 }
 
 const many = (count: number, verdict: UnitVerdict): UnitVerdict[] =>
@@ -84,14 +91,16 @@ describe('exit codes', () => {
     for (let unit = 10 - runs; unit < 10; unit += 1) {
       result.tally.take(unitResult(unit, { verdict: 'inconclusive', sentence: NO_SUCCESS }));
     }
-    expect(campaignVerdict(result, [], { runs: 0, isEnforced: false, gaps: [] }).exit).toBe(exit);
+    expect(campaignVerdict(result, [], { runs: 0, isEnforced: false, gaps: [] }, FULL).exit).toBe(
+      exit,
+    );
   });
 
   test('a failure beyond the counted range counts', () => {
     const result = resultOf({ verdicts: ['pass'] });
     const beyond = [unitResult(9, { verdict: 'violation', rule: 'S5' })];
-    const verdict = campaignVerdict(result, beyond, { runs: 0, isEnforced: false, gaps: [] });
-    expect(verdict).toEqual({ exit: 10, message: 'safety was violated in 1 run (S5)' });
+    const verdict = campaignVerdict(result, beyond, { runs: 0, isEnforced: false, gaps: [] }, FULL);
+    expect(verdict).toMatchObject({ exit: 10, message: 'safety was violated in 1 run (S5)' });
   });
 
   test.each([
@@ -100,8 +109,8 @@ describe('exit codes', () => {
   ])('an unmet expectation is no violation of safety, and hides none: %j', (rules, message) => {
     const failures = rules.map((rule, unit) => unitResult(unit, { verdict: 'violation', rule }));
     const vacuity = { runs: 0, isEnforced: false, gaps: [] };
-    const verdict = campaignVerdict(resultOf({ verdicts: [] }), failures, vacuity);
-    expect(verdict).toEqual({ exit: 10, message });
+    const verdict = campaignVerdict(resultOf({ verdicts: [] }), failures, vacuity, FULL);
+    expect(verdict).toMatchObject({ exit: 10, message });
   });
 
   test.each([
@@ -112,8 +121,8 @@ describe('exit codes', () => {
       unitResult(unit, { verdict: 'violation', rule: check.slice(0, 3), check }),
     );
     const vacuity = { runs: 0, isEnforced: false, gaps: [] };
-    const verdict = campaignVerdict(resultOf({ verdicts: [] }), failures, vacuity);
-    expect(verdict).toEqual({ exit: 10, message });
+    const verdict = campaignVerdict(resultOf({ verdicts: [] }), failures, vacuity, FULL);
+    expect(verdict).toMatchObject({ exit: 10, message });
   });
 });
 
@@ -142,7 +151,7 @@ describe('vacuity', () => {
     expect(half).toMatchObject({ runs: VACUITY_RUNS - 1, isEnforced: false });
     const { isEnforced, gaps } = checkVacuity(1, 1, enough.tally, EVERYTHING);
     expect(isEnforced).toBe(true);
-    expect(gaps).toContain('no member ever handled a message of type TimeoutNow');
+    expect(sentences(gaps)).toContain('no member ever handled a message of type TimeoutNow');
   });
 
   test('lets bare cores fill no gap of whole members', () => {
@@ -156,7 +165,7 @@ describe('vacuity', () => {
 
   test('requires cluster faults only after enough runs that none is missed by chance', () => {
     const gapsOf = (units: number) =>
-      checkVacuity(1, 1, { ...enough.tally, units }, EVERYTHING).gaps;
+      sentences(checkVacuity(1, 1, { ...enough.tally, units }, EVERYTHING).gaps);
     expect(gapsOf(RARE_RUNS - 1).join()).not.toContain('the fault');
     expect(gapsOf(RARE_RUNS)).toContain('the fault wipe never occurred');
     expect(gapsOf(RARE_RUNS)).not.toContain('the fault crash never occurred');

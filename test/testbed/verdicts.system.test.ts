@@ -1,8 +1,9 @@
 /**
  * Proves what the commands say about untested parts, the loading of a file, and an endless loop.
  */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { assertPass, loadConfig, scenarioTests, simulate } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
 import { runInProcess } from '../tools/in-process.ts';
 import { TempProject } from '../tools/temp-project.ts';
@@ -15,9 +16,9 @@ async function seedraft(line: string) {
   return { code, text: line.includes('--json') ? stdout : stdout + stderr };
 }
 
-test('run passes, and names what it did not test and what may differ between members', async () => {
+test('run fails if no fault struck, and names what it did not test and what may differ between members', async () => {
   const { code, text } = await seedraft('run early --seed 1 --config untested.mjs');
-  expect(code).toBe(0);
+  expect(code).toBe(14);
   expect(text).toContain('not tested: the fault crash at 1ms never struck: it had no target');
   expect(text).toContain('not tested: the command redeem was never accepted');
   expect(text).toMatch(/note: untested.mjs:3:\d+ uses process.env.RATE while the file loads/);
@@ -49,12 +50,40 @@ test('--fail-on-untested fails run, fuzz and a merge, in every format', async ()
   expect(junit).toContain('<failure type="exit 14"');
 });
 
+test('a shard judges nothing, and the merge reads the waivers from its results', async () => {
+  for (const [config, merged] of Object.entries({ untested: 14, waived: 0 })) {
+    const flags = `--config ${config}.mjs --results ${config}.ndjson --workers 1`;
+    expect((await seedraft(`fuzz --seeds 2 --shard 1/2 ${flags}`)).code).toBe(0);
+    expect((await seedraft(`corpus merge ${config}.ndjson`)).code).toBe(merged);
+  }
+});
+
+test('the printed waiver works in a scenario', async () => {
+  const line = 'run early.yaml --seed 1 --config untested.mjs --fail-on-untested';
+  const scenario = 'name: early\nworkload: { for: 600ms }\nfaults: [{ at: 1ms, crash: leader }]\n';
+  writeFileSync(path.join(project.path, 'early.yaml'), scenario);
+  const [waiver] = /waive: \{.*\}/.exec((await seedraft(line)).text);
+  writeFileSync(path.join(project.path, 'early.yaml'), scenario + waiver);
+  const { code, text } = await seedraft(line);
+  expect([code, text.match(/^waived: /gm).length]).toEqual([0, 2]);
+});
+
+test('a test fails if its only fault never struck, unless that is waived', async () => {
+  const [untested, waived] = [
+    await loadConfig(path.join(project.path, 'untested.mjs')),
+    await loadConfig(path.join(project.path, 'waived.mjs')),
+  ];
+  const lastTest = (config) => scenarioTests('early', { config, seeds: 1 }).at(-1).run;
+  expect(() => assertPass(simulate(untested, 'early', 1))).toThrow("'fault crash at 1ms'");
+  expect(lastTest(untested)).toThrow("'fault crash at 1ms'");
+  assertPass(simulate(waived, 'early', 1));
+  lastTest(waived)();
+});
+
 test('a pass without --seeds names a run to replay, by a line that works', async () => {
-  const { code, text } = await seedraft(
-    'fuzz --for 1ms --workers 1 --root a --config untested.mjs',
-  );
+  const { code, text } = await seedraft('fuzz --for 1ms --workers 1 --root a --config waived.mjs');
   const [, line] = /^Replay one: .*seedraft(?:\.js)? (run .*)$/m.exec(text);
-  expect([code, line]).toEqual([0, 'run early --seed a/1 --config untested.mjs']);
+  expect([code, line]).toEqual([0, 'run early --seed a/1 --config waived.mjs']);
   expect((await seedraft(line)).text).toMatch(/^PASS early, seed a\/1/m);
 });
 

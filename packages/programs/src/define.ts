@@ -7,7 +7,7 @@
 
 import type { ProtocolName } from '#api';
 import type { Model } from '#check';
-import type { KnownFinding } from '#simulator';
+import type { KnownFinding, Waivers } from '#simulator';
 
 /** A service: a file with everything that it imports, as `node FILE` would run it. */
 export interface ProgramDefinition {
@@ -385,6 +385,8 @@ export interface ProgramsConfig {
   readonly hasFailed?: (rule: string, seen: Seen) => boolean;
   /** Known bugs, each with a reason. `fuzz` counts them but does not stop at them. */
   readonly known?: readonly KnownFinding[];
+  /** What may stay untested: the name that the verdict prints, and the reason. */
+  readonly waive?: Waivers;
 }
 
 /** Returns its argument, and gives it the right type. */

@@ -25,8 +25,8 @@ export const EXIT_MEANINGS: readonly (readonly [code: number, meaning: string])[
   [EXIT.safety, 'a safety rule or linearizability was violated'],
   [EXIT.liveness, 'a liveness rule was violated'],
   [EXIT.nondeterminism, 'a repeated run gave different events'],
-  [EXIT.inconclusive, 'the run, or more than 5 % of the runs, was inconclusive'],
-  [EXIT.vacuity, 'something that the runs should have exercised never occurred'],
+  [EXIT.inconclusive, 'a history could not be decided, or too many runs were inconclusive'],
+  [EXIT.vacuity, 'something was not tested, and has no waiver'],
   [EXIT.unfinished, 'a handler did not return, or a run exceeded fuzz --unit-timeout'],
   [EXIT.usage, 'an error in the arguments or in a file'],
   [

@@ -6,14 +6,15 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { nearest } from '#nearest';
 import type { OwnOperations } from '#simulator';
-import { isUsersSystem, type Scenario, type ScenarioInput } from '#simulator';
+import { hasSearch, isUsersSystem, type Scenario, type ScenarioInput } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { TOP } from '#support/installation';
 import { fileProblem } from '#support/read-input';
 import { readText } from '#support/read-text';
 import { commandLine, shownPath, withSlashes } from '#support/shell';
 import type { ScenarioSource } from './campaign/task.ts';
-import { type Config, fixedMembers, hasDefinition } from './config/define.ts';
+import type { JudgedScenario } from './campaign/waivers.ts';
+import { type Config, fixedMembers, hasDefinition, planOptions } from './config/define.ts';
 import { type ActiveConfig, NO_CONFIG } from './config/load.ts';
 import { operationNames } from './machine/workload.ts';
 import { parseScenario, type ScenarioFile } from './scenario-file.ts';
@@ -229,6 +230,25 @@ export function loadScenario(source: ScenarioSource): Scenario {
   const loaded = parse(source);
   if (loaded.ok) return loaded.scenario;
   throw new UsageError(problemsOf(source, true).join('\n'));
+}
+
+/** Returns what the verdict of a campaign needs to know of its scenarios. */
+export function judgedScenarios(
+  sources: readonly ScenarioSource[],
+  config: Config | null | undefined,
+): JudgedScenario[] {
+  return sources.map((source) => {
+    const scenario = loadScenario(source);
+    const { name, waive } = scenario;
+    const isOneOfShipped =
+      sources.length > 1 && source.origin === undefined && isShipped(source.file);
+    return {
+      name,
+      ...(waive && { waive }),
+      isOneOfShipped,
+      hasSearch: hasSearch(scenario, planOptions(config)),
+    };
+  });
 }
 
 /** Resolves the scenario that a test has given by name or as an object. Throws UsageError. */

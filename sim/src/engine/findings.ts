@@ -2,7 +2,8 @@
  * Chooses which finding (a bug that a check has detected) a run reports. A run ends in the first
  * step in which a check fails. The user may have listed that bug as `known`, or the caller may be
  * trying to reproduce a different one. In these cases the step's remaining checks still run, so
- * that the first bug does not hide another.
+ * that the first bug does not hide another. If the known bug has broken one of the user's rules or
+ * invariants, the whole run goes on, with that one muted.
  */
 import { isRecord } from '#codec';
 import {
@@ -40,12 +41,22 @@ export function seeking<Own extends object>(own: Own, sought: Sought): Own {
 export const soughtBy = (own: object | undefined): Sought | undefined =>
   (own as { [SOUGHT]?: Sought } | undefined)?.[SOUGHT];
 
+/** Returns the system for a campaign or a scenario's test, whose runs go on after known findings. */
+export const passingKnown = <Own extends object | undefined>(
+  own: Own,
+  known: Sought['known'],
+): Own => (own && known?.length ? seeking(own, { known, passesKnown: true }) : own);
+
 export class RunFindings {
   readonly #sought: Sought;
+  /** Null if nothing is muted, as in a search, which goes on from other states instead. */
+  readonly #muted: Set<string> | null;
   readonly #known = new Map<string, FindingIdentity>();
 
-  constructor(sought: Sought = {}) {
+  constructor(sought: Sought = {}, { mayMute = false } = {}) {
     this.#sought = sought;
+    const goesOn = !sought.endsAtKnown && (sought.passesKnown || sought.wanted !== undefined);
+    this.#muted = mayMute && goesOn ? new Set() : null;
   }
 
   /**
@@ -82,6 +93,22 @@ export class RunFindings {
   }
 
   /**
+   * Call this when the user's rule or invariant `name` is broken. Returns true if the finding is
+   * known, so that the run goes on without that rule. A rule that the caller needs is never muted.
+   */
+  mute(name: string, identity: FindingIdentity): boolean {
+    const { wanted } = this.#sought;
+    const isNeeded = wanted && (wanted.invariant ?? wanted.rule) === name;
+    if (this.#muted === null || isNeeded || !this.isSetAside(identity)) return false;
+    this.#muted.add(name);
+    return true;
+  }
+
+  isMuted(name: string): boolean {
+    return this.#muted?.has(name) === true;
+  }
+
+  /**
    * Whether to report `later` instead of `earlier`. The bug that the caller wants to reproduce
    * ranks first, and bugs that the user has listed as `known` rank last. In a tie, `earlier` wins.
    */
@@ -111,13 +138,17 @@ type Finding = Violation | MachineFailure;
 export class HeldFinding {
   finding: Finding | null = null;
 
-  /** Stores a finding that a check has thrown. Rethrows it if no further checks need to run. */
-  hold(thrown: unknown): void {
+  /**
+   * Stores a finding that a check has thrown. Rethrows it if no further checks need to run. If the
+   * check is the user's `rule` or invariant, a known finding mutes that rule instead.
+   */
+  hold(thrown: unknown, rule?: string): void {
     const held = this.finding;
     // If an earlier check has already found a bug, ignore an error in the user's rule or model. The
     // bug may have caused that error.
     if (held !== null && thrown instanceof UserMistake) return;
     const isFinding = thrown instanceof Violation || thrown instanceof MachineFailure;
+    if (isFinding && rule !== undefined && active.mute(rule, thrown.identity())) return;
     if (!isFinding || !active.goesOnAfter(thrown.identity())) {
       this.finding = null;
       throw thrown;
@@ -125,12 +156,18 @@ export class HeldFinding {
     if (held === null || active.prefers(thrown.identity(), held.identity())) this.finding = thrown;
   }
 
-  attempt(check: () => void): void {
+  /** Runs a check, unless it is a `rule` that has been muted. */
+  attempt(check: () => void, rule?: string): void {
+    if (rule !== undefined && this.isMuted(rule)) return;
     try {
       check();
     } catch (thrown) {
-      this.hold(thrown);
+      this.hold(thrown, rule);
     }
+  }
+
+  isMuted(rule: string): boolean {
+    return active.isMuted(rule);
   }
 
   /** Throws the finding, if one is held. */

@@ -53,6 +53,11 @@ export type HistoryVerdict =
   | { readonly outcome: 'linearizable'; readonly operations: number; readonly steps: number }
   | { readonly outcome: 'inconclusive'; readonly reason: string };
 
+/** Begins every reason and note about a history that the checker could not decide. */
+export const UNDECIDED_HISTORY = 'linearizability undecided';
+
+export const isUndecidedHistory = (reason: string): boolean => reason.includes(UNDECIDED_HISTORY);
+
 export interface HistoryOptions {
   /** Also runs the search (`plan.blackBox`). */
   readonly blackBox: boolean;
@@ -90,7 +95,7 @@ export function assertHistory(
     // The claimed order is valid, even if the search ended before it found one.
     return { outcome: 'linearizable', operations: operations.length, steps };
   }
-  const reason = `linearizability undecided: ${claimed.verdict === 'unknown' ? claimed.reason : ''}; ${searched.reason}`;
+  const reason = `${UNDECIDED_HISTORY}: ${claimed.verdict === 'unknown' ? claimed.reason : ''}; ${searched.reason}`;
   return { outcome: 'inconclusive', reason };
 }
 

@@ -76,10 +76,11 @@ export class ProtocolRules {
   }
 
   #check(active: ActiveRule, ask: () => unknown): void {
+    if (this.#held.isMuted(active.name)) return;
     try {
       if (assertHolds(active.name, active.title, ask)) active.checks += 1;
     } catch (thrown) {
-      this.#held.hold(thrown);
+      this.#held.hold(thrown, active.name);
       active.checks += 1;
     }
   }

@@ -8,7 +8,7 @@
  */
 
 import { BareSystem } from '../bare/system.ts';
-import { HeldFinding, RunFindings, soughtBy } from '../engine/findings.ts';
+import { HeldFinding, passingKnown, RunFindings, soughtBy } from '../engine/findings.ts';
 import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
 import type { PlayOptions, RunResult } from '../engine/result.ts';
 import { expected, mistake, outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';
@@ -16,6 +16,7 @@ import type { Phase, System, Wait } from '../engine/system.ts';
 import { withHandlerLogs } from '../machine/handler-logs.ts';
 import { type UserSystem, type WithoutCluster, withoutClusterFor } from '../machine/system.ts';
 import type { Plan, WrittenCall } from '../plan/plan.ts';
+import { UNDECIDED_HISTORY } from '../properties/history.ts';
 import { isProtocol } from '../protocol/contract.ts';
 import { validateProtocol } from '../protocol/options.ts';
 import type { Protocol } from '../protocol/protocol.ts';
@@ -25,6 +26,7 @@ import { knobClassesOf } from '../scenario/knob-classes.ts';
 import { StepsSystem } from '../steps/system.ts';
 import { setRunTraps, withoutAmbient } from '../time/ambient.ts';
 import { seconds } from '../time/clock.ts';
+import { knownEntryOf } from '../violations/identity.ts';
 import { isUsersSystem } from '../workloads/built-in.ts';
 import { runBareSeries } from './bare-series.ts';
 import { stopInDebugger } from './breakpoint.ts';
@@ -48,8 +50,22 @@ type RunKind =
 
 /** Executes the plan. Never throws because of the plan or the system under test. */
 export function run(plan: Plan, options: RunOptions = {}): RunResult {
-  const { own, ...playOptions } = options;
+  const { own, sought = soughtBy(own) } = options;
   const chosen = kindOfRun(plan, own);
+  const isOpen = sought?.known?.length && !sought.passesKnown && sought.wanted === undefined;
+  if (!isOpen || chosen.kind === 'without cluster' || chosen.kind === 'programs')
+    return runAs(chosen, plan, options);
+
+  // A new finding is reported even if a known one comes first. Otherwise the run ends at the known
+  // one, so that the user can work on it. Observers must see one run, so a trial decides which.
+  const passing = passingKnown(own, sought.known);
+  const { identity } = runAs(chosen, plan, { own: passing });
+  const isNew = identity !== undefined && knownEntryOf(sought.known, identity) === undefined;
+  return runAs(chosen, plan, isNew ? { ...options, own: passing, sought: undefined } : options);
+}
+
+function runAs(chosen: RunKind, plan: Plan, options: RunOptions): RunResult {
+  const { own, ...playOptions } = options;
   switch (chosen.kind) {
     case 'cluster':
       return execute(plan, options);
@@ -105,8 +121,12 @@ export function run(plan: Plan, options: RunOptions = {}): RunResult {
  * If the scenario expects a violation, the run ends at the first one, even if the config lists that
  * bug as `known`.
  */
-export function findingsOf(plan: Plan, { own, sought = soughtBy(own) }: RunOptions): RunFindings {
-  return new RunFindings(plan.expect === 'pass' ? sought : {});
+export function findingsOf(
+  plan: Plan,
+  { own, sought = soughtBy(own) }: RunOptions,
+  mayMute = false,
+): RunFindings {
+  return new RunFindings(plan.expect === 'pass' ? sought : {}, { mayMute });
 }
 
 function kindOfRun(plan: Plan, own: RunOptions['own']): RunKind {
@@ -196,8 +216,7 @@ function systemOf(plan: Plan, { own, ...options }: RunOptions): System {
   return new RaftSystem(plan, protocol === null ? (own as UserSystem) : undefined, options);
 }
 
-const UNDECIDED =
-  'a bug ended the run, and the earlier answers could not be checked against the model, so one of them may be wrong';
+const UNDECIDED = `${UNDECIDED_HISTORY}: a bug ended the run, and the earlier answers could not be checked against the model, so one of them may be wrong`;
 
 /**
  * One run, in steps that its driver requests. Between them the host's globals are restored, so the
@@ -226,7 +245,7 @@ export class Run {
     this.#plan = plan;
     this.#options = options;
     this.#create = create;
-    this.#findings = findingsOf(plan, options);
+    this.#findings = findingsOf(plan, options, true);
   }
 
   /** @internal The current event and time, for a log line. */

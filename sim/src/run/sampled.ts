@@ -33,6 +33,8 @@ export function runSampled<Given extends Options>(
   }
 
   const first = execute(plan, unobserved as Given);
+  // A sampled check may blame the wrong operation, and so take a new finding for a known one.
+  if (first.known !== undefined && !hasFailed(first)) return execute(thorough, options);
   if (!hasFailed(first)) return isObserved ? execute(plan, options) : first;
 
   // Sampled invariants see a state that they may have changed themselves, so they prove nothing.

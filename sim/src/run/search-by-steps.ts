@@ -22,6 +22,7 @@ import { ClusterTarget } from '../steps/search-target.ts';
 import { formatStep, type ScheduleStep } from '../steps/step.ts';
 import { StepsSystem } from '../steps/system.ts';
 import { expandSeed, Randomness, type Stream } from '../time/random.ts';
+import { identityText } from '../violations/identity.ts';
 import { StreamDraw } from '../workloads/user-workload.ts';
 
 /** The budget of events for one seed, chosen to take about as long as one timed run. */
@@ -197,8 +198,12 @@ function withCountsOf(runs: readonly RunResult[], last: RunResult): RunResult {
   };
   const operations = sum((run) => run.operations);
   const warnings = [...new Set(runs.flatMap((run) => run.warnings ?? []))];
+  const known = new Map(
+    runs.flatMap((run) => run.known ?? []).map((one) => [identityText(one), one]),
+  );
   return {
     ...last,
+    ...(known.size > 0 && { known: [...known.values()] }),
     ...(operations.invoked > 0 && operations.acknowledged === 0 && inconclusive(NO_SUCCESS)),
     searched: sum(({ events, simulatedMicros }) => ({ runs: 1, events, simulatedMicros })),
     operations,

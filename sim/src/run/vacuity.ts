@@ -57,23 +57,38 @@ export function missingFaults(counts: CampaignCounts, { faults, without }: Expec
   return faults.filter((name) => !counts.faults[name] && !(isDiskless && OF_WRITES.test(name)));
 }
 
-/** Returns one message for each gap, in the order of `expected`. */
-export function vacuityGaps(counts: CampaignCounts, expected: Expected = EVERYTHING): string[] {
+/** Something that should have occurred in a campaign, and never did. */
+export interface Gap {
+  readonly kind: 'fault' | 'rule' | 'message' | 'moment';
+  readonly name: string;
+  readonly sentence: string;
+}
+
+/** Returns the gaps in the order of `expected`. */
+export function namedGaps(counts: CampaignCounts, expected: Expected): Gap[] {
   const missing = (names: readonly string[], of: Counts): string[] =>
     names.filter((name) => (of[name] ?? 0) === 0);
+  const gaps = (kind: Gap['kind'], names: string[], textOf: (name: string) => string): Gap[] =>
+    names.map((name) => ({ kind, name, sentence: textOf(name) }));
   return [
-    ...missingFaults(counts, expected).map((name) => `the fault ${name} never occurred`),
-    ...missing(expected.rules, counts.rules).map((id) => {
+    ...gaps('fault', missingFaults(counts, expected), (name) => `the fault ${name} never occurred`),
+    ...gaps('rule', missing(expected.rules, counts.rules), (id) => {
       const met = antecedent(id);
       const why = met === null ? '' : `: its antecedent (${met}) never occurred`;
       return `rule ${id} was never put to the test${why}`;
     }),
-    ...missing(expected.messages, counts.messages).map(
+    ...gaps(
+      'message',
+      missing(expected.messages, counts.messages),
       (type) => `no member ever handled a message of type ${type}`,
     ),
-    ...missing(expected.sometimes, counts.sometimes).map((point) => `never seen: ${point}`),
+    ...gaps('moment', missing(expected.sometimes, counts.sometimes), (one) => `never seen: ${one}`),
   ];
 }
+
+/** Returns one message for each gap. */
+export const vacuityGaps = (counts: CampaignCounts, expected: Expected = EVERYTHING): string[] =>
+  namedGaps(counts, expected).map(({ sentence }) => sentence);
 
 /**
  * The expected occurrences for a user's protocol: every applicable class of faults, each of its

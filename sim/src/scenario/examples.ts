@@ -33,6 +33,7 @@ const VALUES: Readonly<Fields> = {
   name: 'failover',
   story: 'The leader crashes.',
   seeds: [3, 17],
+  waive: { 'command redeem': 'needs a code from an email' },
   clocks: { n1: { offset: '900ms', drift: '200ppm' } },
   schedule: ['tick n1', 'persisted n1'],
   calls: [{ wait: 1000 }],

@@ -324,6 +324,8 @@ export const scenarioSchema = z.strictObject({
     )
     .min(1)
     .optional(),
+  /** What this scenario need not test: the name that the verdict prints, and the reason. */
+  waive: z.record(z.string(), z.string().regex(/\S/, 'expected the reason, as a text')).optional(),
   cluster: clusterSchema.default({}),
   network: networkSchema.default({}),
   disk: diskSchema.default({}),

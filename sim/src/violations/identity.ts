@@ -29,11 +29,21 @@ export interface KnownFinding extends Partial<FindingIdentity> {
   readonly reason: string;
 }
 
+/**
+ * The parts that may stay untested. A key is the name that the verdict prints, such as
+ * `command redeem`, and its value is the reason.
+ */
+export type Waivers = Readonly<Record<string, string>>;
+
 /** Decides which finding a run reports if it has several. */
 export interface Sought {
   readonly known?: readonly KnownFinding[] | undefined;
   /** The failure that a saved run or a regression test is meant to reproduce. */
   readonly wanted?: FindingIdentity | undefined;
+  /** The caller only counts known findings, so a run passes if it has no other. */
+  readonly passesKnown?: boolean;
+  /** A run ends at a known rule or invariant too, instead of going on with that one muted. */
+  readonly endsAtKnown?: boolean;
 }
 
 export const IDENTITY_FIELDS = [

@@ -54,9 +54,11 @@ for (const one of CASES) {
     // A random fault may take the target of the one that triggers the bug.
     const seed = [1, 2, 3, 4, 5, 6, 7, 8].find((next) => {
       result = simulate(config, one.underFaults, next);
-      expect(result.sentence ?? result.reason).toBeNull();
       expect(result.unrepeatable).toBeUndefined();
-      return !result.untested.some(({ kind }) => kind === 'fault');
+      // Only a run that broke no rule lists what it did not test.
+      if (result.untested.some(({ kind }) => kind === 'fault')) return false;
+      expect(result.sentence ?? result.reason).toBeNull();
+      return true;
     });
     expect(seed, 'the trigger never struck').toBeDefined();
     expect(simulate(config, one.underFaults, seed).hash).toBe(result.hash);

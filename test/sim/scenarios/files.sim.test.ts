@@ -52,8 +52,8 @@ describe('regressions', () => {
 
 test("tests run a scenario's own seeds, unless they name others", () => {
   const seedsWith = (options) =>
-    scenarioTests({ name: 'a', seeds: [7, 'b/2', '7'] }, options).map(
-      ({ name }) => name.split('seed ')[1],
+    scenarioTests({ name: 'a', seeds: [7, 'b/2', '7'] }, options).flatMap(
+      ({ name }) => name.split('seed ')[1] ?? [],
     );
   expect(seedsWith({})).toEqual(['7', 'b/2']);
   expect(seedsWith({ seeds: 2 })).toEqual(['1', '2']);

@@ -35,6 +35,9 @@ test('a unique index outlasts a leader that takes over an idle cluster', () => {
   const idle = {
     ...ROLLING,
     workload: { clients: 0, for: '60s' },
+    waive: Object.fromEntries(
+      [...removed.machine.spec.commands.keys()].map((name) => [`command ${name}`, 'no clients']),
+    ),
     faults: Array.from({ length: 14 }, (_, n) => ({
       at: `${4 + 4 * n}s`,
       transfer: `n${1 + (n % 3)}`,

@@ -126,6 +126,7 @@ test('a different finding fails the test, unless it is tolerated and some run pa
   expect(() => assertFixed({ config: withKnown(OTHER), finding: KEPT, runs: [failing] })).toThrow(
     '1 of 1 runs ended before',
   );
+  assertFixed({ config: withKnown(OTHER), finding: KEPT, mutesKnown: true, runs: [failing] });
 });
 
 test.each([

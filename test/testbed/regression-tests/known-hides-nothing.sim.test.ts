@@ -235,15 +235,15 @@ test('a regression test finds its bug behind another, even if both are known', (
     expect(() => assertFixed({ config, finding, runs })).toThrow('broke the invariant "last"');
 });
 
-test('what lies behind a known finding in every run counts as not tested', () => {
-  const config = { ...counter(true, ['first'], ['first']), settled() {} };
+test('what lies behind a known exception in every run counts as not tested', () => {
+  const config = { ...counter(true, ['exception'], ['exception']), settled() {} };
   const scenario = { ...SHORT, faults: [{ at: '990ms', snapshot: 'all' }] };
   expect(scenarioTests(scenario, { config, seeds: 1, failOnUntested: true }).at(-1).run).toThrow(
     /snapshot at 990ms never struck: a known finding.*\n.*the rule settled/,
   );
 });
 
-test("a protocol's history so far meets its model, and only a complete one its rule", () => {
+test("a protocol's history meets its rule and its model after a known rule", () => {
   const protocol = defineProtocol({
     name: 'wrong',
     members: 1,
@@ -271,9 +271,8 @@ test("a protocol's history so far meets its model, and only a complete one its r
     history: () => 'the history is wrong',
   });
   expect(simulate({ protocol }, SHORT, 1).rule).toBe('old');
-  expect(simulate({ protocol, known: [{ rule: 'old', reason: 'later' }] }, SHORT, 1).rule).toBe(
-    'LIN',
-  );
+  const known = ['old', 'history'].map((rule) => ({ rule, reason: 'later' }));
+  expect(simulate({ protocol, known }, SHORT, 1).rule).toBe('LIN');
 
   const rules = [{ name: 'old', definition: 'None.', watch: () => ({ end: () => 'late' }) }];
   const complete = { protocol: { ...protocol, rules }, known: [{ rule: 'old', reason: 'later' }] };

@@ -109,7 +109,7 @@ test('the assertions hold in node:test', async () => {
   );
   const outcome = await ended(folder, ['--test', '--test-reporter=tap', 'assertions.test.mjs']);
   expect(outcome.code, outcome.text).toBe(0);
-  expect(outcome.text).toMatch(/^# pass 4$/m);
+  expect(outcome.text).toMatch(/^# pass 5$/m);
 });
 
 const vitest = (cwd: string) =>

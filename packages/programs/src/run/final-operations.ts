@@ -12,6 +12,7 @@ import {
   type Phase,
   type RunOutcome,
   shown,
+  UNDECIDED_HISTORY,
   UserMistake,
   Violation,
 } from '#simulator';
@@ -30,8 +31,7 @@ const SUCCEEDS_WITHIN: Micros = 60_000_000;
  */
 const RESUMED = { operations: 10, within: 2_000_000 } as const;
 
-const UNDECIDED =
-  'the model could not judge the final operations of a run, so it may have missed a lost write. In the function afterwards, use only read operations that the model defines';
+const UNDECIDED = `${UNDECIDED_HISTORY}: the model could not judge the final operations of a run, so it may have missed a lost write. In the function afterwards, use only read operations that the model defines`;
 
 const keyOf = ({ name, input }: SeenOperation): string =>
   JSON.stringify(acceptedByJson([name, input]));

@@ -160,12 +160,14 @@ export class FuzzRun implements Activity {
       missing = this.#eventually.note(seen);
       return missing === null || hasFailed?.(missing.name, seen) === true;
     };
-    if (!(yield* awaitAfterFaults(world, settles * 1_000, isMet))) {
-      const { name, message } = missing!;
-      throw new Violation(name, `${message}, ${settles / 1000} s after every fault was over`);
+    const isEarly = yield* awaitAfterFaults(world, settles * 1_000, isMet);
+    const when = `${isEarly ? '' : `${settles / 1000} s `}after every fault was over`;
+    for (; missing !== null; missing = this.#eventually.note(seen)) {
+      const broken = new Violation(missing.name, `${missing.message}, ${when}`);
+      if (!this.#parts.knownCrashes.findings.mute(missing.name, broken.identity())) throw broken;
+      // A rule with a count is not asked again.
+      this.#eventually.counts[missing.name] = 1;
     }
-    if (missing !== null)
-      throw new Violation(missing.name, `${missing.message}, after every fault was over`);
 
     yield* members.converge();
     if (model !== undefined && hasClients) yield* this.#final.run(model);

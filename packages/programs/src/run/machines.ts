@@ -122,6 +122,7 @@ const KNOWN_KEYS = Object.keys({
   model: true,
   scenarios: true,
   known: true,
+  waive: true,
   replace: true,
   addons: true,
   sharedLocalhost: true,

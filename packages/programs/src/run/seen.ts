@@ -281,7 +281,7 @@ export class RuleSet {
       held.attempt(() => {
         const message = checkRule(name, rule, seen);
         if (message !== null) throw new Violation(name, message);
-      });
+      }, name);
     }
     held.release();
   }

@@ -33,6 +33,8 @@ export interface CampaignOptions extends Pick<WatchOptions, 'unitMilliseconds' |
    * the limit are abandoned, unless one seems to hang.
    */
   readonly forMilliseconds: number;
+  /** @internal This many seeds are completed even after the time limit, unless a run fails. */
+  readonly minSeeds?: number;
   /** @internal Ends the campaign once this many runs have failed, and the lowest is known. */
   readonly maxFailures?: number;
   /** @internal The campaign leaves time for its caller to run this many failures again. */

@@ -39,7 +39,9 @@ export class Driver {
     this.#watch = new UnitWatch({
       ...options,
       hasHandlers,
-      isOver: () => this.#scheduler.isOutOfTime,
+      isOver: () =>
+        this.#scheduler.isOutOfTime &&
+        this.#scheduler.ledger.tally.units >= ((options.minSeeds ?? 1) - 1) * scenarios.length,
     });
     this.#threads = threads;
   }

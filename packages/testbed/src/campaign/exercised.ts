@@ -1,15 +1,21 @@
 /** Extracts from a run's result the counts that untested.ts sums over the campaign. */
 
-import type { KnownFinding, Plan, RunResult, Scenario } from '#simulator';
+import type { KnownFinding, Plan, RunResult, Scenario, Waivers } from '#simulator';
 import { knownEntryOf, writtenFaultsOf } from '#simulator';
 import { countsByName, type Tried } from './tried.ts';
+import { OF_MESSAGES } from './unreached.ts';
 import {
   type Exercised,
   type FaultCount,
   type JudgedResult,
+  type PartCount,
   untestedOf,
-  untestedSteps,
 } from './untested.ts';
+import { judgeParts, type Standard, strictnessOf } from './waivers.ts';
+
+/** A search by steps does not draw its faults from the swarm. */
+export const drawsFaults = ({ swarm, search }: Scenario): boolean =>
+  swarm.some((group) => group !== 'cluster') && search !== 'steps';
 
 /** Counts the handlers and faults that one run has exercised. */
 export function exercisedBy(
@@ -45,11 +51,33 @@ export function exercisedBy(
   // A run that expects a violation stops at that violation, and is not meant to reach every
   // handler.
   const hasHandlers = handlers !== undefined && plan.expect === 'pass';
+  const parts = plan.expect === 'pass' ? partsOf(scenario, result) : [];
   return {
+    ...(parts.length > 0 && { parts }),
     ...(written.length > 0 && { writtenFaults }),
     ...(hasHandlers && { handlers }),
     ...(search && { search }),
   };
+}
+
+function partsOf(scenario: Scenario, result: RunResult): PartCount[] {
+  const { races, outcomes = [], strikes = {}, faults, search, calls } = result;
+  if (races !== undefined) {
+    return races.coverage.flatMap(({ name, untested }): PartCount[] =>
+      untested === null
+        ? []
+        : [{ kind: 'step', name, sentence: `the step "${name}": ${untested}`, tested: 0 }],
+    );
+  }
+
+  const parts = outcomes.map(({ operation: name, ok: tested }): PartCount => {
+    return { kind: 'operation', name, sentence: `the operation ${name} never succeeded`, tested };
+  });
+  if (!drawsFaults(scenario) || (search ?? calls) !== undefined) return parts;
+  const { name } = scenario;
+  const hasStruck = Object.keys(strikes).length > 0 || OF_MESSAGES.some((one) => faults[one]);
+  const sentence = `the swarm of ${name} struck no fault. Run more seeds, and check that its faults have a target: a fault of a process strikes no client, and no program that is spared`;
+  return [...parts, { kind: 'swarm', name, sentence, tested: Number(hasStruck) }];
 }
 
 export function triedBy({ workload: { kind } }: Plan, result: RunResult): Tried {
@@ -66,8 +94,22 @@ export function triedBy({ workload: { kind } }: Plan, result: RunResult): Tried 
   };
 }
 
-export function withUntested(scenario: Scenario, plan: Plan, result: RunResult): JudgedResult {
-  const isPass = result.verdict === 'pass';
-  const untested = [...untestedOf(exercisedBy(scenario, plan, result)), ...untestedSteps(result)];
-  return { ...result, untested: isPass ? untested : [] };
+/** Judges what a single run did not test. */
+export function withUntested(
+  scenario: Scenario,
+  plan: Plan,
+  result: RunResult,
+  options: {
+    readonly waive?: Waivers | undefined;
+    readonly failOnUntested?: boolean | undefined;
+  } = {},
+): JudgedResult {
+  // A search for races goes on after a finding, and still knows which steps it could not try.
+  if (result.verdict !== 'pass' && !result.races) return { ...result, untested: [] };
+  const { parts = [], ...counts } = exercisedBy(scenario, plan, result);
+  // Many single runs of a swarm have no fault, and a run lists its operations anyway.
+  const exercised = { ...counts, parts: parts.filter(({ kind }) => kind === 'step') };
+  const strictness = result.verdict === 'pass' ? strictnessOf(1, [scenario], options) : 'none';
+  const standard: Standard = { strictness, waive: options.waive, scenarios: [scenario] };
+  return { ...result, untested: judgeParts(untestedOf(exercised), exercised, standard) };
 }

@@ -10,6 +10,7 @@ import {
   notingSharedState,
   type Plan,
   type PlanOptions,
+  passingKnown,
   planOptionsOf,
   type RunOptions,
   type RunResult,
@@ -24,7 +25,7 @@ import {
 import type { CoverageMeter } from './coverage.ts';
 import { exercisedBy, triedBy } from './exercised.ts';
 import type { CampaignTask, ParsedWork } from './task.ts';
-import { withKnown } from './tolerated.ts';
+import { endsSeed, knownIn, withKnown } from './tolerated.ts';
 import {
   failedUnit,
   type MeasuredResult,
@@ -100,7 +101,7 @@ export class UnitRunner {
       const scenario = this.#scenarioOf(unit);
       const search = first ? null : searchPlan(scenario, seed, this.#options);
       const searched = search && (yield search);
-      const isFound = searched !== null && searched.verdict !== 'pass';
+      const isFound = searched !== null && endsSeed(searched, this.#work.known);
       const plan = isFound ? search! : withCalls(this.#planOf(unit, seed), first ?? {});
       const ran = isFound ? searched : yield plan;
       const own = {
@@ -108,8 +109,12 @@ export class UnitRunner {
         ...exercisedBy(scenario, plan, ran, this.#work.known),
       };
       const both = isFound ? own : withSearch(own, searched);
-      const known = [searched, ran].flatMap((one) => one?.known ?? []);
-      const result = withKnown(both, { known }, this.#work.known);
+      const result = withKnown(
+        both,
+        { known: knownIn(isFound ? null : searched, ran) },
+        this.#work.known,
+        ran.known?.[0],
+      );
       return this.#meter === null ? result : { ...result, coverage: this.#meter.take(result) };
     } catch (error) {
       const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
@@ -174,8 +179,9 @@ export function runnerOf(
   own: RunOptions['own'],
   meter: CoverageMeter | null = null,
 ): UnitRunner {
+  const passing = passingKnown(own, work.known);
   const execute: Execute = (plan, options) =>
-    notingSharedState(own, (own) => run(plan, { ...options, own }));
+    notingSharedState(passing, (own) => run(plan, { ...options, own }));
   return new UnitRunner(work, execute, planOptionsOf(own), meter);
 }
 
@@ -186,7 +192,7 @@ function differenceOf(first: UnitResult, second: UnitResult, found: Divergence |
     : `${hashes}; they diverge where ${found.sentence}`;
 }
 
-function unitResultOf(unit: number, plan: Plan, result: RunResult): UnitResult {
+export function unitResultOf(unit: number, plan: Plan, result: RunResult): UnitResult {
   const { verdict, rule, check, definition, hash } = result;
   const { events, simulatedMicros } = result.searched ?? result;
   const { faults, rules, messages, sometimes, outcomes, finding, impossible } = result;

@@ -15,6 +15,7 @@ import {
   type MeasuredResult,
   type UnitResult,
 } from './unit.ts';
+import { FAILS_WITHOUT_FAULTS, haveMostlyFailed } from './untested.ts';
 
 export interface SchedulerSettings {
   readonly seeds: SeedRange;
@@ -23,6 +24,8 @@ export interface SchedulerSettings {
   /** A worker's start-up time. If set, workers are added only if they save more than they cost. */
   readonly startMilliseconds?: number;
   readonly forMilliseconds: number;
+  /** This many seeds are completed even after the time limit, unless a run fails. Default 1. */
+  readonly minSeeds?: number;
   readonly maxFailures: number;
   /** The number of failures that the caller runs again within the time limit, to save them. */
   readonly savedFailures: number;
@@ -193,7 +196,7 @@ export class Scheduler {
       failed: this.ledger.totals.failed,
       maxFailures,
       waiting,
-      waitingOfFirstSeed: this.#order.countBelow(this.#endOfSeed(this.#first)),
+      waitingOfFirstSeed: this.#order.countBelow(this.#endOfRequired()),
     });
     const busy = this.#workers.filter(({ job }) => job !== null).length;
     this.#addWorkers(Math.min(workers, repaid, busy + waiting));
@@ -299,7 +302,11 @@ export class Scheduler {
     this.ledger.fail(result);
   }
 
-  #finish(result: UnitResult, coverage: Coverage | undefined): void {
+  #finish(ran: UnitResult, coverage: Coverage | undefined): void {
+    // The run without faults is in no tally, so the units carry its result to a merge.
+    const result = haveMostlyFailed(this.withoutFaults?.outcomes)
+      ? { ...ran, parts: [...(ran.parts ?? []), FAILS_WITHOUT_FAULTS] }
+      : ran;
     this.#actions.push({ type: 'finished', result, coverage });
     for (const seed of this.ledger.finish(result)) this.#actions.push({ type: 'seed', ...seed });
     this.#actions.push({ type: 'progress', totals: { ...this.ledger.totals } });
@@ -313,6 +320,12 @@ export class Scheduler {
     return unit - (unit % scenarios) + scenarios;
   }
 
+  /** The end of the seeds that are completed whatever the time, unless a run has hung. */
+  #endOfRequired(): number {
+    const { minSeeds = 1, scenarios } = this.#settings;
+    return this.#first + scenarios * (this.ledger.totals.failed > 0 ? 1 : minSeeds);
+  }
+
   #lowerLimit(): void {
     const { maxFailures } = this.#settings;
     const { totals, tally, firstFailed, unfinished } = this.ledger;
@@ -321,8 +334,7 @@ export class Scheduler {
     };
 
     if (this.#isInterrupted) lowerTo(this.#first);
-    // The first seed is completed, unless a run has hung.
-    if (this.isOutOfTime) lowerTo(unfinished === null ? this.#endOfSeed(this.#first) : this.#first);
+    if (this.isOutOfTime) lowerTo(unfinished === null ? this.#endOfRequired() : this.#first);
     // The units before a failure still run, so that the first one reported is always the same.
     if (totals.failed >= maxFailures) lowerTo(this.#endOfSeed(firstFailed));
     // A state machine that hangs usually does so under many seeds, and each would block a worker.

@@ -8,6 +8,7 @@ import {
   fitsLog,
   Pace,
   type Plan,
+  passingKnown,
   planOptionsOf,
   Randomness,
   run,
@@ -84,7 +85,11 @@ function firstFailure(
   onKnown: Search['onKnown'],
 ): UnitResult | null {
   const options = planOptionsOf(user);
-  const runner = new UnitRunner(work, (plan) => run(plan, { own: user }), options);
+  const runner = new UnitRunner(
+    work,
+    (plan) => run(plan, { own: passingKnown(user, work.known) }),
+    options,
+  );
   let falseAlarms = 0;
   for (const seed of soloSeeds(seedOf(work, unit))) {
     const plan = scenarioToPlan(scenario, seed, options);

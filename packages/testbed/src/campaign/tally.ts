@@ -24,6 +24,8 @@ export interface Undecided {
 export type ScenarioCounts = Record<'runs' | 'inconclusive' | 'simulatedMicros', number> & {
   /** The number of runs that hit only known findings. Absent if there are none. */
   known?: number;
+  /** The number of those that ended at their known finding. Absent if there are none. */
+  endedAtKnown?: number;
   /**
    * The number of clusters that ran only the Raft core (`bare: true`). One run may simulate many
    * clusters.
@@ -297,6 +299,7 @@ function recordOf(result: UnitResult): TallyRecord {
         inconclusive,
         simulatedMicros,
         ...(verdict === 'known' && { known: 1 }),
+        ...(verdict === 'known' && result.rule !== null && { endedAtKnown: 1 }),
         ...(bareClusters !== undefined && { bareClusters, bareEvents: result.events }),
       },
     },
@@ -309,6 +312,7 @@ function recordOf(result: UnitResult): TallyRecord {
     limits: result.limits ?? [],
     sharedChanges: result.sharedChanges ?? [],
     warnings: result.warnings ?? [],
+    parts: result.parts ?? [],
     writtenFaults: result.writtenFaults ?? [],
     handlers: result.handlers ?? [],
     ...(result.search && { search: result.search }),

@@ -18,36 +18,61 @@ export interface Tolerated {
   readonly example?: Pick<UnitResult, 'unit' | 'seed'>;
 }
 
-/** Gives a run the verdict `known` if it hit known findings and nothing else is wrong with it. */
+/**
+ * Whether a seed's search takes the place of its cluster. A search that could not get past a known
+ * finding has tested little, so the cluster still runs.
+ */
+export const endsSeed = (
+  searched: RunResult,
+  known: readonly KnownFinding[] | undefined,
+): boolean => searched.verdict !== 'pass' && knownEntryOf(known, searched.identity) === undefined;
+
+/** The known findings of a seed's search and cluster, except one at which the cluster has ended. */
+export const knownIn = (searched: RunResult | null, ran: RunResult): FindingIdentity[] => [
+  ...(searched?.known ?? []),
+  ...(searched?.identity ? [searched.identity] : []),
+  ...(ran.known ?? []),
+];
+
+/**
+ * Gives a run the verdict `known` if it hit known findings and nothing else is wrong with it.
+ * `first` is the known finding at which `run` would end this seed.
+ */
 export function withKnown<Unit extends Pick<UnitResult, 'verdict' | 'rule' | 'identity'>>(
   unit: Unit,
   passed: Pick<RunResult, 'known'> | null,
   known: readonly KnownFinding[] | undefined,
-): Unit & Pick<UnitResult, 'known'> {
+  first?: FindingIdentity,
+): Unit & Pick<UnitResult, 'known' | 'firstKnown'> {
   const isKnown = isFinding(unit) && knownEntryOf(known, unit.identity) !== undefined;
   const met = [...(passed?.known ?? []), ...(isKnown ? [unit.identity!] : [])];
   if (met.length === 0) return unit;
   const distinct = [...new Map(met.map((one) => [identityText(one), one])).values()];
   const verdict = isKnown || unit.verdict === 'pass' ? 'known' : unit.verdict;
-  return { ...unit, verdict, known: distinct };
+  return {
+    ...unit,
+    verdict,
+    known: distinct,
+    ...(first && verdict === 'known' && { firstKnown: first }),
+  };
 }
 
 export function toleratedIn(result: UnitResult): Tolerated[] {
   const { unit, seed, verdict, rule, identity, known = [], knownCrashes = [] } = result;
   const example = { unit, seed };
   if (verdict === 'pass') return identity ? [{ identity, isExpected: true, runs: 1, example }] : [];
-  const last = verdict === 'known' && rule !== null ? identityText(identity!) : null;
+  // Of a run that has gone on to its end, `run` shows the first crash, or else the first finding.
+  const ending = rule === null ? (knownCrashes[0]?.identity ?? result.firstKnown) : identity;
+  const shown = verdict === 'known' && ending ? identityText(ending) : null;
   return known.map((one) => {
     const text = identityText(one);
     const crash = knownCrashes.find((crash) => identityText(crash.identity) === text);
-    // `run` shows the first crash of a run that has gone on to its end.
-    const isShown = text === last || (crash && crash === knownCrashes[0] && rule === null);
     return {
       identity: one,
       isExpected: false,
       runs: 1,
       ...(crash && { restarts: crash.restarts, cutShort: Number(crash.isCutShort) }),
-      ...(isShown && { example }),
+      ...(text === shown && { example }),
     };
   });
 }

@@ -36,6 +36,8 @@ export interface UnitResult
   readonly acknowledged: number;
   /** The number of simulated clusters. Set only if they ran the Raft core alone (`bare: true`). */
   readonly bareClusters?: number;
+  /** @internal The first known finding after which the run went on. */
+  readonly firstKnown?: RunResult['identity'];
   /** @internal */
   readonly knownCrashes?: readonly KnownCrash[];
   /** @internal */

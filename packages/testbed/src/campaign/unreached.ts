@@ -5,7 +5,7 @@ const CLIENTS =
   'clients are never paused or crashed, and their clocks are not stepped. If the code under test is in the client, as the holder of a lock is, run it as a program: see docs/services/libraries.md#code-that-must-survive-a-pause in the package.';
 
 /** These are settings of a whole run, which `tried` does not count as faults. */
-const OF_MESSAGES = ['drop', 'duplicate', 'reorder', 'corrupt', 'truncate'];
+export const OF_MESSAGES = ['drop', 'duplicate', 'reorder', 'corrupt', 'truncate'];
 
 export class Unreached {
   /** By the index of a scenario: whether a fault has struck in any of its runs. */
@@ -31,11 +31,8 @@ export class Unreached {
 
   get notes(): string[] {
     const idle = this.#swarms.flatMap((file, at) => {
-      if (file === null || this.#hasStruck.get(at) !== false) return [];
-      const what = this.#disturbed.has(at)
-        ? 'disturbed only single messages, so this pass says nothing about its other faults'
-        : 'struck no fault in any run, so this pass says nothing about its faults';
-      return `the swarm of ${file} ${what}. Try more seeds, and check that they have a target: a fault of a process strikes no client, and no program that is spared.`;
+      if (file === null || this.#hasStruck.get(at) !== false || !this.#disturbed.has(at)) return [];
+      return `the swarm of ${file} disturbed only single messages, so this pass says nothing about its other faults. Try more seeds, and check that they have a target: a fault of a process strikes no client, and no program that is spared.`;
     });
     return [...idle, ...(this.#testsClients ? [CLIENTS] : [])];
   }

@@ -5,7 +5,7 @@
  * and a part is untested if its sum is zero.
  */
 
-import type { HandlerCount, MissedFault, RunResult, SearchDepth } from '#simulator';
+import type { Gap, HandlerCount, MissedFault, RunResult, SearchDepth } from '#simulator';
 import { formatDuration } from '#simulator/results';
 import { sumOfTried, type Tried } from './tried.ts';
 
@@ -20,7 +20,14 @@ export interface FaultCount extends Pick<MissedFault, 'id' | 'fault' | 'at'> {
   readonly isAfterKnown?: true;
 }
 
+/** How often something other than a handler or a written fault was tested. */
+export interface PartCount extends Pick<Untested, 'name' | 'sentence'> {
+  readonly kind: 'swarm' | 'step' | 'operation' | 'check';
+  readonly tested: number;
+}
+
 export interface Exercised {
+  readonly parts?: readonly PartCount[];
   readonly writtenFaults?: readonly FaultCount[];
   readonly handlers?: readonly HandlerCount[];
   readonly search?: SearchDepth;
@@ -29,10 +36,44 @@ export interface Exercised {
 
 /** A part of a scenario or a machine about which a verdict says nothing. */
 export interface Untested {
-  readonly kind: 'fault' | 'step' | HandlerCount['kind'];
+  readonly kind: Gap['kind'] | PartCount['kind'] | HandlerCount['kind'];
   readonly name: string;
+  /** The key that waives it, such as `command redeem` or `fault crash at 1s`. */
+  readonly item: string;
   /** For example `the command redeem was never accepted (482 rejected): UNKNOWN`. */
   readonly sentence: string;
+  /** For a written fault or a swarm: the name of its scenario. */
+  readonly scenario?: string;
+  /** The reason of its waiver, if it has one. */
+  readonly waived?: string;
+  /** Set if it fails the command or the test. */
+  readonly fails?: true;
+}
+
+export const untestedPart = ({
+  kind,
+  name,
+  sentence,
+}: Pick<Untested, 'kind' | 'name' | 'sentence'>): Untested => ({
+  kind,
+  name,
+  item: `${kind} ${name}`,
+  sentence,
+  ...(kind === 'swarm' && { scenario: name }),
+});
+
+/** A campaign has this part if most operations failed in its run without faults. */
+export const FAILS_WITHOUT_FAULTS: PartCount = {
+  kind: 'check',
+  name: 'most operations',
+  sentence:
+    'most operations failed, also without faults. If the programs need more time, add workload: { timeScale: 5, warmUp: 60s } to the scenario',
+  tested: 0,
+};
+export const MOST_OPERATIONS = untestedPart(FAILS_WITHOUT_FAULTS).item;
+
+export function haveMostlyFailed(outcomes: RunResult['outcomes'] = []): boolean {
+  return outcomes.reduce((lead, { ok, failed, open }) => lead + failed - ok - open, 0) > 0;
 }
 
 /** Adds the counts and warnings of a seed's search to those of its cluster. */
@@ -49,13 +90,21 @@ export function withSearch<Counted extends Exercised & Pick<RunResult, 'warnings
 
 const byText = (one: string, other: string): number => Number(one > other) - Number(one < other);
 
+const inKeyOrder = <Count>(counts: ReadonlyMap<string, Count>): Count[] =>
+  [...counts].sort(([one], [other]) => byText(one, other)).map(([, count]) => count);
+
 export class ExercisedSums {
   readonly #faults = new Map<string, FaultCount>();
   readonly #handlers = new Map<string, HandlerCount>();
+  readonly #parts = new Map<string, PartCount>();
   #search: SearchDepth | undefined;
   #tried: Tried | undefined;
 
-  add({ writtenFaults = [], handlers = [], search, tried }: Exercised): void {
+  add({ writtenFaults = [], handlers = [], parts = [], search, tried }: Exercised): void {
+    for (const one of parts) {
+      const key = `${one.kind} ${one.name}`;
+      this.#parts.set(key, sumOf(one, this.#parts.get(key), ['tested']));
+    }
     if (tried !== undefined) this.#tried = this.#tried ? sumOfTried(this.#tried, tried) : tried;
     if (search !== undefined) this.#search = this.#search ? deeper(this.#search, search) : search;
     for (const one of writtenFaults) {
@@ -78,10 +127,9 @@ export class ExercisedSums {
     const writtenFaults = [...this.#faults.values()].sort(
       (one, other) => byText(one.scenario, other.scenario) || one.id - other.id,
     );
-    const handlers = [...this.#handlers]
-      .sort(([one], [other]) => byText(one, other))
-      .map(([, one]) => one);
+    const [handlers, parts] = [inKeyOrder(this.#handlers), inKeyOrder(this.#parts)];
     return {
+      ...(parts.length > 0 && { parts }),
       ...(writtenFaults.length > 0 && { writtenFaults }),
       ...(handlers.length > 0 && { handlers }),
       ...(this.#search && { search: this.#search }),
@@ -121,13 +169,14 @@ function sumOf<Key extends string, Count extends Readonly<Record<Key, number>>>(
 
 /** With `namesScenario`, a fault's sentence says in which scenario it is written. */
 export function untestedOf(
-  { writtenFaults = [], handlers = [] }: Exercised,
+  { writtenFaults = [], handlers = [], parts = [] }: Exercised,
   namesScenario = false,
 ): Untested[] {
   const faults = writtenFaults.filter(({ struck }) => struck === 0);
   return [
     ...faults.map((one) => untestedFault(one, namesScenario)),
     ...handlers.filter(({ accepted }) => accepted === 0).map(untestedHandler),
+    ...parts.filter(({ tested }) => tested === 0).map(untestedPart),
   ];
 }
 
@@ -137,7 +186,13 @@ function untestedFault(count: FaultCount, namesScenario: boolean): Untested {
   const why =
     notDue === missed ? 'the workload ended before' : 'it had no target, or its moment never came';
   const sentence = `the fault ${fault} at ${formatDuration(at)}${where} never struck: ${count.isAfterKnown ? 'a known finding had already ended the run' : why}`;
-  return { kind: 'fault', name: fault, sentence };
+  return {
+    kind: 'fault',
+    name: fault,
+    item: `fault ${fault} at ${formatDuration(at)}`,
+    sentence,
+    scenario,
+  };
 }
 
 const NEVER: Readonly<Partial<Record<HandlerCount['kind'], string>>> = {
@@ -151,23 +206,16 @@ const NEVER: Readonly<Partial<Record<HandlerCount['kind'], string>>> = {
 };
 
 function untestedHandler({ kind, name, rejected, codes, sentence }: HandlerCount): Untested {
-  if (sentence !== undefined) return { kind, name, sentence };
+  if (sentence !== undefined) return untestedPart({ kind, name, sentence });
   const why = codes ? `: ${codes.join(', ')}` : '';
   const called =
     rejected === 0 ? 'was never called' : `was never accepted (${rejected} rejected)${why}`;
   const shown = kind === 'moment' ? `"${name}"` : name;
-  return {
+  return untestedPart({
     kind,
     name,
     sentence: `the ${kind} ${shown} ${NEVER[kind] ?? called}${kind === 'operation' ? why : ''}`,
-  };
-}
-
-/** Lists the steps of a client that a search for races could not test. */
-export function untestedSteps({ races }: Pick<RunResult, 'races'>): Untested[] {
-  return (races?.coverage ?? []).flatMap(({ name, untested }) =>
-    untested === null ? [] : { kind: 'step', name, sentence: `the step "${name}": ${untested}` },
-  );
+  });
 }
 
 /** A result with what its run did not test. A run that did not pass claims nothing, so has none. */

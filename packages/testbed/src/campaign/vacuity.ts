@@ -7,22 +7,23 @@ import {
   type Expected,
   expectedOf,
   expectedOfPrograms,
+  type Gap,
   isPrograms,
   isProtocol,
   missingFaults,
+  namedGaps,
   type RunOptions,
   VACUITY_RUNS,
-  vacuityGaps,
 } from '#simulator';
-import { type CampaignTally, knownRuns } from './tally.ts';
+import type { CampaignTally } from './tally.ts';
 
 export interface Vacuity {
   /** Number of runs of fully random scenarios. */
   readonly runs: number;
   /** Whether these were enough for gaps to fail the campaign. */
   readonly isEnforced: boolean;
-  /** One message for each thing that never occurred. Empty if there were no such runs. */
-  readonly gaps: readonly string[];
+  /** What never occurred. Empty if there were no such runs. */
+  readonly gaps: readonly Gap[];
   /** For a protocol: the option that excludes the faults among the gaps. */
   readonly remedy?: string;
 }
@@ -67,11 +68,15 @@ export function checkVacuity(
   expected: Expected,
 ): Vacuity {
   // A run that has ended at a known finding had no time to exercise everything.
-  const runs = (randomScenarios * (tally.units - knownRuns(tally))) / scenarios;
+  const ended = Object.values(tally.scenarios).reduce(
+    (sum, one) => sum + (one.endedAtKnown ?? 0),
+    0,
+  );
+  const runs = (randomScenarios * (tally.units - ended)) / scenarios;
   const isCluster = EVERYTHING.sometimes.some((point) => expected.sometimes.includes(point));
   const needed = isCluster ? RARE_RUNS : expected.without ? RARE_PROTOCOL_RUNS : 0;
   const due = runs < needed ? { ...expected, faults: [], sometimes: [] } : expected;
-  const gaps = runs > 0 ? vacuityGaps(tally, due) : [];
+  const gaps = runs > 0 ? namedGaps(tally, due) : [];
   const vacuity = { runs, isEnforced: runs >= VACUITY_RUNS, gaps };
 
   const excludable = missingFaults(tally, due).filter((name) => !name.startsWith('own:'));

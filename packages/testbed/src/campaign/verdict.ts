@@ -1,19 +1,27 @@
 /**
- * The result of a campaign as an exit code and a message. The worst outcome wins: an internal error
- * is never reported as a violation, and an interruption or inconclusive runs never hide one.
+ * The one place that turns results into an exit code and a message, for commands and test runners.
+ * The worst outcome wins: an internal error is never reported as a violation, and an interruption
+ * or inconclusive runs never hide one. Runs that pass have still failed if they tested too little.
  */
-import { NO_SUCCESS } from '#simulator';
+import { isUndecidedHistory, NO_SUCCESS, type RunResult } from '#simulator';
 import { EXIT } from '#support/exit-codes';
 import { brokenRule, compareRules } from '../rules.ts';
 import type { CampaignResult } from './campaign.ts';
+import type { CampaignTally } from './tally.ts';
 import type { Tolerated } from './tolerated.ts';
 import { ENDLESS, isFinding, kindOf, type UnitResult, type UnitVerdict } from './unit.ts';
+import { haveMostlyFailed, MOST_OPERATIONS, type Untested, untestedPart } from './untested.ts';
 import type { Vacuity } from './vacuity.ts';
+import { failing, judgeParts, type Standard } from './waivers.ts';
 
 export interface CampaignVerdict {
   readonly exit: number;
   readonly message: string;
+  /** What the runs did not test. Empty after a failure, which ends a run early. */
+  readonly untested: readonly Untested[];
 }
+
+type Ending = Omit<CampaignVerdict, 'untested'>;
 
 /** With a higher share of inconclusive runs, a campaign has not shown much. */
 const MAX_INCONCLUSIVE_SHARE = 0.05;
@@ -30,46 +38,95 @@ const FINDINGS: readonly [UnitVerdict, number, string][] = [
   ['unfinished', EXIT.unfinished, '--unit-timeout was exceeded by'],
 ];
 
+const EXIT_OF_RUN: Readonly<Record<RunResult['verdict'], number>> = {
+  pass: EXIT.pass,
+  violation: EXIT.safety,
+  liveness: EXIT.liveness,
+  inconclusive: EXIT.inconclusive,
+  mistake: EXIT.usage,
+  error: EXIT.internal,
+};
+
+/** The exit code of a single run. A replay has no scenario, and so no `untested`. */
+export function verdictExit({
+  verdict,
+  untested = [],
+}: Pick<RunResult, 'verdict'> & { readonly untested?: readonly Untested[] }): number {
+  return failing(untested).length > 0 ? EXIT.vacuity : EXIT_OF_RUN[verdict];
+}
+
+/**
+ * `deciding` covers the seeds that decide whether enough was tested, if those are only the first
+ * ones. Failures and undecided histories count in any seed.
+ */
 export function campaignVerdict(
   result: Pick<CampaignResult, 'tally' | 'interrupted'>,
   failures: readonly UnitResult[],
-  { isEnforced, gaps }: Vacuity,
-  failOnUntested = false,
+  vacuity: Vacuity,
+  standard: Standard,
+  deciding: CampaignTally = result.tally,
 ): CampaignVerdict {
   for (const [verdict, exit, prefix] of FINDINGS) {
     const matching = failures.filter((failure) => failure.verdict === verdict);
     if (matching.length === 0) continue;
-    return { exit, message: `${specialPrefix(matching) ?? prefix} ${runsAndRules(matching)}` };
+    const message = `${specialPrefix(matching) ?? prefix} ${runsAndRules(matching)}`;
+    return { exit, message, untested: [] };
   }
 
-  const { units, reasons } = result.tally;
-  const withoutSuccess = reasons[NO_SUCCESS] ?? 0;
-  const inconclusive = result.tally.inconclusive - withoutSuccess;
+  const untested = judgeParts(untestedIn(deciding, vacuity), deciding.exercised, standard);
   if (result.interrupted) {
-    return { exit: EXIT.interrupted, message: 'interrupted: this covers only what had finished' };
+    const message = 'interrupted: this covers only what had finished';
+    return { exit: EXIT.interrupted, message, untested };
   }
-  if (units === 0) {
-    const message = 'no seed was completed for every scenario';
-    return { exit: EXIT.inconclusive, message };
+  const inconclusive = undecidedEnding(result.tally) ?? inconclusiveEnding(deciding);
+  if (inconclusive !== null) return { ...inconclusive, untested };
+
+  const failed = failing(untested);
+  if (failed.some(({ item }) => item === MOST_OPERATIONS)) {
+    const message = 'inconclusive: most operations failed, also without faults';
+    return { exit: EXIT.inconclusive, message, untested };
   }
+  const message = passMessage(result.tally);
+  if (failed.length === 0) return { exit: EXIT.pass, message, untested };
+  const parts = `${failed.length} ${failed.length === 1 ? 'part was' : 'parts were'}`;
+  const seeds = deciding.units / standard.scenarios.length;
+  const where = deciding.units < result.tally.units ? ` in the first ${seeds} seeds` : '';
+  return { exit: EXIT.vacuity, message: `${message}, but ${parts} not tested${where}`, untested };
+}
+
+function untestedIn(tally: CampaignTally, { isEnforced, gaps }: Vacuity): Untested[] {
+  // The run without faults is short, so programs that start slowly may fail only there.
+  const parts = tally.untested.filter(
+    ({ item }) => item !== MOST_OPERATIONS || haveMostlyFailed(tally.outcomes),
+  );
+  const isNew = ({ item }: Untested): boolean => !parts.some((part) => part.item === item);
+  return [...parts, ...(isEnforced ? gaps.map(untestedPart).filter(isNew) : [])];
+}
+
+/** Only a history without a likely order is hard to decide, so such a one often holds the bug. */
+function undecidedEnding({ reasons, caveats }: CampaignTally): Ending | null {
+  const runs = Object.entries(reasons)
+    .filter(([reason]) => isUndecidedHistory(reason))
+    .reduce((sum, [, count]) => sum + count, 0);
+  // A run that has ended at a known finding only has a note about its history.
+  if (runs === 0 && !caveats.warnings?.some(isUndecidedHistory)) return null;
+  const message = `inconclusive: the history of ${runs === 0 ? 'a run' : runsText(runs)} could not be decided, and may hold a bug`;
+  return { exit: EXIT.inconclusive, message };
+}
+
+function inconclusiveEnding({ units, reasons, inconclusive }: CampaignTally): Ending | null {
+  const exit = EXIT.inconclusive;
+  if (units === 0) return { exit, message: 'no seed was completed for every scenario' };
+  const withoutSuccess = reasons[NO_SUCCESS] ?? 0;
   if (withoutSuccess > MAX_SHARE_WITHOUT_SUCCESS * units) {
     const where = withoutSuccess === units ? '' : ` in ${withoutSuccess} of ${units} runs`;
-    return { exit: EXIT.inconclusive, message: `inconclusive: ${NO_SUCCESS}${where}` };
+    return { exit, message: `inconclusive: ${NO_SUCCESS}${where}` };
   }
-  if (inconclusive > MAX_INCONCLUSIVE_SHARE * units) {
-    const share = ((100 * inconclusive) / units).toFixed(1);
-    const message = `${share} % of the runs were inconclusive; at most ${100 * MAX_INCONCLUSIVE_SHARE} % are allowed`;
-    return { exit: EXIT.inconclusive, message };
-  }
-  if (isEnforced && gaps.length > 0) {
-    const message = `${gaps.length} thing${gaps.length === 1 ? '' : 's'} that should have been exercised never occurred`;
-    return { exit: EXIT.vacuity, message };
-  }
-  const { length } = result.tally.untested;
-  const message = passMessage(result.tally);
-  if (!failOnUntested || length === 0) return { exit: EXIT.pass, message };
-  const parts = `${length} ${length === 1 ? 'part was' : 'parts were'}`;
-  return { exit: EXIT.vacuity, message: `${message}, but ${parts} not tested` };
+  const others = inconclusive - withoutSuccess;
+  if (others <= MAX_INCONCLUSIVE_SHARE * units) return null;
+  const share = ((100 * others) / units).toFixed(1);
+  const message = `${share} % of the runs were inconclusive; at most ${100 * MAX_INCONCLUSIVE_SHARE} % are allowed`;
+  return { exit, message };
 }
 
 function passMessage({ known, tolerated }: CampaignResult['tally']): string {

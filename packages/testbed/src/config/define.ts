@@ -24,12 +24,13 @@ import {
   type UserOperation,
   type UserSystem,
   validateProtocol,
+  type Waivers,
 } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
 import { definedSystem } from '../machine/system.ts';
 import { hookLoadedIdLibraries } from './id-libraries/already-loaded.ts';
-import { validateKnown } from './known.ts';
+import { validateKnown, validateWaivers } from './known.ts';
 
 interface CampaignKeys {
   /**
@@ -39,6 +40,8 @@ interface CampaignKeys {
   readonly scenarios?: readonly (string | ScenarioInput)[];
   /** Known bugs, each with a reason. `fuzz` counts them but does not stop at them. */
   readonly known?: readonly KnownFinding[];
+  /** What may stay untested: the name that the verdict prints, and the reason. */
+  readonly waive?: Waivers;
 }
 
 /** An operation whose command or query fits the methods of the class. */
@@ -137,10 +140,11 @@ const withKnown = new WeakMap<Config, RunOptions['own']>();
 export function systemOf(
   config: Config | null | undefined,
   wanted?: FindingIdentity,
+  { endsAtKnown = false } = {},
 ): RunOptions['own'] {
   if (config === null || config === undefined) return undefined;
   const [own, { known }] = [plainSystemOf(config), config];
-  if (wanted !== undefined) return seeking(own, { known, wanted });
+  if (wanted !== undefined) return seeking(own, { known, wanted, endsAtKnown });
   // Simulated Node services (`programs`) run in a thread that loads the config itself, so that
   // thread already has the list of `known` bugs.
   if (known === undefined || 'programs' in config) return own;
@@ -178,6 +182,7 @@ const PROTOCOL_KEYS: Record<keyof ProtocolConfig, true> = {
   protocol: true,
   scenarios: true,
   known: true,
+  waive: true,
 };
 const MACHINE_KEYS: Record<keyof MachineConfig | keyof DefinitionConfig, true> = {
   machine: true,
@@ -191,6 +196,7 @@ const MACHINE_KEYS: Record<keyof MachineConfig | keyof DefinitionConfig, true> =
   rules: true,
   callers: true,
   known: true,
+  waive: true,
 };
 
 /** Checks the shape of a config. Returns an error message, or null if it is valid. */
@@ -202,8 +208,8 @@ export async function validateConfig(value: unknown): Promise<string | null> {
   const config = value as Record<string, unknown>;
   const { scenarios } = config;
   if (scenarios !== undefined && !Array.isArray(scenarios)) return 'scenarios must be a list';
-  const ofKnown = validateKnown(config.known);
-  if (ofKnown !== null) return ofKnown;
+  const ofExceptions = validateKnown(config.known) ?? validateWaivers(config.waive);
+  if (ofExceptions !== null) return ofExceptions;
   if ('programs' in config) return (await import('#programs/config')).validatePrograms(config);
   const problem = validateSystem(config);
   if (problem !== null) return problem;

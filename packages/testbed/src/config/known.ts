@@ -1,4 +1,4 @@
-/** Validates the `known` list of a config: the findings that do not fail a campaign. */
+/** Validates what a config exempts from failing a campaign: `known` findings, and waivers. */
 import { IDENTITY_FIELDS, isRecord } from '#simulator';
 
 const EXAMPLE =
@@ -28,4 +28,13 @@ function problemOf(entry: unknown): string | null {
   if (entry.rule === 'MACHINE.exception' && !keys.includes('error'))
     return 'names no error. To cover any exception, remove its rule';
   return entry.rule === 'MACHINE' ? 'names MACHINE, which stands for many rules' : null;
+}
+
+/** Returns an error message, or null if the waivers are valid. */
+export function validateWaivers(waive: unknown = {}): string | null {
+  const example = "waive: { 'command redeem': 'needs a code from an email' }";
+  if (!isRecord(waive)) return `waive must give a reason for each name: ${example}`;
+  const [name] =
+    Object.entries(waive).find(([, why]) => typeof why !== 'string' || why.trim() === '') ?? [];
+  return name === undefined ? null : `the waiver of "${name}" needs a reason, as in ${example}`;
 }

@@ -15,7 +15,7 @@ import type { UnitVerdict } from '../campaign/unit.ts';
 import { expectedFrom } from '../campaign/vacuity.ts';
 import { systemOf } from '../config/define.ts';
 import type { ActiveConfig } from '../config/load.ts';
-import { loadScenario } from '../scenarios.ts';
+import { judgedScenarios, loadScenario } from '../scenarios.ts';
 
 export const CORPUS_FORMAT = 2;
 
@@ -29,7 +29,7 @@ export type CampaignLine = z.infer<typeof campaign>;
  */
 export type CampaignIdentity = Omit<
   CampaignLine,
-  'corpus' | 'type' | 'id' | 'configFile' | 'known'
+  'corpus' | 'type' | 'id' | 'configFile' | 'known' | 'waive' | 'judged'
 >;
 export type SeedsLine = z.infer<typeof seeds>;
 export type CorpusLine = CampaignLine | SeedsLine;
@@ -57,7 +57,19 @@ export function campaignLine(
   const id = identityHash(identity);
   const configFile = bundle?.file ?? null;
   const known = config?.known && { known: config.known };
-  return { corpus: CORPUS_FORMAT, type: 'campaign', id, ...identity, configFile, ...known };
+  const waivers = {
+    ...(config?.waive && { waive: config.waive }),
+    judged: judgedScenarios(scenarios, config),
+  };
+  return {
+    corpus: CORPUS_FORMAT,
+    type: 'campaign',
+    id,
+    ...identity,
+    configFile,
+    ...known,
+    ...waivers,
+  };
 }
 
 /** Hashes the identity without the commit: two checkouts with the same code are the same. */
@@ -106,6 +118,15 @@ const ofPrograms = {
 };
 
 const exercised = {
+  parts: z
+    .array(
+      z.strictObject({
+        kind: z.enum(['swarm', 'step', 'operation', 'check']),
+        ...each(['name', 'sentence'] as const, z.string()),
+        tested: count,
+      }),
+    )
+    .exactOptional(),
   writtenFaults: z
     .array(
       z.strictObject({
@@ -198,7 +219,7 @@ const tally: z.ZodType<TallyRecord> = z.strictObject({
       runs: count,
       inconclusive: count,
       simulatedMicros: count,
-      known: count.exactOptional(),
+      ...each(['known', 'endedAtKnown'] as const, count.exactOptional()),
       ...each(['bareClusters', 'bareEvents'] as const, count.exactOptional()),
     }),
   ),
@@ -224,6 +245,8 @@ const tally: z.ZodType<TallyRecord> = z.strictObject({
 });
 
 const names = z.array(z.string()).readonly();
+
+const waive = z.record(z.string(), z.string()).optional();
 
 const campaign = z
   .strictObject({
@@ -258,6 +281,17 @@ const campaign = z
     known: z
       .array(z.strictObject({ ...findingFields, reason: z.string() }))
       .readonly()
+      .exactOptional(),
+    /** The waivers of the config, and those of each scenario. A merge may have neither file. */
+    waive,
+    judged: z
+      .array(
+        z.strictObject({
+          name: z.string(),
+          waive,
+          ...each(['isOneOfShipped', 'hasSearch'] as const, z.boolean().optional()),
+        }),
+      )
       .exactOptional(),
   })
   .readonly();

@@ -6,11 +6,12 @@ import { EXIT } from '#support/exit-codes';
 import type { CampaignResult } from '../campaign/campaign.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import type { SampledRun } from '../campaign/sample.ts';
-import { formatSeeds, type SeedRange } from '../campaign/seeds.ts';
+import { formatSeeds, type SeedRange, seedsIn } from '../campaign/seeds.ts';
 import { CampaignTally, type TallyRecord } from '../campaign/tally.ts';
 import type { UnitResult } from '../campaign/unit.ts';
 import { checkVacuity } from '../campaign/vacuity.ts';
 import { campaignVerdict } from '../campaign/verdict.ts';
+import { fullSeedsOf, strictnessOf } from '../campaign/waivers.ts';
 import { runCommand } from '../reporters/campaign-progress.ts';
 import type { CampaignReport } from '../reporters/campaign-report.ts';
 import { type Publication, type PublishFlags, publicationOf } from '../reporters/publication.ts';
@@ -22,12 +23,17 @@ export interface FuzzRequest extends Survey {
   readonly seeds: SeedRange;
   readonly isOpenEnded: boolean;
   readonly flags: PublishFlags &
-    Pick<CampaignReport, 'learn' | 'steer'> & { readonly failOnUntested?: boolean };
+    Pick<CampaignReport, 'learn' | 'steer'> & {
+      readonly failOnUntested?: boolean;
+      readonly shard?: string;
+    };
 }
 
 interface Ended {
   readonly request: FuzzRequest;
   readonly result: Omit<CampaignResult, 'tally'> & { readonly tally: TallyRecord };
+  /** For a plain `fuzz`: its first seeds, which alone decide whether enough was tested. */
+  readonly deciding: TallyRecord | undefined;
   readonly failures: readonly DetailedFailure[];
   /** The run to offer for a replay if the campaign has passed. */
   readonly example: UnitResult | undefined;
@@ -51,20 +57,29 @@ export async function conclude(ended: Ended): Promise<Publication> {
   return await publicationOf(report, flags);
 }
 
-function reportOf({ request, result: sent, failures, example }: Ended): CampaignReport {
+function reportOf(ended: Ended): CampaignReport {
+  const { request, result: sent, failures, example } = ended;
   const { scenarios, randomScenarios, expected, flags, root, seeds, isOpenEnded } = request;
   const tally = new CampaignTally();
   tally.add(sent.tally);
   tally.warn(request.warnings);
   const result = { ...sent, tally };
 
-  const vacuity = checkVacuity(randomScenarios, scenarios.length, tally, expected);
+  const deciding = new CampaignTally();
+  deciding.add(ended.deciding ?? sent.tally);
+  const vacuity = checkVacuity(randomScenarios, scenarios.length, deciding, expected);
+  const standard = {
+    strictness: strictnessOf(seedsIn(result.seeds), request.judged, flags),
+    waive: request.waive,
+    scenarios: request.judged,
+  };
   const units = failures.map(({ unit }) => unit);
-  const verdict = campaignVerdict(result, units, vacuity, flags.failOnUntested);
+  const verdict = campaignVerdict(result, units, vacuity, standard, deciding);
   const overview = isOpenEnded &&
     verdict.exit === EXIT.pass &&
     example && {
       replay: runCommand(request, example),
+      isShort: seedsIn(result.seeds) < fullSeedsOf(request.judged),
       gaps: randomScenarios > 0 ? vacuityGaps(tally, expected) : [],
     };
 

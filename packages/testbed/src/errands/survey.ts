@@ -1,15 +1,23 @@
 /** Loads the config and the scenarios of `fuzz`, and summarises them for the main thread. */
 
 import { isMainThread } from 'node:worker_threads';
-import type { Expected, KnownFinding, Scenario } from '#simulator';
+import type { Expected, KnownFinding, Waivers } from '#simulator';
 import { isFullyRandom } from '#simulator';
 import { calmTailNote } from '../campaign/calm-tail.ts';
+import { drawsFaults } from '../campaign/exercised.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
 import { expectedFrom } from '../campaign/vacuity.ts';
+import type { JudgedScenario } from '../campaign/waivers.ts';
 import { planOptions, systemOf } from '../config/define.ts';
 import { activate, warningsOf } from '../config/load.ts';
 import type { BundledConfig } from '../config/locate.ts';
-import { findScenarios, isShipped, loadScenario, prefersSwarm } from '../scenarios.ts';
+import {
+  findScenarios,
+  isShipped,
+  judgedScenarios,
+  loadScenario,
+  prefersSwarm,
+} from '../scenarios.ts';
 
 export interface Survey extends BundledConfig {
   readonly scenarios: readonly ScenarioSource[];
@@ -17,6 +25,8 @@ export interface Survey extends BundledConfig {
   readonly randomScenarios: number;
   readonly expected: Expected;
   readonly known: readonly KnownFinding[];
+  readonly waive: Waivers | undefined;
+  readonly judged: readonly JudgedScenario[];
   readonly warnings: readonly string[];
   /** Warnings about scenarios that run long after their last fault. Shown only if nothing fails. */
   readonly calmTails: readonly string[];
@@ -29,10 +39,6 @@ export interface Survey extends BundledConfig {
   readonly hasProtocol: boolean;
   readonly suggestsMachine: boolean;
 }
-
-/** A search by steps does not draw its faults from the swarm. */
-const drawsFaults = ({ swarm, search }: Scenario): boolean =>
-  swarm.some((group) => group !== 'cluster') && search !== 'steps';
 
 /** Throws UsageError. */
 export async function survey({
@@ -52,6 +58,8 @@ export async function survey({
     randomScenarios: parsed.filter(isFullyRandom).length,
     expected: expectedFrom(systemOf(config)),
     known: config?.known ?? [],
+    waive: config?.waive,
+    judged: judgedScenarios(scenarios, config),
     warnings: warningsOf(config),
     calmTails: scenarios.flatMap(({ file }, index) =>
       isShipped(file) ? [] : calmTailNote(file, parsed[index]!, options),

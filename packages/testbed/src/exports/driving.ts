@@ -20,6 +20,7 @@ export { loadErrands, Threads } from '../campaign/threads.ts';
 export { isFinding, isFoundBySearch, withoutRepeatsOfSearch } from '../campaign/unit.ts';
 export { seedOf, sourceOf } from '../campaign/unit-numbers.ts';
 export { Unreached } from '../campaign/unreached.ts';
+export { FULL_SEEDS, FULL_SEEDS_WITH_SEARCH, fullSeedsOf } from '../campaign/waivers.ts';
 export type { FuzzRequest } from '../errands/conclude.ts';
 export { brokenText, campaignProgress, runCommand } from '../reporters/campaign-progress.ts';
 export { assertWritable } from '../run-folder/writable.ts';

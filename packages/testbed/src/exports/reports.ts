@@ -1,7 +1,9 @@
 /** Presents a run as text or as a page. */
 
 export { withUntested } from '../campaign/exercised.ts';
-export { ExercisedSums, untestedSteps } from '../campaign/untested.ts';
+export { ExercisedSums, type JudgedResult } from '../campaign/untested.ts';
+export { verdictExit } from '../campaign/verdict.ts';
+export { failing } from '../campaign/waivers.ts';
 export { historyEvents } from '../history-file.ts';
 export { recordFailure, recordRun } from '../report/record-run.ts';
 export { drawFailure, type Written, writeReport } from '../report/write.ts';

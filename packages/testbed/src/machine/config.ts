@@ -14,7 +14,7 @@ import type {
   Timer,
 } from '#machine';
 import type { ReadMode } from '#replica';
-import type { KnownFinding, ScenarioInput, UserDraw } from '#simulator';
+import type { KnownFinding, ScenarioInput, UserDraw, Waivers } from '#simulator';
 
 // biome-ignore lint/suspicious/noExplicitAny: no other type admits every instance of a generic one.
 type Any = any;
@@ -181,4 +181,6 @@ export interface DefinitionConfig<
   readonly scenarios?: readonly (string | ScenarioInput)[];
   /** Known bugs, each with a reason. `fuzz` counts them but does not stop at them. */
   readonly known?: readonly KnownFinding[];
+  /** What may stay untested: the name that the verdict prints, and the reason. */
+  readonly waive?: Waivers;
 }

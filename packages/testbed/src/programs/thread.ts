@@ -97,24 +97,31 @@ function countStep(): void {
 let rules: ReturnType<typeof freshRules> | null = null;
 
 /**
- * A run goes on after a known crash. If it finds nothing else, it is repeated up to that crash, so
- * that the user can still replay and shrink it.
+ * A run goes on after a known crash or rule. If it finds nothing else, it is repeated up to that
+ * finding, so that the user can still replay and shrink it.
  */
 async function execute(request: RunRequest): Promise<RunAnswer> {
-  const whole = await executeOnce(request);
-  const { knownCrashes = [], identity, verdict } = whole.result;
   const { sought, stopAt } = request.options;
+  const known = sought?.known ?? (await loading!).loaded.config.known;
+  const seeking = (more: NonNullable<typeof sought>): RunRequest => ({
+    ...request,
+    options: { ...request.options, sought: { known, ...more } },
+  });
+  const whole = await executeOnce(seeking({ ...sought, passesKnown: true }));
+  const isCounted = request.isOfCampaign || sought?.passesKnown;
+  if (isCounted || sought?.wanted !== undefined || stopAt !== undefined) return whole;
+
+  const { knownCrashes = [], identity, verdict } = whole.result;
   // The history before a crash that has cut the run short may have another finding.
   const crash = knownCrashes.find((one) =>
     identity ? identityText(one.identity) === identityText(identity) : verdict === 'pass',
   );
-  const isWhole = request.isOfCampaign || sought?.wanted !== undefined || stopAt !== undefined;
-  if (isWhole || crash === undefined || crash.restarts === 0) return whole;
-
-  const known = sought?.known ?? (await loading!).loaded.config.known;
-  const options = { ...request.options, sought: { known, wanted: crash.identity } };
-  const cut = await executeOnce({ ...request, options }, false);
-  return { ...cut, result: { ...cut.result, knownCrashes } };
+  if (crash !== undefined && crash.restarts > 0) {
+    const cut = await executeOnce(seeking({ wanted: crash.identity }), false);
+    return { ...cut, result: { ...cut.result, knownCrashes } };
+  }
+  const hasMuted = identity === undefined && whole.result.known !== undefined;
+  return hasMuted ? await executeOnce(seeking({}), false) : whole;
 }
 
 async function executeOnce(request: RunRequest, sendsTrace = true): Promise<RunAnswer> {
@@ -144,8 +151,7 @@ async function executeOnce(request: RunRequest, sendsTrace = true): Promise<RunA
   const earlyObservers = () => recorder?.observers() ?? [];
   const observers = () => [{ onFault }];
 
-  const sought = options.sought ?? { known: loaded.config.known };
-  const run = new Run(plan, { ...options, sought, earlyObservers, observers }, () => system);
+  const run = new Run(plan, { ...options, earlyObservers, observers }, () => system);
   let toldAt = performance.now();
   const ran = await drive(world, () => {
     countStep();

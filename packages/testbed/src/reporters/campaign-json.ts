@@ -10,6 +10,7 @@ export function campaignJson(report: CampaignReport): Record<string, unknown> {
   const { result, failures, vacuity, verdict } = report;
   const { tally, withoutFaults } = result;
   const { outcomes } = tally;
+  const { parts: _, ...exercised } = tally.exercised;
   const bare = bareCounts(tally);
   return {
     hash: tally.hash,
@@ -29,8 +30,8 @@ export function campaignJson(report: CampaignReport): Record<string, unknown> {
     ops: tally.acknowledged,
     ...(outcomes.length > 0 && { outcomes }),
     ...tally.caveats,
-    ...tally.exercised,
-    untested: tally.untested,
+    ...exercised,
+    untested: verdict.untested,
     ...(withoutFaults && {
       withoutFaults: {
         verdict: withoutFaults.verdict,
@@ -56,7 +57,7 @@ export function campaignJson(report: CampaignReport): Record<string, unknown> {
       reason,
     })),
     vacuityJudged: vacuity.isEnforced,
-    vacuity: vacuity.gaps,
+    vacuity: vacuity.gaps.map(({ sentence }) => sentence),
     scenarios: tally.scenarios,
     findings: byFinding(failures, ({ unit }) => unit).map((all) => ({
       name: kindOf(all[0].unit),

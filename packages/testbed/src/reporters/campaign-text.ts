@@ -45,7 +45,7 @@ export function campaignText(report: CampaignReport, isVerbose: boolean): string
 }
 
 function briefLines(report: CampaignReport): string[] {
-  const { failures, vacuity, verdict } = report;
+  const { verdict } = report;
   const blocks = findingBlocks(report);
 
   // A limit of the simulator is worth a line, however few runs met it.
@@ -54,14 +54,14 @@ function briefLines(report: CampaignReport): string[] {
     ...blocks,
     ...operationLines(report, false),
     ...(hasUndecided ? undecidedLines(report) : []),
-    ...(verdict.exit === EXIT.vacuity && vacuity.isEnforced ? vacuityLines(vacuity) : []),
-    ...untestedLines(failures.length > 0 ? [] : report.result.tally.untested, false),
+    ...untestedLines(verdict.untested, false),
+    ...withoutLines(report),
   ];
 }
 
 /** Only a pass without `--seeds` has an overview, so the output of given seeds never varies. */
 function fewRunsLines({ overview, result: { tally, interrupted } }: CampaignReport): string[] {
-  if (overview === undefined || interrupted || tally.units >= FEW_RUNS) return [];
+  if (!overview?.isShort || interrupted || tally.units >= FEW_RUNS) return [];
   const warning = `only ${plural(tally.units, 'run')} fit into the time, so this pass shows little. Give a longer --for, or --seeds 100 without --for.`;
   return caveatLines({ warnings: [warning] });
 }
@@ -159,7 +159,8 @@ function verboseLines(report: CampaignReport): string[] {
     ...undecidedLines(report),
     ...vacuityLines(vacuity, report.overview !== undefined),
     ...exercisedLines(result.tally.exercised),
-    ...untestedLines(report.result.tally.untested, true),
+    ...untestedLines(report.verdict.untested, true),
+    ...withoutLines(report),
     ...(result.tally.units > 0 ? [`campaign hash ${result.tally.hash}`] : []),
   ];
 }
@@ -197,20 +198,22 @@ function statisticsLines(result: CampaignReport['result'], failed: number): stri
 }
 
 /** Pass `areListed` if the report's summary (overview.ts) already lists what was not tested. */
-function vacuityLines({ isEnforced, gaps, runs, remedy }: Vacuity, areListed = false): string[] {
-  if (isEnforced) {
-    const lines = gaps.map((gap) => `${pc.yellow('never exercised:')} ${sanitizeLine(gap)}`);
-    if (remedy === undefined) return lines;
-    return [
-      ...lines,
-      'If these faults cannot occur in your protocol, give defineProtocol:',
-      `  ${sanitizeLine(remedy)}`,
-    ];
-  }
-  if (gaps.length === 0) return [];
+function vacuityLines({ isEnforced, gaps, runs }: Vacuity, areListed: boolean): string[] {
+  if (isEnforced || gaps.length === 0) return [];
   return [
     `${plural(gaps.length, 'kind')} of faults, rules and messages did not occur; all must in campaigns of at least ${VACUITY_RUNS} fully random runs (here ${runs})`,
-    ...(areListed ? [] : gaps.map((gap) => `  ${sanitizeLine(gap)}`)),
+    ...(areListed ? [] : gaps.map(({ sentence }) => `  ${sanitizeLine(sentence)}`)),
+  ];
+}
+
+function withoutLines({ vacuity: { remedy }, verdict }: CampaignReport): string[] {
+  const lacksFault = verdict.untested.some(
+    ({ kind, scenario, fails }) => fails && kind === 'fault' && !scenario,
+  );
+  if (remedy === undefined || !lacksFault) return [];
+  return [
+    'If these faults cannot occur in your protocol, give defineProtocol:',
+    `  ${sanitizeLine(remedy)}`,
   ];
 }
 

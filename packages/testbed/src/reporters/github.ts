@@ -36,7 +36,7 @@ function firstsFirst(failures: readonly DetailedFailure[]): DetailedFailure[] {
 }
 
 export function annotations(report: CampaignReport): string[] {
-  const { failures, verdict, result } = report;
+  const { failures, verdict } = report;
   const lines = firstsFirst(failures)
     .slice(0, MAX_ANNOTATIONS)
     .map(({ unit, replay }) => {
@@ -45,7 +45,10 @@ export function annotations(report: CampaignReport): string[] {
       return annotation(title, text);
     });
   if (lines.length > 0) return lines;
-  const untested = result.tally.untested.map(({ sentence }) => sentence).join('\n');
+  const untested = verdict.untested
+    .filter(({ waived }) => !waived)
+    .map(({ sentence }) => sentence)
+    .join('\n');
   return [
     ...(verdict.exit === EXIT.pass
       ? []
@@ -69,7 +72,7 @@ const escapeCell = (text: string): string =>
     .replaceAll(/[\r\n]+/g, ' ');
 
 export function stepSummary(report: CampaignReport): string {
-  const { result, failures, vacuity, verdict, scenarios, seeds } = report;
+  const { result, failures, verdict, scenarios, seeds } = report;
   const { tally, wallSeconds } = result;
   const lines = [
     `### seedraft: ${verdict.exit === EXIT.pass ? 'passed' : 'FAILED'}`,
@@ -95,10 +98,10 @@ export function stepSummary(report: CampaignReport): string {
   if (failures.length > 0) lines.push('', ...failureTable(failures));
   const known = knownTexts(report).map((text) => `- ${escapeCell(text)}`);
   if (known.length > 0) lines.push('', 'Known findings:', '', ...known);
-  if (vacuity.isEnforced && vacuity.gaps.length > 0) {
-    lines.push('', 'Never exercised:', '', ...vacuity.gaps.map((gap) => `- ${escapeCell(gap)}`));
-  }
-  const untested = tally.untested.map(({ sentence }) => `- ${escapeCell(sentence)}`);
+  const untested = verdict.untested.map(
+    ({ sentence, waived }) =>
+      `- ${escapeCell(waived ? `${sentence} (waived: ${waived})` : sentence)}`,
+  );
   if (untested.length > 0) lines.push('', 'Not tested:', '', ...untested);
   return `${lines.join('\n')}\n`;
 }

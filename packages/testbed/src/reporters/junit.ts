@@ -17,7 +17,7 @@ import type { CampaignReport } from './campaign-report.ts';
 import { failureText } from './failure.ts';
 import { knownCounts, knownText } from './known.ts';
 import { wrap } from './layout.ts';
-import { untestedText } from './untested.ts';
+import { untestedText, waiverLines } from './untested.ts';
 
 /** Exit codes with which a campaign can fail although no single run failed. */
 const CAMPAIGN_FAILURES = [
@@ -102,10 +102,10 @@ function addScenarioSuite(
 
 /** Adds a suite for the campaign itself. Without it, a campaign-level failure would look green. */
 function addCampaignSuite(root: XMLElement, report: CampaignReport): void {
-  const { verdict, failures, vacuity, result } = report;
+  const { verdict, failures, result } = report;
   const hasFailed =
     CAMPAIGN_FAILURES.some((code) => code === verdict.exit) && failures.length === 0;
-  const { untested } = result.tally;
+  const { untested } = verdict;
   const skipped = [
     ...untested.map((part) => ({ name: untestedText(part), message: part.sentence })),
     ...knownCounts(report).map((one) => ({
@@ -127,7 +127,6 @@ function addCampaignSuite(root: XMLElement, report: CampaignReport): void {
   for (const { name, message } of skipped)
     node.ele('testcase', { classname: 'seedraft.campaign', name }).ele('skipped', { message });
   if (!hasFailed) return;
-  const gaps = vacuity.isEnforced ? vacuity.gaps : [];
-  const text = [...gaps, ...untested.map(untestedText)].join('\n');
+  const text = [...untested.map(untestedText), ...waiverLines(untested)].join('\n');
   test.ele('failure', { type: `exit ${verdict.exit}`, message: verdict.message }, text);
 }

@@ -3,6 +3,7 @@ import pc from 'picocolors';
 import type { OperationOutcomes, RunResult } from '#simulator';
 import { CLASS_COUNTS } from '#simulator/results';
 import { sanitizeLine } from '#support/escape';
+import { haveMostlyFailed } from '../campaign/untested.ts';
 import { number, plural } from './layout.ts';
 
 const OPERATIONS_SHOWN = 4;
@@ -57,9 +58,9 @@ export function outcomeLines(outcomes: readonly OperationOutcomes[], isVerbose: 
 
 /** Warns if most operations failed, because a pass then proves little. */
 export function mostlyFailedLines(outcomes: readonly OperationOutcomes[] = []): string[] {
+  if (!haveMostlyFailed(outcomes)) return [];
   const failed = outcomes.reduce((sum, one) => sum + one.failed, 0);
   const all = outcomes.reduce((sum, { ok, open }) => sum + ok + open, failed);
-  if (2 * failed <= all) return [];
   const warning = `most operations failed (${number(failed)} of ${number(all)}), so this pass shows little. If the programs need more time, add workload: { timeScale: 5, warmUp: 60s } to the scenario.`;
   return caveatLines({ warnings: [warning] });
 }

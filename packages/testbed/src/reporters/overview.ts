@@ -10,6 +10,8 @@ export interface Overview {
   readonly replay: string;
   /** A message for each fault, rule, message type and rare situation that no seed has reached. */
   readonly gaps: readonly string[];
+  /** The time ran out before the seeds of a full campaign. */
+  readonly isShort: boolean;
 }
 
 export function overviewLines(

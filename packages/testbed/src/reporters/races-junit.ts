@@ -8,7 +8,7 @@ import type { SavedRace } from '../programs/saved-races.ts';
 import { testSuites } from './junit.ts';
 import { raceText } from './races.ts';
 
-/** `untested` holds the steps that fail the search under `--fail-on-untested`. */
+/** `untested` holds the steps that could not be tried, and have no waiver. */
 export function racesXml(
   { verdict, rule, sentence, reason, races }: RunResult,
   saved: readonly SavedRace[],

@@ -6,6 +6,7 @@ import { seriesSeed } from '#simulator';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
 import { shellWord } from '#support/shell';
 import type { JudgedResult } from '../campaign/untested.ts';
+import { failing } from '../campaign/waivers.ts';
 import { checkJson } from '../rules.ts';
 import { type FailureReport, failureText } from './failure.ts';
 import { plural, wrap } from './layout.ts';
@@ -20,8 +21,6 @@ export interface RunReport
   readonly subject: string;
   /** A replay has no scenario, and so does not know what was left untested. */
   readonly result: RunResult & Partial<JudgedResult>;
-  /** The run passed, but `--fail-on-untested` makes it a failure. */
-  readonly isIncomplete?: boolean;
 }
 
 /** Returns the JSON object of a run, including the trace if it was requested. */
@@ -85,7 +84,8 @@ export function runText(report: RunReport, isVerbose: boolean): string {
 }
 
 function passText(report: RunReport, isVerbose: boolean): string {
-  const { plan, subject, result, folder, isIncomplete } = report;
+  const { plan, subject, result, folder } = report;
+  const isIncomplete = failing(result.untested ?? []).length > 0;
   const { searched, operations, rules, sentence, hash } = result;
   const { events, simulatedMicros } = searched ?? result;
   const checks = Object.values(rules).reduce((sum, count) => sum + count, 0);

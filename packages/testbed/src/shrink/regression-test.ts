@@ -66,7 +66,7 @@ ${importsOf(failure).join('\n')}
 ${scenarios.map((one) => `const ${one.name}: ScenarioInput = ${literalOf(one.scenario)};\n`).join('\n')}
 test(${JSON.stringify(title)}, { timeout: ${TIMEOUT} }, () => {
   assertFixed({${isOfUser ? '\n    config,' : ''}
-    finding: ${JSON.stringify(entryFor(result.identity!))},${sample?.others.length ? `\n    others: ${JSON.stringify(sample.others.map(entryFor))},` : ''}
+    finding: ${JSON.stringify(entryFor(result.identity!))},${sample?.others.length ? `\n    others: ${JSON.stringify(sample.others.map(entryFor))},` : ''}${result.known ? '\n    mutesKnown: true,' : ''}
     runs: [${runs.map(({ name, seeds }) => `{ scenario${name === 'scenario' ? '' : `: ${name}`}, ${seeds} }`).join(', ')}],${original ? `\n    original: { scenario: original, seed: ${JSON.stringify(original.seed)}, seeds: ${ORIGINAL_SEEDS} },` : ''}
   });
 });

@@ -24,7 +24,7 @@ import {
 import { withTestLimit } from '../endless/in-test.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 import { assertPass, SimulationFailure } from './failure-message.ts';
-import { LOOK_AFTER, type SeedRun, scenarioRuns } from './scenario-tests.ts';
+import { LOOK_AFTER, type Regression, type SeedRun, scenarioRuns } from './scenario-tests.ts';
 
 interface KeptRuns {
   readonly scenario: ScenarioInput;
@@ -47,12 +47,15 @@ export function assertFixed(kept: {
   readonly finding: FindingIdentity;
   /** Other bugs that these runs had when the test was written. They only get a note. */
   readonly others?: readonly FindingIdentity[];
+  /** The bug lay behind a known rule or invariant, so the runs go on with such a one muted. */
+  readonly mutesKnown?: boolean;
   readonly runs?: readonly KeptRuns[];
   /** The scenario before shrinking. It may have other bugs, so only this finding fails it. */
   readonly original?: KeptRuns;
 }): void {
   const { finding, others = [], runs = [], original } = kept;
   const config = configOf(kept.config);
+  const regression = { wanted: finding, endsAtKnown: !kept.mutesKnown };
   // Ignore entries that also match the finding under test, since they would hide it.
   const tolerated = [
     ...others.map((one) => ({ ...one, reason: '' })),
@@ -61,7 +64,7 @@ export function assertFixed(kept: {
   const results: RunResult[] = [];
   const drawn = new Set<string>();
   for (const one of runs) {
-    for (const { execute } of seedRuns(one, finding, config)) {
+    for (const { execute } of seedRuns(one, regression, config)) {
       const { result, details } = execute();
       const isOther =
         isFinding(result) &&
@@ -81,7 +84,7 @@ export function assertFixed(kept: {
   assertStillDrawn(runs, drawn);
   if (runs.length > 0) assertEnoughPassed(results, finding);
   for (const further of [original, searched(config, finding)])
-    for (const { execute } of further ? seedRuns(further, finding, config) : []) {
+    for (const { execute } of further ? seedRuns(further, regression, config) : []) {
       const { result, details } = execute();
       const isSame = isFinding(result) && isSameFinding(finding, result.identity);
       if (isSame || result.verdict === 'mistake' || result.verdict === 'error')
@@ -92,11 +95,11 @@ export function assertFixed(kept: {
 
 function seedRuns(
   { scenario, seed, seeds = 0 }: KeptRuns,
-  finding: FindingIdentity,
+  regression: Regression,
   config?: Config,
 ): readonly SeedRun[] {
   const all = [seed ?? [], Array.from({ length: seeds }, (_, at) => String(at + 1))].flat();
-  return scenarioRuns({ ...scenario, seeds: all }, { ...(config && { config }) }, finding)[0]!
+  return scenarioRuns({ ...scenario, seeds: all }, { ...(config && { config }) }, regression)[0]!
     .seeds;
 }
 

@@ -6,6 +6,7 @@
 import {
   type FindingIdentity,
   knownEntryOf,
+  passingKnown,
   planOptionsOf,
   type RunOptions,
   type RunResult,
@@ -17,18 +18,17 @@ import {
   withFound,
 } from '#simulator';
 import { sanitizeLine } from '#support/escape';
-import { UsageError } from '#support/exit-codes';
+import { EXIT, UsageError } from '#support/exit-codes';
 import { masked } from '#support/secrets/masked';
 import { exercisedBy } from '../campaign/exercised.ts';
+import { unitResultOf } from '../campaign/runner.ts';
 import { parseSeeds, type SeedRange, seedsIn, seedText } from '../campaign/seeds.ts';
-import { isFailure, isFinding, type UnitResult } from '../campaign/unit.ts';
-import {
-  type Exercised,
-  ExercisedSums,
-  untestedOf,
-  untestedSteps,
-  withSearch,
-} from '../campaign/untested.ts';
+import { CampaignTally } from '../campaign/tally.ts';
+import { endsSeed, withKnown } from '../campaign/tolerated.ts';
+import { isFinding, type UnitResult } from '../campaign/unit.ts';
+import { withSearch } from '../campaign/untested.ts';
+import { type CampaignVerdict, campaignVerdict } from '../campaign/verdict.ts';
+import { failing, type Standard, strictnessOf } from '../campaign/waivers.ts';
 import { type Config, configOf, systemOf } from '../config/define.ts';
 import { warningsOf } from '../config/load.ts';
 import { type Limited, withTestLimit } from '../endless/in-test.ts';
@@ -37,8 +37,8 @@ import { recordFailure } from '../report/record-run.ts';
 import { knownNotes } from '../reporters/known.ts';
 import { caveatLines } from '../reporters/outcomes.ts';
 import { runWithStory } from '../reporters/recent-events.ts';
-import { untestedText } from '../reporters/untested.ts';
-import { loadScenario, sourcesOf } from '../scenarios.ts';
+import { untestedText, waiverLines } from '../reporters/untested.ts';
+import { judgedScenarios, loadScenario, sourcesOf } from '../scenarios.ts';
 import { Evidence, type FailedRun } from './evidence.ts';
 import { assertPass, type FailureDetails, SimulationFailure } from './failure-message.ts';
 import { learnSecretsOfTest } from './learn-secrets.ts';
@@ -54,8 +54,8 @@ export interface ScenarioRunOptions {
   /** A config, or a machine of `defineMachine`. Default: the built-in key-value store. */
   readonly config?: Config | AnyDefinition;
   /**
-   * Adds a test that fails if no seed tested a written fault, a command, a query or a timer.
-   * Default: they are named in a warning, once all seeds have run.
+   * Fails for anything that no seed has tested, however few seeds run. By default that takes as many
+   * seeds as a plain `fuzz`, and fewer fail only if no command succeeded or no written fault struck.
    */
   readonly failOnUntested?: boolean;
   /** The directory for the run folders of failures, like `fuzz --out`. Default: `runs`. */
@@ -79,7 +79,8 @@ export interface ScenarioTest {
 }
 
 /**
- * Creates one test for each seed, for `node:test`, Jest and other runners. `scenario` is a file, a
+ * Creates one test for each seed, and a last one that fails if together they tested too little.
+ * They are for `node:test`, Jest and other runners. `scenario` is a file, a
  * folder, the name of a shipped scenario, or an object. Throws UsageError, with line and column, if
  * it is not valid.
  *
@@ -100,17 +101,19 @@ export function scenarioTests(
         if (result.verdict !== 'pass' && known === null) assertPass(result, details());
       },
     })),
-    ...(options.failOnUntested
-      ? [{ name: `${file}, ${NOTHING_UNTESTED}`, run: assertTested }]
-      : []),
+    {
+      name: `${file}, ${options.failOnUntested ? NOTHING_UNTESTED : 'tests enough'}`,
+      run: assertTested,
+    },
   ]);
 }
 
 export interface ScenarioRuns {
   readonly file: string;
   readonly seeds: readonly SeedRun[];
-  /** Runs the seeds that a filter left out, then throws SimulationFailure if a part is untested. */
+  /** Runs the seeds that a filter left out, then throws SimulationFailure if too little was tested. */
   readonly assertTested: () => void;
+  readonly hasRunAll: () => boolean;
 }
 
 export const NOTHING_UNTESTED = 'leaves nothing untested';
@@ -125,7 +128,7 @@ export interface SeedRun {
     readonly result: RunResult;
     /** Saves and diagnoses a run that did not pass. */
     readonly details: () => FailureDetails;
-    /** The name and reason of the known finding that ended the run, or null. */
+    /** The name and reason of a known finding of the run, or null if it has none or also a new one. */
     readonly known: string | null;
   };
 }
@@ -134,32 +137,43 @@ const DEFAULT_SEEDS = 10;
 /** Without a `timeout`: after how many ms to check for a hanging handler. */
 export const LOOK_AFTER = 30_000;
 
-/**
- * A regression test passes `wanted`, the bug that it tries to reproduce. In that case, no notes are
- * printed about what the runs left untested.
- */
+export interface Regression {
+  /** The bug that the test tries to reproduce. */
+  readonly wanted: FindingIdentity;
+  readonly endsAtKnown: boolean;
+}
+
+/** For a `regression` test, no notes are printed about what the runs left untested. */
 export function scenarioRuns(
   scenario: string | ScenarioInput,
   { seeds, root = '', config: tested, failOnUntested, out = 'runs', timeout }: ScenarioRunOptions,
-  wanted?: FindingIdentity,
+  regression?: Regression,
 ): readonly ScenarioRuns[] {
   learnSecretsOfTest();
   const config = configOf(tested);
+  const wanted = regression?.wanted;
   return sourcesOf(scenario, config).map((source) => {
     const { file } = source;
     const parsed = loadScenario(source);
     // Another seed would search the same races.
     const range = rangeOf(seeds ?? (parsed.races === undefined ? DEFAULT_SEEDS : 1));
     const evidence = new Evidence(source, config, out);
-    const results = new Map<string, SeedResult>();
+    const results = new Map<string, UnitResult>();
     const written = seeds === undefined && root === '' ? parsed.seeds : undefined;
     const chosen =
       written ??
       Array.from({ length: seedsIn(range) }, (_, at) => seedText(root, range.first + at));
+    const scenarios = judgedScenarios([source], config);
+    const strictness = strictnessOf(new Set(chosen).size, scenarios, { failOnUntested });
+    const standard = { strictness, waive: config?.waive, scenarios };
     const runs = [...new Set(chosen)].map((seed): SeedRun => {
       const execute: SeedRun['execute'] = (again) => {
-        const own = systemOf(config, wanted);
-        const ended = limited(config, timeout, () => runSeed(parsed, seed, own));
+        const own = wanted
+          ? systemOf(config, wanted, regression)
+          : passingKnown(systemOf(config), config?.known);
+        const ended = limited(config, timeout, () =>
+          runSeed(parsed, seed, own, wanted ? undefined : config?.known),
+        );
         if ('problem' in ended) {
           const lines = [sanitizeLine(`${file}, seed ${seed}: ${ended.problem}`)];
           throw new SimulationFailure([...lines, ...evidence.ofEndless(again)].join('\n'));
@@ -167,44 +181,40 @@ export function scenarioRuns(
         const { plan, story, searched } = ended.value;
         // Drop the recorded events, or the test runner would print them all with the error.
         const { choices: _, history: __, ...result } = ended.value.result;
-        const { races } = result;
         const isKnown =
           isFinding(result) && knownEntryOf(config?.known, result.identity) !== undefined;
-        const verdict = isKnown ? 'known' : result.verdict;
+        const hasGoneOn = result.verdict === 'pass' && result.known !== undefined && !result.search;
         const known = [searched, result].flatMap((one) =>
           one ? knownNotes(config?.known, one) : [],
         );
-        const warnings = [...warningsOf(config), ...(result.warnings ?? []), ...known];
-        results.set(
-          seed,
-          withSearch(
-            {
-              verdict,
-              warnings,
-              ...(races && { races }),
-              ...exercisedBy(parsed, plan, result, config?.known),
-            },
-            searched,
-          ),
-        );
+        const counted = {
+          ...unitResultOf(results.size, plan, result),
+          ...exercisedBy(parsed, plan, result, config?.known),
+          warnings: [...warningsOf(config), ...(result.warnings ?? []), ...known],
+        };
+        results.set(seed, withKnown(withSearch(counted, searched), result, config?.known));
         if (results.size === runs.length && wanted === undefined)
-          warnOf(file, [...results.values()], !failOnUntested);
+          warnOf(file, [...results.values()], standard);
 
         const details = (): FailureDetails => {
           const diagnosis = recordFailure(plan, result, own)?.header.diagnosis;
           const lines = evidence.keep(ended.value, again);
           return { scenario: file, seed: plan.seed, diagnosis, story, lines };
         };
-        return { result, details, known: isKnown ? known.at(-1)! : null };
+        return { result, details, known: isKnown || hasGoneOn ? known.at(-1)! : null };
       };
       return { seed, execute };
     });
     const assertTested = (): void => {
       for (const { seed, execute } of runs) if (!results.has(seed)) execute();
-      const lines = untestedIn([...results.values()]);
-      if (lines.length > 0) throw new SimulationFailure(lines.join('\n'));
+      const { exit, message, untested } = verdictOf([...results.values()], standard);
+      if (exit !== EXIT.vacuity && exit !== EXIT.inconclusive) return;
+      const lines = [...failing(untested).map(untestedText), ...waiverLines(untested)];
+      throw new SimulationFailure(
+        [...(exit === EXIT.vacuity ? [] : [message]), ...lines].join('\n'),
+      );
     };
-    return { file, seeds: runs, assertTested };
+    return { file, seeds: runs, assertTested, hasRunAll: () => results.size === runs.length };
   });
 }
 
@@ -226,12 +236,17 @@ interface Ran extends FailedRun {
   readonly searched: RunResult | null;
 }
 
-function runSeed(scenario: Scenario, seed: string, own: RunOptions['own']): Ran {
+function runSeed(
+  scenario: Scenario,
+  seed: string,
+  own: RunOptions['own'],
+  known: Config['known'],
+): Ran {
   const options = planOptionsOf(own);
   const debugging = options.own ? { onLog: (line: string) => console.log(masked(line)) } : {};
   const search = searchPlan(scenario, seed, options);
   const searched = search && run(search, { own });
-  if (searched !== null && searched.verdict !== 'pass') {
+  if (searched !== null && endsSeed(searched, known)) {
     const plan = withFound(search!, searched);
     const { choices, history } = plan.calls
       ? runWithStory(plan, own, {}, debugging).result
@@ -244,21 +259,20 @@ function runSeed(scenario: Scenario, seed: string, own: RunOptions['own']): Ran 
   return { plan: withFound(plan, result), result, story, searched };
 }
 
-type SeedResult = Exercised &
-  Pick<RunResult, 'races'> &
-  Required<Pick<UnitResult, 'verdict' | 'warnings'>>;
-
-/** A seed that failed has a failing test of its own, and ended before it got to everything. */
-function untestedIn(results: readonly SeedResult[]): string[] {
-  if (results.some(isFailure)) return [];
-  const all = new ExercisedSums();
-  for (const result of results) all.add(result);
-  return [...untestedOf(all.sums), ...untestedSteps(results[0]!)].map(untestedText);
+/** A seed that failed has a failing test of its own, so only the exit codes 13 and 14 matter. */
+function verdictOf(results: readonly UnitResult[], standard: Standard): CampaignVerdict {
+  const tally = new CampaignTally();
+  for (const result of results) tally.take(result);
+  const noGaps = { runs: 0, isEnforced: false, gaps: [] };
+  return campaignVerdict({ tally, interrupted: false }, tally.failures, noGaps, standard);
 }
 
-function warnOf(file: string, results: readonly SeedResult[], namesUntested: boolean): void {
-  const warnings = [...new Set(results.flatMap((result) => result.warnings))];
-  const lines = [...(namesUntested ? untestedIn(results) : []), ...caveatLines({ warnings })];
+function warnOf(file: string, results: readonly UnitResult[], standard: Standard): void {
+  const warnings = [...new Set(results.flatMap((result) => result.warnings ?? []))];
+  const tolerated = verdictOf(results, standard).untested.filter(
+    ({ fails, waived }) => !fails && !waived,
+  );
+  const lines = [...tolerated.map(untestedText), ...caveatLines({ warnings })];
   for (const line of lines) console.warn(`${sanitizeLine(file)}: ${line}`);
 }
 

@@ -12,20 +12,26 @@ import { masked } from '#support/secrets/masked';
 import { withUntested } from '../campaign/exercised.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
 import type { JudgedResult } from '../campaign/untested.ts';
+import { failing } from '../campaign/waivers.ts';
 import { type Config, configOf, planOptions, systemOf, validateSystem } from '../config/define.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 import { recordFailure } from '../report/record-run.ts';
 import { runWithStory } from '../reporters/recent-events.ts';
+import { untestedText, waiverLines } from '../reporters/untested.ts';
 import { loadScenario, sourcesOf } from '../scenarios.ts';
 import { Evidence, type FailedRun } from './evidence.ts';
 import { type LaterDetails, rememberDetails } from './failure-message.ts';
 import { learnSecretsOfTest } from './learn-secrets.ts';
 
+/** The name of every scenario of `scenarios()`. */
+const GENERATED = 'generated';
+
 /**
  * Runs one scenario with one seed in this process, and returns the result. The same arguments
  * always give the same run. `scenario` is an object, a file's path, or a name. A name refers to a
  * scenario in the config, or to one that ships with seedraft. If the run passes, `untested` in the
- * result lists what it did not test. Throws UsageError if there is no such scenario. If `tested` is
+ * result lists what it did not test. The run is inconclusive if no command succeeded, or none of
+ * the scenario's faults struck. Throws UsageError if there is no such scenario. If `tested` is
  * `undefined`, the built-in key-value store is tested.
  *
  * @example
@@ -51,7 +57,19 @@ export function simulate(
     debugging: { onLog: (line) => console.log(masked(line)) },
   });
   const result = withConfigProblem(ended, config);
-  const { choices: _, ...judged } = withUntested(parsed, plan, result);
+  const { choices: _, ...judged } = withUntested(parsed, plan, result, { waive: config?.waive });
+  const idle = failing(judged.untested).filter(
+    ({ kind }) => kind === 'command' || kind === 'fault',
+  );
+  // Shrinking would lead a property test to an empty scenario, so a generated one may be idle.
+  if (idle.length > 0 && plan.scenario !== GENERATED) {
+    const reason = [
+      'the run has tested too little',
+      ...idle.map(untestedText),
+      ...waiverLines(idle),
+    ];
+    return { ...judged, verdict: 'inconclusive', reason: reason.join('\n') };
+  }
   if (result.verdict !== 'pass')
     rememberDetails(judged, detailsOf({ plan: withFound(plan, result), result }, source!, config));
   return judged;
@@ -71,7 +89,7 @@ function withConfigProblem(result: RunResult, config: Config | undefined): RunRe
 
 /** Whether a scenario of `scenarios()` ended before any operation had succeeded. */
 const isTooShort = ({ plan, result }: FailedRun): boolean =>
-  plan.scenario === 'generated' && result.reason === NO_SUCCESS;
+  plan.scenario === GENERATED && result.reason === NO_SUCCESS;
 
 const TOO_SHORT =
   'This run has tested nothing. If your system needs more time to start, raise the option `seconds` of scenarios(). If an answer takes over 2 s, also set `workload.timeout` in the scenario.';

@@ -1,10 +1,10 @@
 /**
- * Scenarios as Vitest tests. An inconclusive run shows as skipped, and too many of them fail the
- * suite.
+ * Scenarios as Vitest tests. An inconclusive run shows as skipped. The suite fails if too many are,
+ * or if the seeds have tested too little.
  */
 
 import { afterAll, describe, type TestContext, test } from 'vitest';
-import type { ScenarioInput } from '#simulator';
+import { isUndecidedHistory, type ScenarioInput } from '#simulator';
 import { packageManager } from '#support/package-manager';
 import { shellWord, shownPath } from '#support/shell';
 import { assertPass } from './failure-message.ts';
@@ -21,13 +21,11 @@ export interface ScenarioTestOptions extends ScenarioRunOptions {
   readonly timeout?: number;
 }
 
-/** The same limit as for a campaign. */
-const MAX_UNDECIDED_SHARE = 0.05;
 const TIMEOUT = 60_000;
 
 /**
  * Declares one vitest test for each seed. `scenario` is a file, a folder, the name of a shipped
- * scenario, or an object. Inconclusive runs are skipped; if more than 5 % are, the tests fail.
+ * scenario, or an object. The suite fails where `fuzz` would fail with the same seeds.
  * Throws UsageError, with line and column, if the scenario is not valid.
  *
  * @example
@@ -40,41 +38,34 @@ export function testScenario(
   { timeout = TIMEOUT, ...options }: ScenarioTestOptions = {},
 ): void {
   const declared = guardReplay();
-  for (const { file, seeds, assertTested } of scenarioRuns(scenario, { ...options, timeout })) {
+  for (const { file, seeds, assertTested, hasRunAll } of scenarioRuns(scenario, {
+    ...options,
+    timeout,
+  })) {
     for (const { seed } of seeds) declared?.push(`${file} seed ${seed}`);
     describe(file, () => {
       declareTests(seeds, timeout);
       const limit = { timeout: timeout * seeds.length };
       if (options.failOnUntested) test(NOTHING_UNTESTED, limit, assertTested);
+      // A filter that selects some seeds leaves the others, and so the verdict on all, out.
+      else afterAll(() => (hasRunAll() ? assertTested() : undefined));
     });
   }
 }
 
 function declareTests(runs: readonly SeedRun[], timeout: number): void {
-  let completed = 0;
-  let undecided = 0;
   for (const { seed, execute } of runs) {
     test(`seed ${seed}`, { timeout }, ({ annotate, skip, task }) => {
       const { result, details, known } = execute(commandOf(task));
       // Not awaited: Vitest does that itself, and an await here could let a timeout hide the
       // failure.
       void annotate(`seed ${seed}, hash ${result.hash}`, 'seedraft');
-      completed += 1;
-      if (result.verdict === 'inconclusive') {
-        undecided += 1;
+      if (result.verdict === 'inconclusive' && !isUndecidedHistory(result.reason ?? ''))
         skip(`not decided: ${result.reason}`);
-      }
       if (known !== null) skip(known);
       if (result.verdict !== 'pass') assertPass(result, details());
     });
   }
-
-  afterAll(() => {
-    if (completed === 0 || undecided / completed <= MAX_UNDECIDED_SHARE) return;
-    throw new Error(
-      `${undecided} of ${completed} seeds could not be decided; at most 5 % are allowed.`,
-    );
-  });
 }
 
 /** Vitest 5 joins the names of a suite and its test with ` > `, and earlier versions with a space. */

@@ -21,6 +21,7 @@ import {
   parseLine,
   publicationOf,
   type SeedsLine,
+  strictnessOf,
 } from '#testbed/exports/fuzzing';
 import type { CliCommand } from '../command.ts';
 import { note } from '../output.ts';
@@ -111,7 +112,7 @@ function reportOf(
   merged: Merged,
   asked: SeedRange | null,
   words: readonly string[],
-  { failOnUntested }: UntestedFlag,
+  flags: UntestedFlag,
 ): CampaignReport {
   const { campaign, tally, covered, wallSeconds } = merged;
   const span = { first: covered[0]?.first ?? 1, last: covered.at(-1)?.last ?? 0 };
@@ -122,7 +123,11 @@ function reportOf(
   const free = campaign.scenarios.filter(({ leavesAllToTheSeed }) => leavesAllToTheSeed).length;
   const vacuity = checkVacuity(free, campaign.scenarios.length, tally, campaign.expected);
   const result = { tally, interrupted: false, wallSeconds, workers: 1 };
-  const verdict = campaignVerdict(result, tally.failures, vacuity, failOnUntested);
+  const verdict = campaignVerdict(result, tally.failures, vacuity, {
+    strictness: strictnessOf(tally.units / campaign.scenarios.length, campaign.judged ?? [], flags),
+    waive: campaign.waive,
+    scenarios: campaign.judged ?? [],
+  });
 
   return {
     result,
@@ -153,11 +158,12 @@ function withMergeProblems(
   missing: readonly SeedRange[],
 ): CampaignVerdict {
   if (disagreements.length > 0) {
-    return { exit: EXIT.nondeterminism, message: disagreements.join('; ') };
+    return { ...verdict, exit: EXIT.nondeterminism, message: disagreements.join('; ') };
   }
   const isFinding = ![EXIT.pass, EXIT.inconclusive, EXIT.vacuity].some((at) => at === verdict.exit);
   if (isFinding || missing.length === 0) return verdict;
   return {
+    ...verdict,
     exit: EXIT.inconclusive,
     message: `seeds ${listOf(missing)} are in none of the files`,
   };

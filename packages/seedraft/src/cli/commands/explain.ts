@@ -13,6 +13,7 @@ import {
   explanationText,
   historyEvents,
   shivizLog,
+  verdictExit,
 } from '#testbed/exports/reports';
 import type { CliCommand } from '../command.ts';
 import { out, outObject } from '../output.ts';
@@ -24,7 +25,7 @@ import {
   type SelectRunFlags,
   selectRun,
 } from '../shared/select-run.ts';
-import { assertNoMistake, verdictExit } from './run.ts';
+import { assertNoMistake } from './run.ts';
 
 interface ExplainFlags extends SelectRunFlags {
   readonly format: string;

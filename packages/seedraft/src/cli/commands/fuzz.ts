@@ -22,8 +22,11 @@ import {
   type DetailedFailure,
   Driver,
   FailureSaver,
+  FULL_SEEDS,
+  FULL_SEEDS_WITH_SEARCH,
   type FuzzRequest,
   formatSeeds,
+  fullSeedsOf,
   isFinding,
   isFoundBySearch,
   loadErrands,
@@ -94,7 +97,10 @@ export function addFuzz(program: CliCommand): void {
       '[scenario...]',
       "files, folders or names of shipped scenarios (default: those of your config, else all shipped ones); `members` tests seedraft's own server in the simulator",
     )
-    .option('--seeds <N|A..B>', 'seed numbers: 1..N, or A..B (default: as many as fit)')
+    .option(
+      '--seeds <N|A..B>',
+      `seed numbers: 1..N, or A..B (default: as many as fit; with a config and no --for, at least ${FULL_SEEDS}, or ${FULL_SEEDS_WITH_SEARCH} if they search a machine with tables)`,
+    )
     .option(
       '--for <time>',
       `time limit; the first seed always completes (default without --seeds: a second for each scenario but at least ${CAMPAIGN_SECONDS}s, or ${MAX_FAILURES} failed runs)`,
@@ -137,6 +143,8 @@ const campaignTime = (scenarios: number): string => `${Math.max(CAMPAIGN_SECONDS
 /** The parsed arguments, validated before anything runs. */
 interface Request extends FuzzRequest {
   readonly forMilliseconds: number;
+  /** For a plain `fuzz` of a user's config: the seeds that run however slow the host is. */
+  readonly minSeeds?: number;
   readonly unitMilliseconds: number;
   readonly workers: number;
   readonly startMilliseconds?: number;
@@ -165,12 +173,14 @@ async function readRequest(
   const survey = await threads.ask('survey', { ...bundled, names });
   if (survey.bundle?.attachments) threads.usePrograms(survey.bundle.attachments);
   const time = flags.for ?? (isOpenEnded ? campaignTime(survey.scenarios.length) : null);
+  const isPlain = isOpenEnded && flags.for === undefined && survey.bundle !== null && !isMembers;
 
   const request = {
     ...survey,
     seeds: seedRange(flags.seeds, flags.shard),
     isOpenEnded,
     forMilliseconds: time === null ? Infinity : parseTime('--for', time),
+    ...(isPlain && { minSeeds: fullSeedsOf(survey.judged) }),
     unitMilliseconds:
       flags.unitTimeout === '0' ? Infinity : parseTime('--unit-timeout', flags.unitTimeout),
     workers: parseWorkers(flags.workers),
@@ -196,11 +206,13 @@ async function fuzz(names: readonly string[], flags: FuzzFlags, threads: Threads
 
   const { recorder, learning } = files;
   let example: UnitResult | undefined;
+  const deciding = new CampaignTally();
   const sample = new RunSample();
   const unreached = new Unreached(request.swarms);
   const saver = new FailureSaver((unit) => sourceOf(request, unit), flags.out, request, threads);
   const ended = await execute(request, { ...files, threads, saver }, (seed, results) => {
     recorder?.take(seed, results);
+    if (seed <= (request.minSeeds ?? -1)) for (const one of results) deciding.take(one);
     for (const one of results) if (isBetterExample(one, example)) example = one;
     for (const one of results) unreached.take(one);
     if (request.hasProtocol) for (const one of results) sample.take(one);
@@ -224,6 +236,7 @@ async function fuzz(names: readonly string[], flags: FuzzFlags, threads: Threads
     const input = {
       request,
       result,
+      deciding: request.minSeeds === undefined ? undefined : deciding.record(),
       failures,
       example,
       sample: repeated,
@@ -371,11 +384,12 @@ function loadBeforeLimit({ forMilliseconds }: Request): NodeJS.Timeout | undefin
 }
 
 function firstLine(request: Request): string {
-  const { scenarios, seeds, isOpenEnded, forMilliseconds: limit } = request;
+  const { scenarios, seeds, isOpenEnded, minSeeds, forMilliseconds: limit } = request;
   const { length } = scenarios;
   const count = isOpenEnded ? 'as many seeds as fit' : `seeds ${formatSeeds(seeds)}`;
   const time = limit === Infinity ? '' : `, for ${limit / 1000} s`;
-  const least = time && length > 1 ? `, but at least the first seed (${length} runs)` : '';
+  const first = time && length > 1 ? `, but at least the first seed (${length} runs)` : '';
+  const least = minSeeds === undefined ? first : `, but at least ${minSeeds} seeds`;
   const subject = request.hasOnlyBareCores ? 'bare cores' : subjectOf(request);
   return `testing ${subject}: ${plural(length, 'scenario')}, ${count}${time}${least}`;
 }

@@ -3,7 +3,7 @@
 import pc from 'picocolors';
 import { type Plan, type RaceFinding, type RunResult, run, scenarioToPlan } from '#simulator';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
-import { EXIT, UsageError } from '#support/exit-codes';
+import { UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import {
   type ActiveConfig,
@@ -18,10 +18,13 @@ import { annotation } from '#testbed/exports/fuzzing';
 import {
   allowingLine,
   alsoInLines,
+  failing,
+  type JudgedResult,
   raceText,
   searchLines,
   untestedLines,
-  untestedSteps,
+  verdictExit,
+  withUntested,
 } from '#testbed/exports/reports';
 import { assertWritable } from '#testbed/exports/runs';
 import { plural, wrap } from '#testbed/exports/terminal';
@@ -31,7 +34,7 @@ import type { CliCommand } from '../command.ts';
 import { exitWith, note, out, outObject, warn } from '../output.ts';
 import { prepareJunit, writeJunit } from '../shared/publish.ts';
 import { addUntestedFlag, type UntestedFlag } from '../shared/scenario-flags.ts';
-import { assertNoMistake, verdictExit } from './run.ts';
+import { assertNoMistake } from './run.ts';
 
 interface RacesFlags extends UntestedFlag {
   readonly step?: string;
@@ -65,7 +68,7 @@ export function addRaces(program: CliCommand): void {
     .examples(
       ['races', 'every race of the client'],
       ['races --step pay', 'one step, after a fix'],
-      ['races --fail-on-untested --junit races.xml', 'in CI'],
+      ['races --junit races.xml', 'in CI'],
     )
     .runs((flags: RacesFlags) => findRaces(flags));
 }
@@ -82,21 +85,21 @@ async function findRaces(flags: RacesFlags): Promise<number> {
   assertWritable(flags.out);
   prepareJunit(flags);
 
-  const whole = scenarioToPlan(loadScenario(RACES), flags.seed, planOptions(config));
+  const scenario = loadScenario(RACES);
+  const whole = scenarioToPlan(scenario, flags.seed, planOptions(config));
   const plan = flags.step === undefined ? whole : { ...whole, raceStep: flags.step };
-  const result = search(plan, flags, activeConfig);
+  const searched = search(plan, flags, activeConfig);
+  const result = withUntested(scenario, plan, searched, { ...flags, waive: config.waive });
   // The findings before a mistake are still saved and reported.
   if (!result.races?.findings.length) assertNoMistake(result);
   const saved = saveRaces(plan, result, flags.out, activeConfig);
-  const untested = flags.failOnUntested ? untestedSteps(result) : [];
-  const isIncomplete = result.verdict === 'pass' && untested.length > 0;
-  const exit = isIncomplete ? EXIT.vacuity : verdictExit(result);
+  const exit = verdictExit(result);
 
   const { words } = activeConfig;
   if (flags.json) outObject(toJson(result, saved, flags.seed, exit));
   else {
     const explain = commandLine('explain', 'races', '--seed', flags.seed, ...words);
-    const verdict = wrap(verdictLines(result, explain, isIncomplete).join('\n'));
+    const verdict = wrap(verdictLines(result, explain).join('\n'));
     out([...saved.map((one) => savedText(one, result, flags.seed, words)), verdict].join('\n\n'));
   }
   if (process.env.GITHUB_ACTIONS === 'true') {
@@ -109,7 +112,9 @@ async function findRaces(flags: RacesFlags): Promise<number> {
   const { racesXml } =
     flags.junit === undefined ? {} : await import('#testbed/reporters/races-junit');
   const problem =
-    racesXml === undefined ? null : writeJunit(flags.junit!, racesXml(result, saved, untested));
+    racesXml === undefined
+      ? null
+      : writeJunit(flags.junit!, racesXml(result, saved, failing(result.untested)));
   if (problem !== null) warn(problem);
   return exitWith(exit, problem !== null);
 }
@@ -157,20 +162,21 @@ function savedText(
   ].join('\n');
 }
 
-function verdictLines(result: RunResult, explain: string, isIncomplete: boolean): string[] {
+function verdictLines(result: JudgedResult, explain: string): string[] {
   const { verdict, rule, sentence, reason, races, limits = [], warnings = [] } = result;
   const { length } = races?.findings ?? [];
   const caveats = [...limits, ...warnings].map((line) => `Note: ${sanitizeBlock(line)}`);
-  const untested = untestedSteps(result);
+  const { untested } = result;
   const tried = [...(races ? searchLines(races) : []), ...untestedLines(untested, true)];
   if (verdict === 'pass') {
     const { coverage } = races!;
     const { length: raced } = coverage.filter(({ orders }) => orders > 0);
     const found = `no race was found; tried ${raced < coverage.length ? `${raced} of ` : ''}${plural(coverage.length, 'step')}`;
     const gap = `${plural(untested.length, 'step')} could not be fully tested`;
-    const headline = isIncomplete
-      ? `${pc.red(pc.bold('FAIL'))} ${gap}; ${found}`
-      : `${pc.green(pc.bold('PASS'))} ${found}${untested.length === 0 ? '' : `; ${gap}`}`;
+    const headline =
+      failing(untested).length > 0
+        ? `${pc.red(pc.bold('FAIL'))} ${gap}; ${found}`
+        : `${pc.green(pc.bold('PASS'))} ${found}${untested.length === 0 ? '' : `; ${gap}`}`;
     return [headline, ...tried, ...caveats];
   }
   if (rule === 'RACE')
@@ -186,7 +192,7 @@ function verdictLines(result: RunResult, explain: string, isIncomplete: boolean)
 }
 
 function toJson(
-  result: RunResult,
+  result: JudgedResult,
   saved: readonly SavedRace[],
   seed: string,
   exit: number,
@@ -207,7 +213,7 @@ function toJson(
     hash,
     ...races,
     findings,
-    untested: untestedSteps(result),
+    untested: result.untested,
     limits,
     warnings,
   };

@@ -9,7 +9,13 @@ import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';
 import { wholeNumber } from '#support/whole-number';
 import { subjectOf, systemOf } from '#testbed/exports/config';
-import { agreementOf, recordFailure, runJson, runText } from '#testbed/exports/reports';
+import {
+  agreementOf,
+  recordFailure,
+  runJson,
+  runText,
+  verdictExit,
+} from '#testbed/exports/reports';
 import {
   CONFIG_FILE,
   configNeeded,
@@ -24,7 +30,7 @@ import { awaitDebugger, isInDebugger } from '../shared/debugging.ts';
 import { followRun } from '../shared/follow-run.ts';
 import { addScenarioFlags, addVerboseFlag, type ScenarioFlags } from '../shared/scenario-flags.ts';
 import { configForRun } from '../shared/select-run.ts';
-import { assertNoMistake, verdictExit } from './run.ts';
+import { assertNoMistake } from './run.ts';
 
 interface ReplayFlags extends ScenarioFlags {
   readonly trace?: boolean;

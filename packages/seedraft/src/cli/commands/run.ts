@@ -22,6 +22,7 @@ import {
   recordFailure,
   runJson,
   runText,
+  verdictExit,
   withUntested,
 } from '#testbed/exports/reports';
 import { assertWritable, type KeptRun, writeRunFolder } from '#testbed/exports/runs';
@@ -69,17 +70,6 @@ export function addRun(program: CliCommand): void {
     .runs((name: string, flags: RunFlags) => runOne(name, flags));
 }
 
-const VERDICT_EXITS: Readonly<Record<RunResult['verdict'], number>> = {
-  pass: EXIT.pass,
-  violation: EXIT.safety,
-  liveness: EXIT.liveness,
-  inconclusive: EXIT.inconclusive,
-  mistake: EXIT.usage,
-  error: EXIT.internal,
-};
-
-export const verdictExit = ({ verdict }: RunResult): number => VERDICT_EXITS[verdict];
-
 /** Reports a mistake in the user's config as a UsageError, if one ended the run. */
 export function assertNoMistake(result: RunResult): void {
   const { verdict, reason, limits = [], warnings = [] } = result;
@@ -125,11 +115,15 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
     ...(ran.warnings ?? []),
     ...knownNotes(config?.known, ran),
   ];
-  const result = withUntested(loadScenario(source), plan, {
-    ...ran,
-    ...(warnings.length > 0 && { warnings }),
-  });
-  const isIncomplete = flags.failOnUntested === true && result.untested.length > 0;
+  const result = withUntested(
+    loadScenario(source),
+    plan,
+    {
+      ...ran,
+      ...(warnings.length > 0 && { warnings }),
+    },
+    { ...flags, waive: config?.waive },
+  );
 
   // Saving and explaining repeat the run. Ctrl-C must not lose the verdict meanwhile.
   return await interruptible(async () => {
@@ -157,13 +151,12 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
       replay,
       picture,
       note,
-      isIncomplete,
       diagnosis: recording?.header.diagnosis,
     };
     if (flags.json) outObject(runJson(report));
     else out(runText(report, flags.verbose === true));
     if (note !== null) warn(note);
-    return exitWith(isIncomplete ? EXIT.vacuity : verdictExit(result), note !== null);
+    return exitWith(verdictExit(result), note !== null);
   });
 }
 

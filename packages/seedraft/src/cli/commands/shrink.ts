@@ -22,6 +22,7 @@ import {
   type ShrunkReport,
   shrunkJson,
   shrunkText,
+  verdictExit,
 } from '#testbed/exports/reports';
 import {
   assertWritable,
@@ -49,7 +50,6 @@ import {
   selectRun,
 } from '../shared/select-run.ts';
 import { parseTime } from '../shared/time.ts';
-import { verdictExit } from './run.ts';
 
 interface ShrinkFlags extends SelectRunFlags {
   readonly runs: string;

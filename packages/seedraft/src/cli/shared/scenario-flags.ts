@@ -23,7 +23,7 @@ export interface UntestedFlag {
 export function addUntestedFlag(command: CliCommand): CliCommand {
   return command.option(
     '--fail-on-untested',
-    'exit with 14 if a fault listed in a scenario never took effect, a command or query was never accepted, a timer or migration never ran, or a client step could not be tested for race conditions',
+    'exit with 14 for anything that was not tested and has no waiver, however few seeds have run',
   );
 }
 

@@ -6,6 +6,7 @@ import { type FindingIdentity, type Plan, type RunResult, run } from '#simulator
 import { sanitizeBlock } from '#support/escape';
 import { UsageError } from '#support/exit-codes';
 import { type ActiveConfig, activate, locateConfig, systemOf } from '#testbed/exports/config';
+import { verdictExit } from '#testbed/exports/reports';
 import {
   assertSameSecrets,
   configNeeded,
@@ -15,7 +16,7 @@ import {
   readRecordedRun,
 } from '#testbed/exports/runs';
 import type { CliCommand } from '../command.ts';
-import { assertNoMistake, planFor, verdictExit } from '../commands/run.ts';
+import { assertNoMistake, planFor } from '../commands/run.ts';
 import { note } from '../output.ts';
 import type { ScenarioFlags } from './scenario-flags.ts';
 

@@ -34,6 +34,8 @@ export class Checker {
   #timerRuns = 0;
   readonly #held = new HeldFinding();
   #isTogether = false;
+  /** The user's invariant or rule that is being checked. */
+  #rule: string | undefined;
   /** Whether `#held` had a finding, not yet thrown, after the last `checkState` of this step. */
   #isBroken = false;
 
@@ -52,7 +54,7 @@ export class Checker {
       // The checks of `onThrow` and `onMismatch` are alternative explanations of one failure, so
       // only the first match counts.
       if (hook === 'onThrow') throw failure;
-      this.#held.hold(failure);
+      this.#held.hold(failure, this.#rule);
       if (hook === 'onMismatch') break;
     }
     if (!this.#isTogether) this.#held.release();
@@ -82,11 +84,18 @@ export class Checker {
 
   /**
    * Checks each of the user's invariants or rules. If one fails with a bug that the config lists as
-   * `known`, the rest are still checked.
+   * `known`, the rest are still checked, and a cluster's run goes on without that one.
    */
   each(names: Iterable<string>, check: (name: string) => void): void {
     this.together(() => {
-      for (const name of names) this.#held.attempt(() => check(name));
+      try {
+        for (const name of names) {
+          this.#rule = name;
+          this.#held.attempt(() => check(name), name);
+        }
+      } finally {
+        this.#rule = undefined;
+      }
     });
   }
 

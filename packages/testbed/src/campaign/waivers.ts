@@ -1,0 +1,91 @@
+/**
+ * Decides which untested parts fail a command or a test. That depends on how much has run, and on
+ * the waivers of the config and the scenarios.
+ */
+import type { Scenario, Waivers } from '#simulator';
+import { type Exercised, MOST_OPERATIONS, type Untested } from './untested.ts';
+
+export const FULL_SEEDS = 64;
+/** A seed with a search without a cluster makes many times the calls of any other. */
+export const FULL_SEEDS_WITH_SEARCH = 8;
+
+/** With this many seeds of each scenario, every untested part fails a campaign. */
+export const fullSeedsOf = (scenarios: readonly JudgedScenario[]): number =>
+  scenarios.some(({ hasSearch }) => hasSearch) ? FULL_SEEDS_WITH_SEARCH : FULL_SEEDS;
+
+/**
+ * - `none`: no part fails, as in a shard, where the other shards may have tested it.
+ * - `short`: a few runs rightly miss things, so only what more seeds would hardly change fails.
+ * - `full`: every part fails, except the faults of shipped scenarios that run among others.
+ * - `strict`: every part fails, as under `--fail-on-untested`.
+ */
+export type Strictness = 'none' | 'short' | 'full' | 'strict';
+
+export function strictnessOf(
+  seeds: number,
+  scenarios: readonly JudgedScenario[],
+  flags: { readonly failOnUntested?: boolean | undefined; readonly shard?: string },
+): Strictness {
+  if (flags.failOnUntested) return 'strict';
+  if (flags.shard !== undefined) return 'none';
+  return seeds >= fullSeedsOf(scenarios) ? 'full' : 'short';
+}
+
+export interface JudgedScenario extends Pick<Scenario, 'name' | 'waive'> {
+  /** The scenario comes with seedraft and runs among others. Users cannot correct its faults. */
+  readonly isOneOfShipped?: boolean | undefined;
+  readonly hasSearch?: boolean | undefined;
+}
+
+/** What the runs are held to. */
+export interface Standard {
+  readonly strictness: Strictness;
+  /** The waivers of the config. */
+  readonly waive?: Waivers | undefined;
+  readonly scenarios: readonly JudgedScenario[];
+}
+
+/** Returns the parts, each with `waived` or `fails` where that applies. */
+export function judgeParts(
+  parts: readonly Untested[],
+  exercised: Exercised,
+  standard: Standard,
+): Untested[] {
+  const { strictness, scenarios } = standard;
+  const isExcused = ({ scenario }: Pick<Untested, 'scenario'>): boolean =>
+    scenarios.some(({ name, isOneOfShipped }) => isOneOfShipped && name === scenario);
+  const { handlers = [], writtenFaults = [] } = exercised;
+  const hasCommand = handlers.some(({ kind, accepted }) => kind === 'command' && accepted > 0);
+  const hasFault = writtenFaults.some((one) => one.struck > 0 && !isExcused(one));
+
+  function fails(part: Untested): boolean {
+    if (strictness === 'strict') return true;
+    if (strictness === 'none' || isExcused(part)) return false;
+    if (strictness === 'full') return true;
+    if (part.kind === 'command') return !hasCommand;
+    if (part.kind === 'fault') return !hasFault;
+    return part.kind === 'branch' || part.kind === 'step' || part.item === MOST_OPERATIONS;
+  }
+
+  return parts.flatMap((part): Untested[] => {
+    // Among the many shipped scenarios, each swarm gets too few seeds to be sure of a fault.
+    if (part.kind === 'swarm' && isExcused(part)) return [];
+    const waived = waiverOf(part, standard);
+    if (waived !== undefined) return [{ ...part, waived }];
+    return [fails(part) ? { ...part, fails: true } : part];
+  });
+}
+
+/** A scenario speaks only for itself, so a part that several could test needs a waiver in each. */
+function waiverOf(
+  { item, scenario }: Untested,
+  { waive, scenarios }: Standard,
+): string | undefined {
+  const reasons = scenarios
+    .filter(({ name }) => scenario === undefined || name === scenario)
+    .map((one) => one.waive?.[item]);
+  return waive?.[item] ?? (reasons.includes(undefined) ? undefined : reasons[0]);
+}
+
+export const failing = (parts: readonly Untested[]): Untested[] =>
+  parts.filter(({ fails }) => fails);

@@ -1,0 +1,3 @@
+import { counterWith } from './counter.mjs';
+
+export default counterWith(() => ({}));

@@ -1,0 +1,3 @@
+import { operation } from 'seedraft/programs';
+
+setInterval(() => void operation('tick', () => {}), 100);
