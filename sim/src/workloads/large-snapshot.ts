@@ -48,7 +48,7 @@ export function checkLargeSnapshot(system: UserSystem): number {
   const { chunks, error } = byWorkload.get(system.workload)!;
   if (error === null) return chunks;
   const text = new Text(`in a test of a large state, without a cluster, ${error.message}`);
-  throw Object.assign(new Violation('S22.contract', text), { cause: error });
+  throw Object.assign(new Violation('S22.error', text), { cause: error });
 }
 
 function outcomeOf(system: UserSystem): Outcome {
