@@ -33,6 +33,8 @@ const clientWith = (bug: string, readyAt: number) => `
 const WAITS_WITHOUT_TIMEOUT = `await new Promise((resolve) => open().on('data', resolve).write('*1\\r\\n'))`;
 /** Few heartbeats make the three minutes that a client gets cheap. */
 const IDLE = "{ 'election-timeout': '100s', 'heartbeat-interval': '30s' }";
+const FAILING_READ = `export const afterwards = () =>
+  operation('get', { key: 'b' }, () => Promise.reject(new Error('the data is gone')));`;
 const crash = (at: number) => [{ at: `${at}ms`, crash: 'db-1', restart: '10ms' }];
 
 /**
@@ -42,6 +44,7 @@ const BUGS = {
   programs: {
     ALIVE: { client: "open().write('UNKNOWN\\r\\n')" },
     ANSWERED: { client: "await new Promise((resolve) => open().on('data', resolve))" },
+    READABLE: { exported: FAILING_READ },
     LIN: { faults: crash(700) },
   },
   cluster: {
@@ -49,6 +52,10 @@ const BUGS = {
     ANSWERED: {
       db: `cluster({ members: 1, api: { redis: 6379 }, settings: ${IDLE} })`,
       client: WAITS_WITHOUT_TIMEOUT,
+    },
+    READABLE: {
+      db: `cluster({ members: 1, api: { redis: 6379 }, settings: ${IDLE} })`,
+      exported: FAILING_READ,
     },
     LIN: { client: "await ask(open(), 'PEXPIRE a 1')" },
   },
@@ -58,6 +65,7 @@ const BUGS = {
       client: "open().write('DEBUG OOM\\r\\n')",
     },
     ANSWERED: { db: 'redis({ settings: { hz: 1 } })', client: WAITS_WITHOUT_TIMEOUT },
+    READABLE: { db: 'redis({ settings: { hz: 1 } })', exported: FAILING_READ },
     LIN: { db: 'redis()', faults: crash(1900) },
   },
 };
@@ -66,8 +74,11 @@ describe.each(Object.keys(KINDS))('in a run of %s', (kind) => {
   if (isSkipped(kind)) return test.skip('needs Redis');
   const { readyAt } = KINDS[kind];
 
-  async function play({ db = KINDS[kind].db, client = '', faults = [] }) {
-    writeFileSync(path.join(project.path, 'rules.js'), clientWith(client, readyAt));
+  async function play({ db = KINDS[kind].db, client = '', exported = '', faults = [] }) {
+    writeFileSync(
+      path.join(project.path, 'rules.js'),
+      `${clientWith(client, readyAt)}\n${exported}`,
+    );
     const config = await configOf(project, `db: ${db}`, "client: './rules.js', model: kv()");
     const workload = { for: `${readyAt + 600}ms`, clients: 1, rate: 100 };
     const { rule, sentence, reason } = simulate(config, { name: 'proof', workload, faults }, 1);
