@@ -73,9 +73,15 @@ const EXPIRIES: readonly Change[] = [
   ],
 ];
 
-const PAUSE: Change = (at) => [
-  fault(at - 60 * MILLISECOND, 'switches', { paused: 'commands' }, AFTERMATH),
-];
+/** A pause that begins early also refuses first attempts, whose answers are lost. */
+const PAUSES: readonly Change[] = [60, 120, 180].map((lead) => (at) => [
+  fault(
+    at - lead * MILLISECOND,
+    'switches',
+    { paused: 'commands' },
+    lead * MILLISECOND + AFTERMATH,
+  ),
+]);
 
 const OTHER_CHANGES: readonly Change[] = [
   () => [],
@@ -104,7 +110,7 @@ export function withWritesInDoubt(given: Plan, draw: Draw): Plan {
   const changes = [
     ...OTHER_CHANGES,
     ...(isPatient ? [...EXPIRIES, ...EXPIRIES] : []),
-    ...(mayPause ? [PAUSE, PAUSE, PAUSE] : []),
+    ...(mayPause ? PAUSES : []),
   ];
 
   const faults: Fault[] = [];
