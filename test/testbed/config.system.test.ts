@@ -220,9 +220,7 @@ describe('a campaign of a protocol, merged', () => {
       expect(run.code, run.stdout + run.stderr).toBe(0);
     }
     const merged = await seedraft(folder, 'corpus', 'merge', '1.ndjson', '2.ndjson');
-    expect(merged.stdout).toContain(
-      'never exercised: no member ever handled a message of type Cancel',
-    );
+    expect(merged.stdout).toContain('not tested: no member ever handled a message of type Cancel');
     expect(merged.code).toBe(14);
   });
 
