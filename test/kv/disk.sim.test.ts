@@ -166,7 +166,7 @@ class Both {
     expect(machine.digest()).toEqual(this.memory.digest());
     // Rows have less overhead than objects.
     expect(machine.size()).toBeLessThanOrEqual(this.memory.size());
-    expect(machine.size()).toBeGreaterThanOrEqual(this.memory.size() / 5);
+    expect(machine.size()).toBeGreaterThanOrEqual(this.memory.size() / 12);
     expect(machine.nextDeadline()).toBeLessThanOrEqual(this.memory.nextDeadline());
     // Keys with the same deadline expire in any order.
     const [a, b] = this.#told;

@@ -201,7 +201,7 @@ describe('Bloom filters', () => {
     expect(machine.ask(bloomReserve('', 'b', large))).toMatchObject({ status: 'conflict' });
     // A Bloom filter takes space only for the parts in which a bit has been set.
     machine.ask(bloomReserve('', 'wide', { capacity: 10_000_000, error: 0.01, fixed: true }));
-    expect(machine.size()).toBeLessThan(2000);
+    expect(machine.heapBytes()).toBeLessThan(3000);
   });
 });
 

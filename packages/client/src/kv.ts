@@ -19,10 +19,12 @@ import type {
   KvValue,
   PutOptions,
 } from '#kv';
+import { MAX_LIST_LENGTH } from '#kv/lock';
 import { assertOptions, type OptionNames } from '#nearest';
 import type { ReadMode } from '#replica';
 import { CALL_OPTIONS, type CallOptions, type Driver } from './driver.ts';
 import type { Answered } from './engine/index.ts';
+import { failure } from './error.ts';
 import {
   answeredAs,
   type KvConflict,
@@ -366,6 +368,10 @@ export class Kv {
    * refused or conflicts does not undo the others.
    */
   batch(steps: readonly KvStep[], options?: CallOptions): Promise<KvResult[]> {
+    if (steps.length > MAX_LIST_LENGTH) {
+      const reason = `a batch has at most ${MAX_LIST_LENGTH} steps, and this one has ${steps.length}. Send several batches`;
+      return Promise.reject(failure('BAD_COMMAND', reason));
+    }
     const commands = commandsOf(this.namespace, steps);
     return this.#driver.ask({ type: 'batch', commands }, options, resultsOf);
   }

@@ -9,6 +9,7 @@ import type { KvCommand, KvGuard, KvPut, KvTransact, KvValue } from './contract/
 import type { KvItem, KvResult } from './contract/result.ts';
 
 export { atomic, isAtomic, isStepFailure } from './contract/atomic.ts';
+export { MAX_LIST_LENGTH } from './contract/command.ts';
 
 /** An attempt to hold a lock. */
 export interface LockClaim {

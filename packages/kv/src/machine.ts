@@ -11,6 +11,7 @@ import type { ApplyContext, MachineOnDisk, Row, StateMachine } from '#replica';
 import { Answers, MAX_ANSWER_BYTES } from './commands/answers.ts';
 import { neverGrows } from './commands/growth.ts';
 import { firstUnmet } from './commands/guards.ts';
+import { mostBytesOf } from './commands/memory.ts';
 import { answer } from './commands/reads.ts';
 import { changeRing, sizeRing } from './commands/rings.ts';
 import * as sketches from './commands/sketches.ts';
@@ -148,6 +149,11 @@ export class KvMachine implements StateMachine {
 
   neverGrows(command: unknown): boolean {
     return neverGrows(command);
+  }
+
+  /** @internal */
+  mostBytesOf(commands: readonly unknown[]): number {
+    return mostBytesOf(commands);
   }
 
   #execute(command: KvCommand, env: writes.CommandEnv): KvResult {

@@ -18,6 +18,7 @@ import type {
 } from '#replica';
 import * as field from './field.ts';
 import { FRAME_KIND, type Frame, HEADER_BYTES, sealFrame } from './frame.ts';
+import { whyTooManyItems } from './request-size.ts';
 import * as shape from './shapes.ts';
 import { type FrameError, frameError } from './validation.ts';
 
@@ -236,6 +237,8 @@ export function readClientFrame(
   const read = READERS[frame.kind];
   if (read === undefined)
     return frameError('WRONG_KIND', `kind ${frame.kind} is not a client message`);
+  const tooMany = frame.kind === FRAME_KIND.request ? whyTooManyItems(frame.payload) : null;
+  if (tooMany !== null) return frameError('BAD_PAYLOAD', tooMany);
   // A member encodes the parts of a request that it keeps again, so views are safe. A client may
   // keep its answer, which must not keep the whole payload alive.
   if (frame.kind === FRAME_KIND.request || frame.kind === FRAME_KIND.part)

@@ -63,6 +63,7 @@ export {
 } from './peer.ts';
 export { PeerEncoder } from './peer-encoder.ts';
 export { isTooOld, UPGRADE_REMEDY } from './releases.ts';
+export { whyTooManyItems } from './request-size.ts';
 export { type ReplyKind, replyKindOf, SendQueue } from './send-queue.ts';
 export * as shape from './shapes.ts';
 export { encodeEventValue, eventFrame, type OutgoingFrame, sharingPort } from './shared-frames.ts';

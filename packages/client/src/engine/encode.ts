@@ -1,6 +1,6 @@
 /** Encodes a frame, if members accept its size. */
 import { CodecError } from '#codec';
-import { type ClientFrame, encodeClient, HEADER_BYTES } from '#wire';
+import { type ClientFrame, encodeClient, HEADER_BYTES, whyTooManyItems } from '#wire';
 import type { Unsendable } from './port.ts';
 
 /**
@@ -14,10 +14,12 @@ export function encodeWithin(frame: ClientFrame, maxRequestBytes: number): Uint8
     if (!(thrown instanceof CodecError)) throw thrown;
     return { code: 'BAD_REQUEST', reason: `${thrown.code}: ${thrown.message}` };
   }
+  if (frame.type !== 'request') return bytes;
   const size = bytes.length - HEADER_BYTES;
-  if (size <= maxRequestBytes || frame.type !== 'request') return bytes;
   const reason =
-    `The request has ${size} bytes, and one may have ${maxRequestBytes}. Split the value over several keys, or keep it ` +
-    'elsewhere and store where it is.';
-  return { code: 'ENTRY_TOO_LARGE', reason };
+    size <= maxRequestBytes
+      ? whyTooManyItems(bytes, HEADER_BYTES)
+      : `The request has ${size} bytes, and one may have ${maxRequestBytes}. Split the value over several keys, or keep it ` +
+        'elsewhere and store where it is.';
+  return reason === null ? bytes : { code: 'ENTRY_TOO_LARGE', reason };
 }

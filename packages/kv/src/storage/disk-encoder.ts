@@ -6,7 +6,9 @@ import { decodeOrThrow } from '#codec';
 import type { Row } from '#replica';
 import { decodeEntry } from './disk-entry.ts';
 import { AFTER_TEXT, DELETIONS_ROW, endOfNumber, numberAt, textAt } from './row-keys.ts';
-import { DELETIONS, FIRST_CHUNK, rowOf } from './snapshot.ts';
+import { CHUNK_BYTES, DELETIONS, FIRST_CHUNK, rowOf } from './snapshot.ts';
+
+const ZEROS: readonly null[] = new Array<null>(512).fill(null);
 
 export class DiskEncoder {
   #hasStarted = false;
@@ -17,12 +19,22 @@ export class DiskEncoder {
   /** The sketch whose pages follow, and how many of them are in the snapshot already. */
   #sketch: { readonly prefix: string; readonly count: number; done: number } | null = null;
 
-  /** Returns the first chunk, and one for each page of rows. */
+  /** The number of pages of zeros in the chunk that is being filled. */
+  #zeros = 0;
+
+  /** Returns the first chunk, and one for each page of rows, or more for many pages of zeros. */
   encode(page: readonly Row[]): unknown[] {
     const chunks: unknown[] = this.#hasStarted ? [] : [FIRST_CHUNK];
     this.#hasStarted = true;
-    const rows: unknown[] = [];
-    for (const row of page) this.#take(row, rows);
+    let rows: unknown[] = [];
+    this.#zeros = 0;
+    for (const row of page) {
+      this.#take(row, rows);
+      if (this.#zeros < CHUNK_BYTES) continue;
+      chunks.push(rows);
+      rows = [];
+      this.#zeros = 0;
+    }
     if (rows.length > 0) chunks.push(rows);
     return chunks;
   }
@@ -33,11 +45,12 @@ export class DiskEncoder {
       if (row.startsWith(prefix)) {
         const pageIndex = numberAt(row, prefix.length);
         if (pageIndex >= count) return;
-        rows.push([[...zeros(pageIndex - done), value]]);
+        rows.push([[...this.#addZeros(rows, pageIndex - done), value]]);
         this.#sketch.done = pageIndex + 1;
         return;
       }
-      if (done < count) rows.push([zeros(count - done)]);
+      const rest = this.#addZeros(rows, count - done);
+      if (rest.length > 0) rows.push([rest]);
       this.#sketch = null;
     }
 
@@ -59,6 +72,16 @@ export class DiskEncoder {
       }
     }
   }
+
+  /**
+   * Adds pages that have no rows, and returns those that are left over. Long runs share one list, or
+   * they would fill the heap.
+   */
+  #addZeros(rows: unknown[], count: number): null[] {
+    for (let left = count; left >= ZEROS.length; left -= ZEROS.length) rows.push([ZEROS]);
+    this.#zeros += count;
+    return ZEROS.slice(0, count % ZEROS.length);
+  }
 }
 
 /**
@@ -69,9 +92,4 @@ export function encodedAfter(row: string): string {
   if (row < 's') return 's';
   const at = row.startsWith('s') ? endOfNumber(row, 1) : row.length;
   return at < row.length && row[at]! < 'k' ? `${row.slice(0, at)}k` : `${row}\0`;
-}
-
-/** Pages that have no rows. */
-function zeros(count: number): null[] {
-  return new Array<null>(count).fill(null);
 }

@@ -26,7 +26,7 @@ import { type DeletionSlot, Deletions } from './deletions.ts';
 import { namespacesIn } from './disk-audit.ts';
 import { decodeEntry, encodeMetadata, type Metadata, type StoredEntry } from './disk-entry.ts';
 import { HashFilter } from './hash-filter.ts';
-import { Pages } from './pages.ts';
+import { PAGE_BYTES, Pages } from './pages.ts';
 import {
   AFTER_TEXT,
   DELETIONS_ROW,
@@ -140,11 +140,15 @@ class DiskEntry implements Entry {
   }
 
   get pages(): Pages | null {
-    if (this.metadata.pages === null) return null;
+    if (this.#pages !== null || this.metadata.pages === null) return this.#pages;
     const { length, sums } = this.metadata.pages;
     const prefix = sketchRow(this.namespace, this.key) + AFTER_TEXT;
-    const read = (index: number) => this.#rows.get(prefix + numberPart(index)) ?? null;
-    this.#pages ??= Pages.stored(length, sums, { prefix, read });
+    const known = new Map<number, Uint8Array | null>();
+    const read = (index: number): Uint8Array | null => {
+      if (!known.has(index)) known.set(index, this.#rows.get(prefix + numberPart(index)) ?? null);
+      return known.get(index)!;
+    };
+    this.#pages = Pages.stored(length, sums, { prefix, read });
     return this.#pages;
   }
 }
@@ -437,16 +441,21 @@ export class DiskTable implements Table {
     if (old !== null && !isChanged) this.#deletePages(row, old);
     if (pages === null) return;
     this.#rows.put(row, value, bytes);
-    for (const index of isChanged ? pages.changed : Array(pages.count).keys()) {
-      const bytes = pages.page(index);
-      if (bytes !== null) this.#rows.put(prefix + numberPart(index), bytes);
-    }
+    const written = isChanged
+      ? Array.from(pages.changed, (index) => [index, pages.page(index)!] as const)
+      : pages.filled();
+    for (const [index, page] of written) this.#rows.put(prefix + numberPart(index), page);
   }
 
-  #deletePages(row: string, { count }: Pages): void {
+  /** Each deletion takes memory until it is written, so the pages of a sparse sketch are looked up. */
+  #deletePages(row: string, { count, sums }: Pages): void {
     this.#rows.delete(row);
-    for (let index = 0; index < count; index += 1) {
-      this.#rows.delete(row + AFTER_TEXT + numberPart(index));
+    const isSparse = sums.size < (count * PAGE_BYTES) / 2;
+    for (let index = 0, left = sums.size; left > 0 && index < count; index += 1) {
+      const page = row + AFTER_TEXT + numberPart(index);
+      const found = isSparse ? this.#rows.get(page) : null;
+      if (found !== undefined) this.#rows.delete(page);
+      left -= found?.length ?? 0;
     }
   }
 

@@ -16,16 +16,14 @@ export class ExpiryQueue {
   #limit = 64;
 
   add(entry: MemoryEntry): void {
-    if (this.#heap.length >= this.#limit) {
-      this.#heap.keep(isCurrent);
-      this.#limit = Math.max(64, 2 * this.#heap.length);
-    }
+    if (this.#heap.length >= this.#limit) this.#dropStale();
     entry.deadline = { expires: entry.expires, entry };
     this.#heap.add(entry.deadline);
   }
 
   /** The live entry that expires first, or null. */
   first(): MemoryEntry | null {
+    if (this.#limit === 0) this.#dropStale();
     while (this.#heap.first !== undefined && !isCurrent(this.#heap.first)) this.#heap.removeFirst();
     return this.#heap.first?.entry ?? null;
   }
@@ -38,9 +36,17 @@ export class ExpiryQueue {
     return queued.size === entries.length && entries.every(isQueued);
   }
 
-  /** Makes the next `add` drop stale deadlines. Call it after removing many entries at once. */
+  /**
+   * Makes the next use drop stale deadlines. Call it after dropping a namespace, since one deadline
+   * of its keys would keep all of them in memory.
+   */
   scheduleCleanup(): void {
     this.#limit = 0;
+  }
+
+  #dropStale(): void {
+    this.#heap.keep(isCurrent);
+    this.#limit = Math.max(64, 2 * this.#heap.length);
   }
 }
 

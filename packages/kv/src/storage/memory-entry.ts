@@ -1,4 +1,6 @@
 /** Entries of the table in memory, and estimates of their size. */
+import { heapBytesOfTree } from './page-tree.ts';
+import { PAGE_BYTES, type Pages, pagesIn } from './pages.ts';
 import type { Entry, HashedKey, Seed } from './table.ts';
 
 export interface Namespace extends Seed {
@@ -15,6 +17,8 @@ export interface Namespace extends Seed {
   lo: number;
   size: number;
   heapBytes: number;
+  /** Whether one of its keys has ever had an expiry. */
+  hasDeadlines: boolean;
   /** False once the namespace was dropped with all its entries. */
   live: boolean;
 }
@@ -60,9 +64,21 @@ const ON_HEAP_OVERHEAD = 110;
 /** Overhead of the objects around each page of a sketch, as a share of its bytes. */
 const PAGE_OVERHEAD = 0.25;
 
+/** The objects of a sketch besides its pages. */
+const SKETCH_OVERHEAD = 200;
+/** A namespace with its empty map. */
+const NAMESPACE_OVERHEAD = 450;
+
 export function heapBytesOf({ key, bytes, pages }: MemoryEntry): number {
-  return heapBytesOfItem(key, bytes) + (pages === null ? 0 : heapBytesOfPages(pages.sums.size));
+  return heapBytesOfItem(key, bytes) + (pages === null ? 0 : heapBytesOfSketch(pages));
 }
+
+function heapBytesOfSketch({ sums, count }: Pages): number {
+  const filled = pagesIn(sums.size);
+  return SKETCH_OVERHEAD + heapBytesOfPages(filled * PAGE_BYTES) + heapBytesOfTree(filled, count);
+}
+
+export const heapBytesOfNamespace = (name: string): number => NAMESPACE_OVERHEAD + 2 * name.length;
 
 export function heapBytesOfItem(key: string, { length }: Uint8Array): number {
   const onHeap = length <= ON_HEAP_BYTES ? ON_HEAP_OVERHEAD + length : 0;
@@ -73,6 +89,10 @@ export function heapBytesOfPages(bytes: number): number {
   return Math.ceil(bytes * PAGE_OVERHEAD);
 }
 
+/** A start holds the snapshot in memory too, which has a byte for each page of zeros. */
 export function bytesBesideHeapOf({ bytes, pages }: MemoryEntry): number {
-  return (bytes.length <= ON_HEAP_BYTES ? 0 : bytes.length) + (pages?.sums.size ?? 0);
+  return (
+    (bytes.length <= ON_HEAP_BYTES ? 0 : bytes.length) +
+    (pages === null ? 0 : pages.sums.size + pages.count)
+  );
 }

@@ -19,6 +19,7 @@ import { ExpiryQueue } from './expiry.ts';
 import {
   bytesBesideHeapOf,
   heapBytesOf,
+  heapBytesOfNamespace,
   isLive,
   type MemoryEntry,
   type Namespace,
@@ -46,6 +47,8 @@ export class MemoryTable implements Table {
   #lo = 0;
   #size = 0;
   #heapBytes = 0;
+  /** The heap that the namespaces take besides their entries. */
+  #namespaceBytes = 0;
 
   /**
    * The sum of the hashes of all entries: independent of order and history, and updated by
@@ -57,12 +60,12 @@ export class MemoryTable implements Table {
 
   /** Approximate bytes in memory. */
   get size(): number {
-    return this.#size;
+    return this.#size + this.#namespaceBytes;
   }
 
   /** The part of `size` on the JavaScript heap, which has its own limit. */
   get heapBytes(): number {
-    return this.#heapBytes;
+    return this.#heapBytes + this.#namespaceBytes;
   }
 
   get(namespace: string, key: string): MemoryEntry | undefined {
@@ -96,7 +99,9 @@ export class MemoryTable implements Table {
 
     namespace.entries.set(key, entry);
     this.#account(entry, 1);
-    if (expires !== NEVER) this.#expiry.add(entry);
+    if (expires === NEVER) return entry;
+    this.#expiry.add(entry);
+    namespace.hasDeadlines = true;
     return entry;
   }
 
@@ -105,21 +110,21 @@ export class MemoryTable implements Table {
     this.#displace(entry);
     namespace.entries.delete(entry.key);
     forgetOrder(namespace);
-    if (namespace.entries.size === 0) this.#namespaces.delete(namespace.name);
+    if (namespace.entries.size === 0) this.#close(namespace);
   }
 
   /** Removes a namespace with all its keys, in constant time, and returns their number. */
   drop(name: string): number {
     const namespace = this.#namespaces.get(name);
     if (namespace === undefined) return 0;
-    this.#namespaces.delete(name);
+    this.#close(namespace);
     namespace.live = false;
     this.#hi = (this.#hi - namespace.hi) | 0;
     this.#lo = (this.#lo - namespace.lo) | 0;
     this.#size -= namespace.size;
     this.#heapBytes -= namespace.heapBytes;
     for (const version of this.#versions) version.dropped(namespace);
-    this.#expiry.scheduleCleanup();
+    if (namespace.hasDeadlines) this.#expiry.scheduleCleanup();
     return namespace.entries.size;
   }
 
@@ -216,10 +221,17 @@ export class MemoryTable implements Table {
       lo: 0,
       size: 0,
       heapBytes: 0,
+      hasDeadlines: false,
       live: true,
     };
     this.#namespaces.set(name, namespace);
+    this.#namespaceBytes += heapBytesOfNamespace(name);
     return namespace;
+  }
+
+  #close({ name }: Namespace): void {
+    this.#namespaces.delete(name);
+    this.#namespaceBytes -= heapBytesOfNamespace(name);
   }
 
   #displace(entry: MemoryEntry): void {

@@ -5,6 +5,7 @@
  * bytes have equal digests whatever their history.
  */
 import { Hash64 } from '#codec';
+import { EMPTY_TREE, itemAt, type PageTree, withItems } from './page-tree.ts';
 
 export const PAGE_BYTES = 1024;
 
@@ -40,8 +41,8 @@ export interface StoredPages {
 
 export class Pages {
   readonly length: number;
-  /** Null stands for a page of zeros, undefined for one that was not read yet. */
-  readonly #pages: (Page | null | undefined)[];
+  /** The pages that are not zeros. With pages on disk, only those that differ from them. */
+  readonly #pages: PageTree<Page>;
   readonly sums: Sums;
   /** The pages on disk that this version derives from, or null if all pages are in memory. */
   readonly stored: StoredPages | null;
@@ -50,7 +51,7 @@ export class Pages {
 
   private constructor(
     length: number,
-    pages: (Page | null | undefined)[],
+    pages: PageTree<Page>,
     sums: Sums,
     stored: StoredPages | null = null,
     changed = NO_INDEXES,
@@ -63,12 +64,11 @@ export class Pages {
   }
 
   static zeros(length: number): Pages {
-    const pages = new Array<null>(pagesIn(length)).fill(null);
-    return new Pages(length, pages, { hi: 0, lo: 0, size: 0 });
+    return new Pages(length, EMPTY_TREE, { hi: 0, lo: 0, size: 0 });
   }
 
   static stored(length: number, sums: Sums, stored: StoredPages): Pages {
-    return new Pages(length, new Array<undefined>(pagesIn(length)), sums, stored);
+    return new Pages(length, EMPTY_TREE, sums, stored);
   }
 
   /**
@@ -89,26 +89,34 @@ export class Pages {
   }
 
   get count(): number {
-    return this.#pages.length;
+    return pagesIn(this.length);
   }
 
   /** The bytes of one page, read-only; null for a page of zeros. */
   page(index: number): Uint8Array | null {
-    return this.#at(index)?.bytes ?? null;
+    const page = itemAt(this.#pages, index);
+    if (page !== undefined) return page.bytes;
+    return index < this.count ? (this.stored?.read(index) ?? null) : null;
   }
 
   get(at: number): number {
-    return this.#at(Math.floor(at / PAGE_BYTES))?.bytes[at % PAGE_BYTES] ?? 0;
+    return this.page(Math.floor(at / PAGE_BYTES))?.[at % PAGE_BYTES] ?? 0;
+  }
+
+  /** The pages that are not zeros, in order. */
+  *filled(): Iterable<readonly [index: number, bytes: Uint8Array]> {
+    for (let index = 0, left = this.sums.size; left > 0 && index < this.count; index += 1) {
+      const bytes = this.page(index);
+      if (bytes === null) continue;
+      left -= bytes.length;
+      yield [index, bytes];
+    }
   }
 
   /** Returns the same bytes, without a reference to the disk. */
   inMemory(): Pages {
     if (this.stored === null) return this;
-    return new Pages(
-      this.length,
-      Array.from(this.#pages, (_, index) => this.#at(index)),
-      this.sums,
-    );
+    return Pages.zeros(this.length).replaced(this.length, new Map(this.filled()));
   }
 
   edit(length = this.length): PagesDraft {
@@ -120,31 +128,25 @@ export class Pages {
    * draft.
    */
   replaced(length: number, changed: ReadonlyMap<number, Uint8Array>): Pages {
-    const pages = this.#pages.slice();
-    for (let index = pages.length; index < pagesIn(length); index += 1) pages.push(null);
-
     let { hi, lo, size } = this.sums;
-    for (const [index, bytes] of changed) {
+    const added = Array.from(changed, ([index, bytes]) => {
       const [old, page] = [this.#at(index), pageOf(bytes, index)];
-      pages[index] = page;
       hi = (hi + page.hi - (old?.hi ?? 0)) | 0;
       lo = (lo + page.lo - (old?.lo ?? 0)) | 0;
       size += bytes.length - (old?.bytes.length ?? 0);
-    }
+      return [index, page] as const;
+    });
 
+    const pages = withItems(this.#pages, added, pagesIn(length));
     const indexes =
       this.stored === null ? NO_INDEXES : new Set([...this.changed, ...changed.keys()]);
     return new Pages(length, pages, { hi, lo, size }, this.stored, indexes);
   }
 
-  #at(index: number): Page | null {
-    const known = this.#pages[index];
-    if (known !== undefined) return known;
-    if (this.stored === null || index >= this.count) return null;
-    const bytes = this.stored.read(index);
-    const page = bytes === null ? null : pageOf(bytes, index);
-    this.#pages[index] = page;
-    return page;
+  #at(index: number): Page | undefined {
+    const known = itemAt(this.#pages, index);
+    const bytes = known === undefined ? this.page(index) : null;
+    return bytes === null ? known : pageOf(bytes, index);
   }
 }
 

@@ -15,7 +15,7 @@ import type { KvType } from '../contract/command.ts';
 import { type DeletionSlot, Deletions } from './deletions.ts';
 import type { StoredEntry } from './disk-entry.ts';
 import { heapBytesOfItem, heapBytesOfPages } from './memory-entry.ts';
-import { PAGE_BYTES, Pages } from './pages.ts';
+import { Pages } from './pages.ts';
 import { type Entry, hashOfEntry, NEVER, seedOf, type Table, TYPES } from './table.ts';
 
 const FORMAT = 2;
@@ -61,7 +61,7 @@ export class ChunkIterator implements Iterator<unknown> {
       if (this.#pages !== null) {
         const pages = this.#takePages(this.#pages, this.#chunkBytes - bytes);
         rows.push([pages]);
-        bytes += pages.length * PAGE_BYTES;
+        bytes += pages.reduce(addBytesOfPage, 0);
         continue;
       }
       const { done, value } = this.#version.next();
@@ -83,14 +83,20 @@ export class ChunkIterator implements Iterator<unknown> {
 
   #takePages(pages: Pages, maxBytes: number): (Uint8Array | null)[] {
     const taken: (Uint8Array | null)[] = [];
+    let bytes = 0;
     do {
-      taken.push(pages.page(this.#nextPage));
+      const page = pages.page(this.#nextPage);
+      taken.push(page);
+      bytes = addBytesOfPage(bytes, page);
       this.#nextPage += 1;
-    } while (taken.length * PAGE_BYTES < maxBytes && this.#nextPage < pages.count);
+    } while (bytes < maxBytes && this.#nextPage < pages.count);
     if (this.#nextPage === pages.count) this.#pages = null;
     return taken;
   }
 }
+
+/** A page of zeros takes one byte of a chunk. */
+const addBytesOfPage = (sum: number, page: Uint8Array | null): number => sum + (page?.length ?? 1);
 
 /** The row of an entry; its pages follow in rows of their own. */
 export function rowOf(

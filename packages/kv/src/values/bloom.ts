@@ -23,6 +23,9 @@ const MAX_BYTES = 32 * 1024 * 1024;
 /** 1.05 / ln 2. */
 const BITS_PER_HASH = 1.515;
 
+/** An error of 1e-9 needs 31 hashes, and each further layer within MAX_BYTES one more. */
+export const MOST_BLOOM_HASHES = 52;
+
 export const DEFAULT_BLOOM: BloomOptions = { capacity: 100, error: 0.01 };
 
 /** One layer, with the parameters that follow from its capacity and error. */

@@ -34,6 +34,7 @@ export class GuardedClass implements StateMachine {
   readonly digest?: Optional['digest'];
   readonly size?: Optional['size'];
   readonly neverGrows?: Optional['neverGrows'];
+  readonly mostBytesOf?: Optional['mostBytesOf'];
   readonly #machine: StateMachine;
   readonly #log: (sentence: string) => void;
   readonly #warned = new Set<string>();
@@ -53,6 +54,7 @@ export class GuardedClass implements StateMachine {
     if (machine.digest) this.digest = () => this.#digest();
     if (machine.size) this.size = () => this.#readSize();
     if (machine.neverGrows) this.neverGrows = (one) => machine.neverGrows!(one);
+    if (machine.mostBytesOf) this.mostBytesOf = (all) => machine.mostBytesOf!(all);
   }
 
   /** Gives an empty directory to a class that owns one. */

@@ -94,11 +94,11 @@ export class Clients {
       answer,
     );
     this.#commands = new Commands(member, proposals, raiseLevel, stateLimits, peers);
-    const { maxHeapBytes = Infinity } = limits;
+    const { definition, boundsCommands } = member.state;
     this.#window =
-      member.state.definition === undefined
-        ? null
-        : new CommandWindow(member, maxHeapBytes, (asked) => this.#beginAdmitted(asked));
+      definition !== undefined || boundsCommands
+        ? new CommandWindow(member, stateLimits, (asked) => this.#beginAdmitted(asked))
+        : null;
   }
 
   /**

@@ -52,6 +52,9 @@ export class Commands {
     const full = limits.fullMember;
     if (full !== 0 && limits.mayGrow(commandsOf(request))) return this.#atLimit(full);
 
+    const mostBytes = state.mostBytesOf(commandsOf(request));
+    if (!limits.hasRoomFor(mostBytes)) return this.#needsTooMuch(mostBytes);
+
     const id = this.#member.nextId();
     this.#proposals.open(id, requestId, config.forwardProposals && !isLeader ? state.index : -1);
     const client = request.type === 'OpenSession' ? 0 : request.sessionId;
@@ -77,7 +80,7 @@ export class Commands {
   #validate(request: CommandRequest): readonly unknown[] | undefined | null {
     const { state } = this.#member;
     const commands = commandsOf(request);
-    if (!Array.isArray(commands) || commands.length === 0) return undefined;
+    if (commands.length === 0) return undefined;
     const validates = this.#raiseLevel.validates();
     if (validates !== true) return validates === null ? null : undefined;
     const whoLacks = (name: string): string | null => this.#peers.whoLacks(name);
@@ -89,6 +92,12 @@ export class Commands {
     if (full === id) return refusal(this.#member, 'STATE_LIMIT');
     const reason = `Member ${full} is at its limit. ${refusalMessage('STATE_LIMIT')}`;
     return { type: 'Refused', code: 'STATE_LIMIT', leader: raft.leader, reason };
+  }
+
+  #needsTooMuch(bytes: number): ClientReply {
+    const [needed, free] = [bytes, this.#stateLimits.room].map((one) => Math.ceil(one / (1 << 20)));
+    const reason = `The steps of this request may need up to ${needed} MiB of memory, and the state has room for ${free} MiB. Send fewer steps at a time.`;
+    return { type: 'Refused', code: 'STATE_LIMIT', leader: this.#member.raft.leader, reason };
   }
 
   #tooLarge(bytes: number): ClientReply {
@@ -105,7 +114,7 @@ export function isMalformedCommand(request: AskedRequest['request']): boolean {
   return isCommand && encodeRequest(request as CommandRequest, 0) === null;
 }
 
-function commandsOf(request: CommandRequest): readonly unknown[] {
+export function commandsOf(request: CommandRequest): readonly unknown[] {
   if (request.type === 'Command') return [request.command];
-  return request.type === 'Batch' ? request.commands : [];
+  return request.type === 'Batch' && Array.isArray(request.commands) ? request.commands : [];
 }

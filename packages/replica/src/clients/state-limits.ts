@@ -15,6 +15,12 @@ import type { KnownPeers } from '../membership/known-peers.ts';
  */
 const SILENT_VOTER_MS = 5000;
 
+/**
+ * The memory that commands under way may take beyond the limit. Any single command of the key-value
+ * store on short names fits into it, so the state can be filled, and emptied when it is full.
+ */
+const SPARE_BYTES = 48 * 1024 * 1024;
+
 export class StateLimits {
   readonly #member: Member;
   readonly #peers: KnownPeers;
@@ -77,6 +83,20 @@ export class StateLimits {
         free = Math.min(free, freeUnder(limit));
     }
     return free;
+  }
+
+  /** The bytes by which the state may grow on this member's heap. */
+  get freeHeap(): number {
+    return this.#own.heapBytes - this.#member.state.heapBytes;
+  }
+
+  /** The memory that the commands under way may take. On disk too, they pass through the heap. */
+  get room(): number {
+    return SPARE_BYTES + Math.max(0, Math.min(this.freeBytes, this.freeHeap));
+  }
+
+  hasRoomFor(bytes: number): boolean {
+    return bytes <= SPARE_BYTES || bytes <= this.room;
   }
 
   /** Returns another voter that is at its limit and has sent a message since `since`, or 0. */

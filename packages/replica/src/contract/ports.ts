@@ -263,6 +263,11 @@ export interface StateMachine<
    */
   neverGrows?(command: Command): boolean;
   /**
+   * @internal The most memory that applying these commands as one entry may take, whatever the state
+   * is. A member logs them only while that much is free.
+   */
+  mostBytesOf?(commands: readonly Command[]): number;
+  /**
    * Calls `notify` with each change that `query` selects, in log order, as it is applied, until the
    * returned function is called. Returns null if the query is malformed. Watches are not part of
    * the state: `notify` must not throw, change its arguments or call the state machine. `restore`

@@ -211,6 +211,15 @@ export class ReplicatedState {
     return this.#machine.neverGrows?.(command) ?? false;
   }
 
+  /** Whether `mostBytesOf` knows anything. */
+  get boundsCommands(): boolean {
+    return this.#machine.mostBytesOf !== undefined;
+  }
+
+  mostBytesOf(commands: readonly unknown[]): number {
+    return this.#machine.mostBytesOf?.(commands) ?? 0;
+  }
+
   digest(): Digest {
     return this.#partial?.digest ?? this.#restoring?.before.digest ?? this.#digest();
   }
