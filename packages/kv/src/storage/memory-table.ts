@@ -36,6 +36,9 @@ import {
   type Table,
 } from './table.ts';
 
+/** A few namespaces belong to the fixed memory of a member, so a small state has the size of its keys. */
+const UNCOUNTED_NAMESPACE_BYTES = 8192;
+
 export class MemoryTable implements Table {
   readonly deletions = new Deletions();
   readonly #namespaces = new Map<string, Namespace>();
@@ -47,8 +50,8 @@ export class MemoryTable implements Table {
   #lo = 0;
   #size = 0;
   #heapBytes = 0;
-  /** The heap that the namespaces take besides their entries. */
-  #namespaceBytes = 0;
+  /** The heap that the namespaces take besides their entries, less the part that is not counted. */
+  #namespaceBytes = -UNCOUNTED_NAMESPACE_BYTES;
 
   /**
    * The sum of the hashes of all entries: independent of order and history, and updated by
@@ -60,12 +63,12 @@ export class MemoryTable implements Table {
 
   /** Approximate bytes in memory. */
   get size(): number {
-    return this.#size + this.#namespaceBytes;
+    return this.#size + Math.max(0, this.#namespaceBytes);
   }
 
   /** The part of `size` on the JavaScript heap, which has its own limit. */
   get heapBytes(): number {
-    return this.#heapBytes + this.#namespaceBytes;
+    return this.#heapBytes + Math.max(0, this.#namespaceBytes);
   }
 
   get(namespace: string, key: string): MemoryEntry | undefined {
