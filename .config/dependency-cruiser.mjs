@@ -8,7 +8,7 @@ const ALLOWED = {
   kv: ['replica', 'codec'],
   wire: ['core', 'replica', 'codec'],
   store: ['core', 'replica', 'wire', 'codec'],
-  node: ['core', 'replica', 'store', 'wire', 'codec'],
+  node: ['core', 'replica', 'store', 'wire', 'codec', 'client'],
   client: ['core', 'codec', 'replica', 'kv', 'wire'],
   api: ['core', 'replica', 'kv', 'wire', 'client', 'machine'],
   sim: ['core', 'codec', 'replica', 'kv', 'check', 'wire', 'store', 'client'],

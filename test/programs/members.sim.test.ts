@@ -123,6 +123,9 @@ test('a client behind a load balancer leaves a member that is cut off', () =>
 test("a client's new writes wait behind its refused ones", () =>
   findsAndPasses('NEW-WRITES-FIRST', 'imports', 2, /later writes ended before/));
 
+test("the lookups of a dead member's name do not keep the others apart", () =>
+  findsAndPasses('LOOKUPS-PILE-UP', 'hanging-name', 1, /answer/));
+
 test('members can be stopped while they start, also if slow DNS delays that', async () => {
   const faults = [
     { at: '1ms', own: 'SIGTERM', target: 'n1', for: '1s' },

@@ -27,6 +27,7 @@ import {
   wrongPort,
 } from './engine/index.ts';
 import { permanentFailure } from './permanent-failure.ts';
+import { lookupWhile } from './resolver.ts';
 
 /** TLS settings for verifying members and for this client's own certificate. All in PEM. */
 export interface TlsOptions {
@@ -234,7 +235,16 @@ export function openSocket(
 ): net.Socket {
   const { host, port } = parseAddress(address)!;
   const target = { host, port, ...tcpOptions };
-  if (options === null) return net.connect(target);
-  const servername = options.servername ?? (net.isIP(host) === 0 ? host : undefined);
-  return tls.connect({ ...options, ...target, ...(servername !== undefined && { servername }) });
+  const lookup = lookupWhile(() => !socket.destroyed);
+  const servername = options?.servername ?? (net.isIP(host) === 0 ? host : undefined);
+  const socket: net.Socket =
+    options === null
+      ? net.connect({ lookup, ...target })
+      : tls.connect({
+          lookup,
+          ...options,
+          ...target,
+          ...(servername !== undefined && { servername }),
+        });
+  return socket;
 }

@@ -27,6 +27,18 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     },
   },
   {
+    id: 'LOOKUPS-PILE-UP',
+    title: 'each dial of a member begins its own lookup',
+    file: 'packages/node/src/net/frame-socket.ts',
+    find: 'lookup: lookupWhile(() => !socket.destroyed) };',
+    replace: '...(port < 0 && { lookup: lookupWhile(() => !socket.destroyed) }) };',
+    rule: 'members serve again soon',
+    test: {
+      file: 'test/node/hanging-names.system.test.ts',
+      name: 'three of five members find each other after restarts, although two names hang',
+    },
+  },
+  {
     id: 'WHOLE-FRAMES',
     title: 'a member notices a message only when all of it has arrived',
     file: 'packages/node/src/peers/incoming-peer.ts',

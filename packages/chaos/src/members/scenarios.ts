@@ -126,5 +126,16 @@ export const LONG_SCENARIOS: Scenarios = [
   },
   { name: OTHER_CLUSTERS, workload: { clients: 1, rate: 5, for: '35s' }, liveness: false },
   { name: 'members', swarm: 'all', workload: { clients: 6, rate: 60, for: '20s' } },
+  {
+    name: 'hanging-name',
+    workload: { clients: 1, rate: 5, for: '14s' },
+    // The name of a dead member hangs as under the defaults of resolv.conf, while another restarts.
+    faults: [
+      { at: '1s', crash: 'n1', restart: '13s' },
+      { at: '1s', 'dns-slow': 'n1', delay: '10s', for: '13s' },
+      { at: '1s', 'dns-failure': 'n1', for: '13s' },
+      { at: '6s..12s', crash: 'n2', restart: '1ms..500ms' },
+    ],
+  },
   { name: IMPORTS, workload: { clients: 1, rate: 1, for: '35s' }, liveness: false },
 ];

@@ -1,4 +1,5 @@
 /** Describes a failed connection between members: maps an error code to its cause and remedy. */
+import { DNS_TIMEOUT } from '#client/resolver';
 
 /** `code` is an error code of Node or OpenSSL. Any other text is returned unchanged. */
 export function describeFailure(code: string, host: string): string {
@@ -13,8 +14,10 @@ export function describeFailure(code: string, host: string): string {
     case 'ECONNRESET':
       return 'it closes the connection at once: it is starting or stopping, or is not a member. See its log';
     case 'ENOTFOUND':
-    case 'EAI_AGAIN':
       return `the host name ${host} was not found: check DNS, and the address`;
+    case 'EAI_AGAIN':
+    case DNS_TIMEOUT:
+      return `DNS gives no answer for the host name ${host}: check the name servers of this host`;
     case 'CERT_HAS_EXPIRED':
       return 'its certificate has expired: renew it, and send that member SIGHUP';
     case 'CERT_NOT_YET_VALID':

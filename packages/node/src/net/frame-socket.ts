@@ -5,6 +5,7 @@
  */
 import { connect as connectTcp, createServer, isIP, Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
+import { lookupWhile } from '#client/resolver';
 import { DIAL_OPTIONS, type Frame, FrameDecoder, type FrameError } from '#wire';
 import type { Clock } from '../runtime/clock.ts';
 import type { Flushable, Turn } from '../runtime/turn.ts';
@@ -230,13 +231,14 @@ export interface SocketContext {
 export function dial(address: Address, tls: TlsMaterial | null, onReady: () => void): Socket {
   try {
     const { host, port } = address;
-    if (tls === null) return connectTcp({ host, port, ...DIAL_OPTIONS, noDelay: true }, onReady);
+    const target = { host, port, ...DIAL_OPTIONS, lookup: lookupWhile(() => !socket.destroyed) };
     // Proxies that forward TLS connections need the server name, which must not be an IP address.
     const servername = isIP(host) === 0 ? { servername: host } : {};
-    return connectTls(
-      { host, port, ...DIAL_OPTIONS, ...servername, ...secureContext(tls) },
-      onReady,
-    );
+    const socket: Socket =
+      tls === null
+        ? connectTcp({ ...target, noDelay: true }, onReady)
+        : connectTls({ ...target, ...servername, ...secureContext(tls) }, onReady);
+    return socket;
   } catch (error) {
     return new Socket().destroy(error as Error);
   }

@@ -70,13 +70,43 @@ function lookupOptionsOf(given: unknown): LookupOptions {
   return options;
 }
 
-/** Calls back in a later turn, with an address or the code of the failure. */
-function find(host: ThreadHost, name: string, done: (found: string | { address: string }) => void) {
+/** Gets an address, or the code of the failure. */
+type Found = (found: string | { address: string }) => void;
+
+function findNow(host: ThreadHost, name: string, done: Found): void {
   const plain = name.toLowerCase().replace(/\.$/, '');
-  host.timers.setImmediate(() => {
-    if (plain === 'localhost') done({ address: '127.0.0.1' });
-    else lookUp(host, plain, done);
-  });
+  if (plain === 'localhost') done({ address: '127.0.0.1' });
+  else lookUp(host, plain, done);
+}
+
+/** Calls back in a later turn. */
+function find(host: ThreadHost, name: string, done: Found): void {
+  host.timers.setImmediate(() => findNow(host, name, done));
+}
+
+/**
+ * Returns a `find` for the C library's lookups, of which libuv runs as many at a time as half of its
+ * threads. The others wait, also for those that nobody wants any more.
+ */
+function findInSlots(host: ThreadHost): (name: string, done: Found) => void {
+  const waiting: (() => void)[] = [];
+  let running = 0;
+  return (name, done) => {
+    const begin = (): void =>
+      findNow(host, name, (found) => {
+        const next = waiting.shift();
+        if (next === undefined) running -= 1;
+        else host.timers.setImmediate(next);
+        done(found);
+      });
+    host.timers.setImmediate(() => {
+      if (running >= Math.ceil((Number(host.env.UV_THREADPOOL_SIZE) || 4) / 2)) waiting.push(begin);
+      else {
+        running += 1;
+        begin();
+      }
+    });
+  };
 }
 
 function nameOf(host: ThreadHost, address: string): string | undefined {
@@ -86,6 +116,7 @@ function nameOf(host: ThreadHost, address: string): string | undefined {
 
 /** The questions that go through the C library. */
 function systemQuestions(host: ThreadHost, defaultOrder: () => string): Record<string, Question> {
+  const getAddressInfo = findInSlots(host);
   const lookup: Question = ([given, options], done) => {
     if (given) assertType('hostname', given, 'string');
     const name = given as string;
@@ -101,7 +132,7 @@ function systemQuestions(host: ThreadHost, defaultOrder: () => string): Record<s
       return;
     }
 
-    find(host, name, (found) => {
+    getAddressInfo(name, (found) => {
       if (typeof found === 'string') return done(dnsError(found, 'getaddrinfo', name));
       const { address } = found;
       const mapped = family === 6 && hints & V4MAPPED ? [`::ffff:${address}`] : [];
