@@ -36,6 +36,7 @@ const BUGS = [
   'MAJORITY-UNGUARDED',
   'STAYS-BEHIND-BALANCER',
   'NEW-WRITES-FIRST',
+  'LOOKUPS-PILE-UP',
 ];
 const playWith = membersWithAnyOf(PROGRAMS.filter(({ id }) => BUGS.includes(id)));
 const scenarioNamed = (wanted) =>
@@ -124,7 +125,13 @@ test("a client's new writes wait behind its refused ones", () =>
   findsAndPasses('NEW-WRITES-FIRST', 'imports', 2, /later writes ended before/));
 
 test("the lookups of a dead member's name do not keep the others apart", () =>
-  findsAndPasses('LOOKUPS-PILE-UP', 'hanging-name', 1, /answer/));
+  findsAndPasses(
+    'LOOKUPS-PILE-UP',
+    'hanging-name',
+    1,
+    /first answer/,
+    upTo('members serve again soon'),
+  ));
 
 test('members can be stopped while they start, also if slow DNS delays that', async () => {
   const faults = [
