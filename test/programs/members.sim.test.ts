@@ -128,7 +128,7 @@ test("the lookups of a dead member's name do not keep the others apart", () =>
   findsAndPasses(
     'LOOKUPS-PILE-UP',
     'hanging-name',
-    1,
+    4,
     /first answer/,
     upTo('members serve again soon'),
   ));
