@@ -67,7 +67,7 @@ test.skipIf(!hasProgram('haproxy', 'haproxy'))(
       .replace(' port 7402', '')
       .replace('parse-resolv-conf', `nameserver test 127.0.0.1:${nameServer.address().port}`)
       .replace('last,libc,none', 'none')
-      .replaceAll(/server (\w) \w:6379/g, (_, host: string) => {
+      .replaceAll(/server (\w) \w\.example\.internal:6379/g, (_, host: string) => {
         const one = 'abc'.indexOf(host);
         return `server ${host} ${at(one, 3).replace('127.0.0.1', `${host}.test`)} port ${at(one, 2).split(':')[1]}`;
       });

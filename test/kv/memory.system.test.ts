@@ -96,6 +96,7 @@ test.each(['memory', 'disk'])(
     member.start();
     expect(await kv.bloomHas(names[0], ['element', 'other'])).toEqual([true, false]);
 
+    await kv.put('text', 'x'.repeat(500_000));
     const refusal = { code: 'STATE_LIMIT', message: expect.stringContaining('Send fewer steps') };
     for (const step of [
       ['bloomMerge', 'union', names.slice(0, 2)],
@@ -117,7 +118,23 @@ test.each(['memory', 'disk'])(
     });
     expect(await kv.bloomMerge('union', names.slice(0, 2))).toMatchObject({ status: 'stored' });
 
-    if (state === 'memory') {
+    // The same steps are served if their keys are small.
+    const small = list(200, (at) => ['bloomAdd', `small:${at}`, list(300, String)]);
+    await kv.transact([], [...small, ...list(1000, () => ['append', 'short', 'x'])]);
+    await kv.bloomMerge('all', names);
+
+    if (state === 'disk') {
+      for (const step of [
+        ['expire', 'text', 60_000],
+        ['scan', '', 10_000, null],
+      ])
+        await expect(
+          kv.transact(
+            [],
+            list(1000, () => step),
+          ),
+        ).rejects.toMatchObject(refusal);
+    } else {
       // Each of these fits, but together they would take 2 GB.
       const elements = list(3000, String);
       const adds = await Promise.allSettled(

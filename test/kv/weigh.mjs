@@ -51,10 +51,11 @@ function weigh({ entries, keyLength, size, bloom }) {
     const steps = list(count, (n) => KINDS[kind](n, sizes));
     const bytes = encode(isTransaction ? [['transact', [], steps]] : steps);
     const commands = decodeOrThrow(bytes);
+    const needed = machine.neededBytesOf(commands, 0);
     const results = commands.map((command) => machine.apply(command, { index, time: 0 }));
     machine.nextDeadline();
     // The limits of the log cover the bytes of the request itself.
-    return { results, reserved: machine.mostBytesOf(commands) + bytes.length };
+    return { results, reserved: Math.min(needed, machine.mostBytesOf(commands)) + bytes.length };
   }
   return entries.map((entry, at) => {
     const applied = apply(entry, at + 1);

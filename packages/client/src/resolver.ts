@@ -77,12 +77,19 @@ class Resolver {
       done(result);
     };
     const patience = name.lastGood === null ? GIVE_UP_MS : SLOW_MS;
-    timer = setTimeout(() => answer(name.lastGood ?? noAnswer(host)), patience).unref();
+    timer = setTimeout(() => answer(name.lastGood ?? this.#noAnswer(name)), patience).unref();
     name.dials = [...name.dials.filter((dial) => dial.isOpen()), { isOpen, answer }];
     if (name.state !== 'idle') return;
     name.state = 'queued';
     this.#queue.push(name);
     this.#fillSlots(name);
+  }
+
+  #noAnswer({ host, state }: Name): NodeJS.ErrnoException {
+    const others = [...this.#running].map((name) => name.host).join(' and ');
+    const why = state === 'queued' ? `, because the lookups of ${others} hang` : '';
+    const message = `DNS gave no answer for ${host} within ${GIVE_UP_MS} ms${why}`;
+    return Object.assign(new Error(message), { code: DNS_TIMEOUT });
   }
 
   #nameOf(host: string, { family, hints }: LookupOptions): Name {
@@ -134,9 +141,4 @@ class Resolver {
 
 function endRest(name: Name): void {
   name.state = 'idle';
-}
-
-function noAnswer(host: string): NodeJS.ErrnoException {
-  const message = `DNS gave no answer for ${host} within ${GIVE_UP_MS} ms`;
-  return Object.assign(new Error(message), { code: DNS_TIMEOUT });
 }

@@ -11,7 +11,7 @@ import type { ApplyContext, MachineOnDisk, Row, StateMachine } from '#replica';
 import { Answers, MAX_ANSWER_BYTES } from './commands/answers.ts';
 import { neverGrows } from './commands/growth.ts';
 import { firstUnmet } from './commands/guards.ts';
-import { mostBytesOf } from './commands/memory.ts';
+import { ANY_STATE, mostBytesOf } from './commands/memory.ts';
 import { answer } from './commands/reads.ts';
 import { changeRing, sizeRing } from './commands/rings.ts';
 import * as sketches from './commands/sketches.ts';
@@ -24,7 +24,7 @@ import { KvOnDisk } from './disk.ts';
 import { Draft } from './keyspace/draft.ts';
 import { Keyspace } from './keyspace/keyspace.ts';
 import type { Notify } from './keyspace/watchers.ts';
-import type { DiskTablePolicy } from './storage/disk-table.ts';
+import { DiskTable, type DiskTablePolicy } from './storage/disk-table.ts';
 import { MemoryTable } from './storage/memory-table.ts';
 import { CHUNK_BYTES, ChunkIterator, heapBytesOfChunk, Restorer } from './storage/snapshot.ts';
 import { Refusal } from './values/refusal.ts';
@@ -153,7 +153,23 @@ export class KvMachine implements StateMachine {
 
   /** @internal */
   mostBytesOf(commands: readonly unknown[]): number {
-    return mostBytesOf(commands);
+    return mostBytesOf(commands, ANY_STATE);
+  }
+
+  /** @internal */
+  neededBytesOf(commands: readonly unknown[], room: number): number {
+    const { table } = this.#keys;
+    const scanBytes = table instanceof DiskTable ? Math.min(table.scanBytes, table.size + 1) : 0;
+    // The sizes of keys are read only if they matter, since that may take the disk.
+    const most = mostBytesOf(commands, { sizeOf: ANY_STATE.sizeOf, scanBytes });
+    if (most <= room) return most;
+    const sizeOf = (namespace: string, key: string): number => {
+      const entry = table.get(namespace, key);
+      if (entry === undefined) return 0;
+      if (entry.pages !== null) return entry.pages.length;
+      return table instanceof DiskTable ? table.bytesOf(namespace, [key]) : entry.bytes.length;
+    };
+    return mostBytesOf(commands, { sizeOf, scanBytes });
   }
 
   #execute(command: KvCommand, env: writes.CommandEnv): KvResult {

@@ -143,10 +143,12 @@ class DiskEntry implements Entry {
     if (this.#pages !== null || this.metadata.pages === null) return this.#pages;
     const { length, sums } = this.metadata.pages;
     const prefix = sketchRow(this.namespace, this.key) + AFTER_TEXT;
-    const known = new Map<number, Uint8Array | null>();
+    // Callers read byte by byte. To keep all pages would keep those of all sources of a merge.
+    let last = { index: -1, bytes: null as Uint8Array | null };
     const read = (index: number): Uint8Array | null => {
-      if (!known.has(index)) known.set(index, this.#rows.get(prefix + numberPart(index)) ?? null);
-      return known.get(index)!;
+      if (index !== last.index)
+        last = { index, bytes: this.#rows.get(prefix + numberPart(index)) ?? null };
+      return last.bytes;
     };
     this.#pages = Pages.stored(length, sums, { prefix, read });
     return this.#pages;
@@ -161,7 +163,7 @@ export class DiskTable implements Table {
    * Bytes after which a scan stops reading: enough to fill an answer, even if the last value read,
    * which may be as large as a frame, does not fit.
    */
-  readonly #scanBytes: number;
+  readonly scanBytes: number;
   readonly #deadlines: Deadlines;
   readonly #namespaces = new Map<string, Namespace>();
   /**
@@ -185,7 +187,7 @@ export class DiskTable implements Table {
 
   constructor(rows: Rows, answerBytes: number, policy: Partial<DiskTablePolicy> = {}) {
     this.#rows = rows;
-    this.#scanBytes = 3 * answerBytes;
+    this.scanBytes = 3 * answerBytes;
     this.#policy = { ...DEFAULTS, ...policy };
     const cachedSize = (_: string, { metadata }: DiskEntry): number =>
       metadata.size + CACHE_OVERHEAD;
@@ -353,7 +355,7 @@ export class DiskTable implements Table {
     const first = entryRow(namespace, prefix);
     const from = after !== null && after >= prefix ? `${entryRow(namespace, after)}\0` : first;
     const before = first + LAST;
-    return from < before ? [{ from, before, limit: limit + 1, bytes: this.#scanBytes }] : [];
+    return from < before ? [{ from, before, limit: limit + 1, bytes: this.scanBytes }] : [];
   }
 
   *byHash(name: string, cursor: number, limit: number): Iterable<HashedKey> {

@@ -19,11 +19,11 @@ import { hashOf } from './element.ts';
 import { Refusal } from './refusal.ts';
 
 /** Limit for the bits of one filter, all layers together. */
-const MAX_BYTES = 32 * 1024 * 1024;
+export const MAX_BLOOM_BYTES = 32 * 1024 * 1024;
 /** 1.05 / ln 2. */
 const BITS_PER_HASH = 1.515;
 
-/** An error of 1e-9 needs 31 hashes, and each further layer within MAX_BYTES one more. */
+/** An error of 1e-9 needs 31 hashes, and each further layer within MAX_BLOOM_BYTES one more. */
 export const MOST_BLOOM_HASHES = 52;
 
 export const DEFAULT_BLOOM: BloomOptions = { capacity: 100, error: 0.01 };
@@ -140,10 +140,10 @@ function addLayer({ options, layers }: Filter, code: 'TOO_LARGE' | 'FULL'): void
   const bits = 64 * Math.ceil((capacity * hashes * BITS_PER_HASH) / 64);
   const offset = last === undefined ? 0 : last.offset + last.bits / 8;
   const bytes = offset + bits / 8;
-  if (bytes > MAX_BYTES) {
+  if (bytes > MAX_BLOOM_BYTES) {
     throw new Refusal(
       code,
-      `this filter would need ${bytes} bytes, and may have ${MAX_BYTES}: ask for a smaller capacity or a larger error`,
+      `this filter would need ${bytes} bytes, and may have ${MAX_BLOOM_BYTES}: ask for a smaller capacity or a larger error`,
     );
   }
   layers.push({ capacity, hashes, bits, offset, items: 0, set: 0 });
@@ -185,7 +185,7 @@ function merge({ options, layers }: Filter, pages: Pages, other: Content): Pages
 
   const [mine, layer] = [layers[0]!, theirs.layers[0]!];
   const draft = pages.edit();
-  mine.set += unite(draft, other.pages!, layer);
+  mine.set += unite(draft, other.pages!);
   const items = unitedItems(mine, layer);
   if (items > mine.capacity) {
     throw new Refusal(
@@ -208,18 +208,18 @@ function unitedItems(mine: Layer, other: Layer): number {
   return Math.max(mine.items, other.items, Math.min(mine.items + other.items, estimate));
 }
 
-/** Merges all bits of a layer, and returns how many were not set before. */
-function unite(draft: PagesDraft, from: Pages, { offset, bits }: Layer): number {
+/** Merges all bits of a filter with one layer, and returns how many were not set before. */
+function unite(draft: PagesDraft, from: Pages): number {
   let more = 0;
-  for (let at = offset; at < offset + bits / 8; at += 1) {
-    if (from.page(Math.floor(at / PAGE_BYTES)) === null) {
-      at += PAGE_BYTES - 1 - (at % PAGE_BYTES);
-      continue;
+  for (const [index, page] of from.filled()) {
+    for (let inPage = 0; inPage < page.length; inPage += 1) {
+      const at = index * PAGE_BYTES + inPage;
+      const theirs = page[inPage]!;
+      const added = theirs === 0 ? 0 : theirs & ~draft.get(at);
+      if (added === 0) continue;
+      draft.set(at, draft.get(at) | added);
+      more += bitsIn(added);
     }
-    const [mine, theirs] = [draft.get(at), from.get(at)];
-    if ((mine | theirs) === mine) continue;
-    draft.set(at, mine | theirs);
-    more += bitsIn(theirs & ~mine);
   }
   return more;
 }

@@ -35,6 +35,7 @@ export class GuardedClass implements StateMachine {
   readonly size?: Optional['size'];
   readonly neverGrows?: Optional['neverGrows'];
   readonly mostBytesOf?: Optional['mostBytesOf'];
+  readonly neededBytesOf?: Optional['neededBytesOf'];
   readonly #machine: StateMachine;
   readonly #log: (sentence: string) => void;
   readonly #warned = new Set<string>();
@@ -55,6 +56,8 @@ export class GuardedClass implements StateMachine {
     if (machine.size) this.size = () => this.#readSize();
     if (machine.neverGrows) this.neverGrows = (one) => machine.neverGrows!(one);
     if (machine.mostBytesOf) this.mostBytesOf = (all) => machine.mostBytesOf!(all);
+    if (machine.neededBytesOf)
+      this.neededBytesOf = (all, room) => machine.neededBytesOf!(all, room);
   }
 
   /** Gives an empty directory to a class that owns one. */

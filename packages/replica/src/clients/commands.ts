@@ -8,7 +8,7 @@ import type { KnownPeers } from '../membership/known-peers.ts';
 import type { RaiseLevel } from '../membership/raise-level.ts';
 import type { Proposals } from './proposals.ts';
 import { refusal } from './reply.ts';
-import type { StateLimits } from './state-limits.ts';
+import { SPARE_BYTES, type StateLimits } from './state-limits.ts';
 
 export class Commands {
   readonly #member: Member;
@@ -52,8 +52,9 @@ export class Commands {
     const full = limits.fullMember;
     if (full !== 0 && limits.mayGrow(commandsOf(request))) return this.#atLimit(full);
 
-    const mostBytes = state.mostBytesOf(commandsOf(request));
-    if (!limits.hasRoomFor(mostBytes)) return this.#needsTooMuch(mostBytes);
+    const needed = state.neededBytesOf(commandsOf(request), SPARE_BYTES);
+    if (needed === null) return refusal(this.#member, 'OVERLOADED');
+    if (!limits.hasRoomFor(needed)) return this.#needsTooMuch(needed);
 
     const id = this.#member.nextId();
     this.#proposals.open(id, requestId, config.forwardProposals && !isLeader ? state.index : -1);

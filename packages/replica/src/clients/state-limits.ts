@@ -19,7 +19,7 @@ const SILENT_VOTER_MS = 5000;
  * The memory that commands under way may take beyond the limit. Any single command of the key-value
  * store on short names fits into it, so the state can be filled, and emptied when it is full.
  */
-const SPARE_BYTES = 48 * 1024 * 1024;
+export const SPARE_BYTES = 48 * 1024 * 1024;
 
 export class StateLimits {
   readonly #member: Member;

@@ -268,6 +268,11 @@ export interface StateMachine<
    */
   mostBytesOf?(commands: readonly Command[]): number;
   /**
+   * @internal The same in the present state, with what is loaded from disk. It need be exact only
+   * above `room`. A member refuses commands that need more than that.
+   */
+  neededBytesOf?(commands: readonly Command[], room: number): number;
+  /**
    * Calls `notify` with each change that `query` selects, in log order, as it is applied, until the
    * returned function is called. Returns null if the query is malformed. Watches are not part of
    * the state: `notify` must not throw, change its arguments or call the state machine. `restore`

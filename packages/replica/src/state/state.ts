@@ -220,6 +220,12 @@ export class ReplicatedState {
     return this.#machine.mostBytesOf?.(commands) ?? 0;
   }
 
+  /** Returns null if that depends on the state, which cannot be read now. */
+  neededBytesOf(commands: readonly unknown[], room: number): number | null {
+    if (!this.isHeld) return this.#machine.neededBytesOf?.(commands, room) ?? 0;
+    return this.mostBytesOf(commands) <= room ? 0 : null;
+  }
+
   digest(): Digest {
     return this.#partial?.digest ?? this.#restoring?.before.digest ?? this.#digest();
   }

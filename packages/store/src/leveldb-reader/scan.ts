@@ -4,7 +4,9 @@
  * skip damage, or abort the process; its binding offers neither `paranoid_checks` nor
  * `verify_checksums`.
  *
- * After a power cut, the version that manifest.ts finds is read. If CURRENT or the MANIFEST is damaged, every log and table in the directory is read instead. Keys
+ * After a power cut, the version that manifest.ts finds is read.
+ *
+ * If CURRENT or the MANIFEST is damaged, every log and table in the directory is read instead. Keys
  * are never written twice, so an obsolete file can only add records that are no longer needed, and
  * the chain of groups tells which.
  *
