@@ -3,6 +3,7 @@
  * so that all members compute the same state.
  */
 import type { StateMachine } from 'seedraft';
+import { z } from 'zod';
 
 /** `['add', 'visits', 2]` returns the new value. */
 export type Command = readonly [type: 'add', name: string, by: number];
@@ -10,6 +11,11 @@ export type Command = readonly [type: 'add', name: string, by: number];
 export type Query = readonly [type: 'read', name: string];
 
 export class Counter implements StateMachine {
+  inputSchemas = {
+    command: z.tuple([z.literal('add'), z.string(), z.int()]),
+    query: z.tuple([z.literal('read'), z.string()]),
+  };
+
   #counts = new Map<string, number>();
 
   apply(command: unknown): number {

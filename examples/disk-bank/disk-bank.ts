@@ -2,6 +2,7 @@
 import type { StateMachine } from 'seedraft';
 import { decodeOrThrow, encode, hash64 } from 'seedraft/codec';
 import type { MachineOnDisk, Rows } from 'seedraft/replica';
+import { z } from 'zod';
 
 /** Row keys are byte strings, and rows are sorted by them. */
 const keyOf = (name: string) => `a${Buffer.from(name).toString('latin1')}`;
@@ -9,6 +10,11 @@ const nameOf = (key: string) => Buffer.from(key.slice(1), 'latin1').toString();
 const DIGEST = 'd';
 
 export class DiskBank implements StateMachine {
+  inputSchemas = {
+    command: z.tuple([z.enum(['deposit', 'withdraw']), z.string(), z.int().positive()]),
+    query: z.tuple([z.literal('balance'), z.string()]),
+  };
+
   #memory = new Map<string, Uint8Array>();
   #rows: Pick<Rows, 'get' | 'put'> = {
     get: (key) => this.#memory.get(key),

@@ -3,13 +3,17 @@
  * worker finishes or returns it.
  */
 import type { StateMachine } from 'seedraft';
+import { z } from 'zod';
 
-export type Command =
-  | readonly [type: 'add', job: string]
-  | readonly [type: 'take', worker: string]
-  | readonly [type: 'finish' | 'return', worker: string, job: string];
+/** A command is `['add', job]`, `['take', worker]`, or `['finish' or 'return', worker, job]`. */
+const COMMAND = z.union([
+  z.tuple([z.enum(['add', 'take']), z.string()]),
+  z.tuple([z.enum(['finish', 'return']), z.string(), z.string()]),
+]);
+export type Command = z.infer<typeof COMMAND>;
 
 export class JobQueue implements StateMachine {
+  inputSchemas = { command: COMMAND, query: z.tuple([z.literal('length')]) };
   #waiting: string[] = [];
   /** Job -> worker. */
   #taken = new Map<string, string>();

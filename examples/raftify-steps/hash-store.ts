@@ -2,6 +2,7 @@
  * Step 1: a log entry that can encode itself, and the state machine that applies such entries.
  */
 import type { StateMachine } from 'seedraft';
+import { z } from 'zod';
 
 const encode = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
 const decode = (bytes: unknown): unknown =>
@@ -27,6 +28,11 @@ export class SetEntry {
 }
 
 export class HashStore implements StateMachine {
+  inputSchemas = {
+    command: z.instanceof(Uint8Array),
+    query: z.string(),
+  };
+
   #values = new Map<string, string>();
 
   get(key: string): string | undefined {

@@ -1,7 +1,13 @@
 /** The seats of a theatre, the same on every member. The first guest who books a seat keeps it. */
 import type { StateMachine } from 'seedraft';
+import { z } from 'zod';
 
 export class Seats implements StateMachine {
+  inputSchemas = {
+    command: z.tuple([z.string(), z.string()]),
+    query: z.string(),
+  };
+
   #guests = new Map<string, string>();
 
   /** Books `[seat, guest]`, and returns the guest who has the seat. */

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import path from 'node:path';
 import Database from 'better-sqlite3';
+import { z } from 'zod';
 
 // The triggers keep a sum of the hashes of all rows, which is the digest of the state.
 const SCHEMA = `
@@ -35,6 +36,16 @@ const SQL = {
 };
 
 export default class Accounts {
+  inputSchemas = {
+    command: z.object({
+      type: z.enum(['open', 'add', 'close']),
+      name: z.string(),
+      note: z.string().default(''),
+      amount: z.int().default(0),
+    }),
+    query: z.object({ name: z.string() }),
+  };
+
   #chunkRows;
   #file;
   #database;
@@ -63,13 +74,9 @@ export default class Accounts {
     this.#statements = Object.fromEntries(prepared);
   }
 
-  apply(command) {
-    const { type, name, note = '', amount = 0 } = Object(command);
-    if (typeof name !== 'string' || typeof note !== 'string' || !Number.isSafeInteger(amount))
-      return { error: 'INVALID' };
+  apply({ type, name, note, amount }) {
     if (type === 'open') return this.#run('open', name, note);
-    if (type === 'add') return this.#run('add', amount, name);
-    return type === 'close' ? this.#run('close', name) : { error: 'INVALID' };
+    return type === 'add' ? this.#run('add', amount, name) : this.#run('close', name);
   }
 
   query({ name }) {
@@ -133,6 +140,6 @@ export default class Accounts {
   }
 
   neverGrows(command) {
-    return command?.type === 'close';
+    return command.type === 'close';
   }
 }

@@ -31,7 +31,8 @@ const server = createServer(async (request, response) => {
     response.writeHead(result.error ? 409 : 200).end(`${JSON.stringify(result)}\n`);
   } catch (error) {
     // After a 503 the command may still take effect.
-    const isInvalid = error instanceof SyntaxError || error instanceof URIError;
+    const isInvalid =
+      error instanceof SyntaxError || error instanceof URIError || error.code === 'BAD_REQUEST';
     response.writeHead(isInvalid ? 400 : 503).end(`${error.message}\n`);
   }
 }).listen(firstPort + 10 * id + 2, '127.0.0.1');

@@ -96,6 +96,7 @@ export type {
   UserSystem,
 } from './machine/system.ts';
 export {
+  acceptedInput,
   type CheckedRun,
   type MachineView,
   NEWER_MACHINE,

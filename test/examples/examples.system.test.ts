@@ -20,6 +20,7 @@ import { Counter } from '../../examples/counter/counter.ts';
 import twoPhaseCommit from '../../examples/two-phase-commit/seedraft.config.ts';
 import { freePort } from '../node/free-ports.ts';
 import { runInProcess } from '../tools/in-process.ts';
+import { installZod } from '../tools/temp-project.ts';
 import { until } from '../tools/until.ts';
 
 const TOP = fileURLToPath(new URL('../..', import.meta.url));
@@ -42,6 +43,7 @@ describe('fuzzed', () => {
   test('a job that two workers get is found and reported', async () => {
     const folder = path.join(place, 'planted');
     cpSync(path.join(TOP, 'examples/job-queue'), folder, { recursive: true });
+    installZod(folder);
     const file = path.join(folder, 'job-queue.ts');
     const text = readFileSync(file, 'utf8');
     writeFileSync(file, text.replace('this.#waiting.shift()', 'this.#waiting[0]'));

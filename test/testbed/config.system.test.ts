@@ -24,6 +24,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BIN, type Exited, runProgram } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';
+import { installZod } from '../tools/temp-project.ts';
 
 const TOP = fileURLToPath(new URL('../..', import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-config-'));
@@ -48,6 +49,7 @@ async function loadConfigs(...folders: string[]): Promise<unknown[]> {
 function project(name: string, example: string, edits: Readonly<Record<string, string>>): string {
   const folder = path.join(place, name);
   cpSync(path.join(TOP, 'examples', example), folder, { recursive: true });
+  installZod(folder);
   const file = path.join(folder, `${example}.ts`);
   let text = readFileSync(file, 'utf8');
   for (const [find, replace] of Object.entries(edits)) {
@@ -133,6 +135,8 @@ describe('a machine that never returns', () => {
   const hanging = (name: string, value: number): string => {
     const folder = project(name, 'counter', {
       '?? 0) + by;': `?? 0) + by;\nif (value > ${value}) for (;;);`,
+      // The test of wrong shapes would reach any count with the first seed.
+      'inputSchemas = {': 'unusedSchemas = {',
     });
     const story = 'name: counted\nworkload: { for: 1s, rate: 20 }\nliveness: false\n';
     writeFileSync(path.join(folder, 'counted.yaml'), story);

@@ -12,6 +12,7 @@ import { Learner } from '../../packages/testbed/src/steering/learner.ts';
 import { newSeedsOf } from '../../packages/testbed/src/steering/new-seeds.ts';
 import { ranked } from '../../packages/testbed/src/steering/ranking.ts';
 import { runInProcess } from '../tools/in-process.ts';
+import { installZod } from '../tools/temp-project.ts';
 
 const range = (startOffset: number, endOffset: number, count: number) => ({
   startOffset,
@@ -126,6 +127,7 @@ describe('the command', () => {
       original('counter.ts').replace('+ by;', `+ (by === 1000 ? ${large} : by);`);
     const rare = `[by]${'.map((same) => same)'.repeat(20)}[0]!`;
     write('seedraft.config.ts', original('seedraft.config.ts').replace('(1, 9)', '(1, 1000)'));
+    installZod(cwd);
     write('counter.ts', machine(rare));
     write('seeds.json', fileOf('other', ['17']));
     const seeds = ['--seeds', '63..122', '--workers', '1'];

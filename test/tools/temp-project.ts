@@ -1,9 +1,15 @@
 /** A temporary copy of a folder of this repository, as a user's project with seedraft installed. */
-import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { ROOT } from '../mutants/root.ts';
 import { runSeedraft } from './command.ts';
+
+/** Makes zod importable in a folder that has no other packages. */
+export function installZod(folder: string): void {
+  mkdirSync(path.join(folder, 'node_modules'), { recursive: true });
+  symlinkSync(path.join(ROOT, 'node_modules/zod'), path.join(folder, 'node_modules/zod'));
+}
 
 export class TempProject {
   readonly path = mkdtempSync(path.join(tmpdir(), 'seedraft-folder-'));

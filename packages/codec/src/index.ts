@@ -34,5 +34,13 @@ export {
   isSet,
   prototypeOf,
 } from './realm.ts';
+export {
+  type InvalidInput,
+  invalidInput,
+  isSchemaException,
+  type ParsedInput,
+  parseInput,
+  type Schema,
+} from './schema.ts';
 export { asciiDecode, isWellFormed, unitAt, utf8Decode, utf8Encode, utf8Length } from './text.ts';
 export { MICROS, microsOf, TIME_FORM, timerDelay } from './time.ts';

@@ -1,4 +1,6 @@
 /** The typed methods of a client or a member: one for each operation of a definition. */
+
+import { isSchemaException, parseInput, type Schema } from '#codec';
 import { assertOptions } from '#nearest';
 import { assertMayCall, type Group } from './access.ts';
 import { COMMAND_OPTIONS, LIVE_OPTIONS, QUERY_OPTIONS } from './call-options.ts';
@@ -12,9 +14,9 @@ import {
   resultOf,
   retryDelayOf,
 } from './protocol.ts';
+import { rejectInput } from './reject-input.ts';
 import { RejectedError, Rejection } from './rejection.ts';
 import { sendUntilRun } from './retries.ts';
-import { isSchemaException, parseInput, rejectInput, type Schema } from './schema.ts';
 import { needsTables, publicNames, type Spec } from './spec.ts';
 import { describeInvalidKey } from './tables/keyed-calls.ts';
 import {

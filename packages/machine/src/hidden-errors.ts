@@ -6,10 +6,11 @@
  * step also covers answers that were stored under an idempotency key, runs that several live
  * queries share, and the answers of a leader of 0.9.0.
  */
+
+import { isSchemaException } from '#codec';
 import type { HideError } from '#replica';
 import { type Answer, decodeAnswer, encodeAnswer } from './protocol.ts';
 import { Rejection } from './rejection.ts';
-import { isSchemaException } from './schema.ts';
 import type { Call } from './tables/operations.ts';
 
 /** What a user reads in place of an error's text. */

@@ -1,3 +1,4 @@
+export { isSchemaException, parseInput, type Schema } from '#codec';
 export {
   allowedNames,
   assertMayCall,
@@ -43,7 +44,6 @@ export { DefinedMachine } from './replayed/machine.ts';
 export { assertRestorable } from './replayed/snapshot.ts';
 export type { Validation } from './replayed/validation.ts';
 export { sendUntilRun } from './retries.ts';
-export { isSchemaException, parseInput, type Schema } from './schema.ts';
 export { SnapshotError, writerOf } from './snapshot.ts';
 export {
   hasPublicOperations,

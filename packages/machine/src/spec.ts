@@ -1,7 +1,8 @@
 /** A definition after validation, without its types: what the rest of the package works with. */
+
+import type { Schema } from '#codec';
 import type { MachineInfo } from '#replica';
 import type { Access, Group } from './access.ts';
-import type { Schema } from './schema.ts';
 import type { EffectContext, HandlerContext, Migration, Timer } from './types.ts';
 
 export interface Operation {

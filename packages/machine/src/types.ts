@@ -1,8 +1,9 @@
 /** The types of a definition, and how they reach the caller. */
+
+import type { Schema } from '#codec';
 import type { ReadMode } from '#replica';
 import type { Access } from './access.ts';
 import type { BuiltInRejection, RejectedError, Rejection } from './rejection.ts';
-import type { Schema } from './schema.ts';
 import type { Key } from './tables/rows/keys.ts';
 import type { Table } from './tables/table.ts';
 

@@ -1,4 +1,6 @@
 /** Finds the operation that a request names, and validates its input. */
+
+import { invalidInput, type ParsedInput, parseInput } from '#codec';
 import { refusalOfCall } from './access.ts';
 import {
   type Answer,
@@ -8,8 +10,8 @@ import {
   isRequest,
   type Request,
 } from './protocol.ts';
+import { rejectInput } from './reject-input.ts';
 import { type Rejection, reject } from './rejection.ts';
-import { invalid, type Parsed, parseInput, rejectInput } from './schema.ts';
 import { type Operation, publicNames, type Spec } from './spec.ts';
 
 /** A request that a handler can run. */
@@ -44,10 +46,14 @@ export function answerToCheck(spec: Spec, query: unknown): Answer | undefined {
   return encodeAnswer('code' in call ? call : undefined);
 }
 
-function parseRequest({ input: schema }: Operation, request: Request, mayEscape: boolean): Parsed {
+function parseRequest(
+  { input: schema }: Operation,
+  request: Request,
+  mayEscape: boolean,
+): ParsedInput {
   try {
     return parseInput(schema, inputOf(request, mayEscape));
   } catch (thrown) {
-    return invalid((thrown as Error).message);
+    return invalidInput((thrown as Error).message);
   }
 }

@@ -4,7 +4,7 @@
  */
 
 import { faultOfNode } from '#node-version';
-import { BREACHES, type StateMachine, unwrapped } from '#replica';
+import { BREACHES, type StateMachine, unwrapped, whySchemasRefused } from '#replica';
 import { validateNewMember } from './join/advertised-addresses.ts';
 import { findCluster, type Joining } from './join/join.ts';
 import { openMember } from './join/open-member.ts';
@@ -75,6 +75,8 @@ class StartingNode {
     if (typeof environment.machine?.apply !== 'function') return NOT_A_MACHINE;
     if (usedMachines.has(unwrapped(environment.machine))) return MACHINE_WAS_USED;
     if (state === 'disk' && environment.machine.disk === undefined) return NOT_FOR_DISKS;
+    const sentence = whySchemasRefused(environment.machine, environment.options.servesHttp);
+    if (sentence !== null) return { outcome: 'refused', code: 'INVALID_OPTIONS', sentence };
 
     if (environment.supervisor !== null && environment.options.skipEntries?.length)
       return NOTHING_TO_SKIP;

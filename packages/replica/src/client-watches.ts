@@ -54,7 +54,8 @@ export class ClientWatches {
       onLost: () => this.#refuse(requestId, 'WATCH_LOST'),
     });
     if (watch === null) {
-      this.#end(requestId, { ...this.#refusal('BAD_REQUEST'), reason: UNKNOWN_WATCH });
+      const reason = this.#replica.watches.whyInvalid(query) ?? UNKNOWN_WATCH;
+      this.#end(requestId, { ...this.#refusal('BAD_REQUEST'), reason });
       return;
     }
 

@@ -88,6 +88,12 @@ export {
   type WaitingQuery,
 } from './contract/evaluation.ts';
 export {
+  checkInput,
+  type InputKind,
+  quotesSchemaException,
+  whySchemasRefused,
+} from './contract/input-schemas.ts';
+export {
   EVALUATION_LEVEL,
   HIGHEST_LEVEL,
   HISTORY_LEVEL,

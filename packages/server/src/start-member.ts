@@ -71,6 +71,7 @@ async function startNodeAndApis(
       machine = options.machine ? options.machine() : new KvMachine();
       return machine;
     },
+    servesHttp: (options.apis ?? []).some(({ protocol }) => protocol === 'http'),
     // Some clients cannot contact the leader themselves: those of other protocols, and those that
     // cannot reach it.
     raft: { forwardProposals: true, ...options.raft },

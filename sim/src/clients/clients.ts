@@ -396,7 +396,9 @@ export class Clients extends Invocations implements ClientHandlers {
     if (code === 'BAD_REQUEST' || code === 'MACHINE_ERROR') {
       const asked = `a client's ${operation.f} ${JSON.stringify(operation.input)} was refused`;
       const isUserMachine = this.#world.plan.workload.kind === 'own';
-      throw isUserMachine ? new UserMistake(`${asked}: ${refusalMessage(code)}`) : new Error(asked);
+      throw isUserMachine
+        ? new UserMistake(`${asked}: ${outcome.reason || refusalMessage(code)}`)
+        : new Error(asked);
     }
 
     if (code === 'ENTRY_TOO_LARGE' && outcome.outcome === 'not applied') this.#checkSize(operation);

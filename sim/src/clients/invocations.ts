@@ -216,6 +216,14 @@ export abstract class Invocations implements Observer {
     return sender?.f ?? null;
   }
 
+  /** The commands that clients have sent, in order. */
+  commands(): unknown[] {
+    return this.operations.flatMap(({ intent }) => {
+      const ask = this.subject.askFor(intent);
+      return ask.type === 'command' ? [ask.command] : [];
+    });
+  }
+
   /** Counts the open operations at the end of a run. */
   finish(): void {
     this.tally.finish(this.operations);

@@ -18,6 +18,7 @@ import {
   type StateMachine,
   streamsRestore,
   WRAPPED,
+  whySchemasRefused,
 } from '#replica';
 import { describeThrown, locationOf, UserMistake } from '../engine/stop-reason.ts';
 import { HOSTS, onHost } from '../time/host.ts';
@@ -64,6 +65,8 @@ interface Shared {
 
 interface CheckedClasses {
   create(): SampledMachine;
+  /** The schemas of the latest instance. */
+  inputSchemas(): StateMachine['inputSchemas'];
   readonly counts: Readonly<Record<string, number>>;
   close(): void;
 }
@@ -92,6 +95,7 @@ export function withContractChecks(
     counts: {},
   };
   let count = 0;
+  let inputSchemas: StateMachine['inputSchemas'];
   const createChecked = (): SampledMachine => {
     const host = HOSTS[count % HOSTS.length]!;
     count += 1;
@@ -104,9 +108,17 @@ export function withContractChecks(
     }
     if (given.has(machine)) throw new UserMistake(BREACHES.sameMachine);
     given.add(machine);
+    const malformed = whySchemasRefused(machine);
+    if (malformed !== null) throw new UserMistake(malformed);
+    inputSchemas = machine.inputSchemas;
     return onHost(host, () => new CheckedClass(machine, watched, shared));
   };
-  return { create: createChecked, counts: shared.counts, close: () => directories.closeAll() };
+  return {
+    create: createChecked,
+    inputSchemas: () => inputSchemas,
+    counts: shared.counts,
+    close: () => directories.closeAll(),
+  };
 }
 
 /** Closes a class that owns a directory, when its member has ended or its copy has been checked. */
@@ -117,6 +129,7 @@ export function closeMachine(machine: StateMachine | null): void {
 class CheckedClass implements SampledMachine {
   readonly machine: StateMachine;
   readonly [WRAPPED]: StateMachine;
+  readonly inputSchemas: StateMachine['inputSchemas'];
   readonly disk?: MachineOnDisk;
   readonly #watched: Watched;
   readonly #shared: Shared;
@@ -140,6 +153,7 @@ class CheckedClass implements SampledMachine {
     this.#watched = watched;
     this.machine = machine;
     this[WRAPPED] = machine;
+    this.inputSchemas = machine.inputSchemas;
     if (machine.disk !== undefined) this.disk = machine.disk;
     shared.directories.open(machine, () => {
       for (const iterator of this.#iterators) iterator.return?.();

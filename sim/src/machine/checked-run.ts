@@ -17,6 +17,7 @@ export function checkedRunOf(system: UserSystem, run: RunSetting): CheckedRun {
     counts: classes.counts,
     close: classes.close,
     workload: written?.client ?? ((client) => clientInMix(system.workload(client))),
+    inputSchemas: classes.inputSchemas,
     observed: () => ({ warnings: [...uses.warnings, ...(written?.notes() ?? [])] }),
   };
 }

@@ -6,13 +6,14 @@
  */
 
 import type { Model } from '#check';
-import type { Digest } from '#codec';
-import type { ReadMode, StateMachine } from '#replica';
+import { type Digest, decodeOrThrow, encode } from '#codec';
+import { checkInput, type InputKind, type ReadMode, type StateMachine } from '#replica';
 import type { PlayOptions, RunResult } from '../engine/result.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import type { Plan, WrittenCall } from '../plan/plan.ts';
 import { isSearchSeed, type PlannedCall } from '../plan/search.ts';
 import type { Root } from '../time/random.ts';
+import { shown } from '../values/show.ts';
 import type { FindingIdentity } from '../violations/identity.ts';
 import { Violation } from '../violations/violation.ts';
 import type { Application } from './application.ts';
@@ -199,6 +200,8 @@ export interface CheckedRun extends Pick<UserSystem, 'machine' | 'workload'> {
   readonly application?: Application;
   /** With a class: how often it has met some situations. */
   readonly counts?: Readonly<Record<string, number>>;
+  /** With a class: its schemas, once an instance has been created. */
+  inputSchemas?(): StateMachine['inputSchemas'];
   /** Closes the machines that own a directory. */
   close?(): void;
   observed(): Pick<RunResult, 'handlers' | 'warnings'>;
@@ -234,6 +237,18 @@ export function withTimeOf({ timed, view }: UserSystem): WithTime | null {
 
 export function snapshotOf(machine: Pick<StateMachine, 'snapshot'>): unknown[] {
   return [...{ [Symbol.iterator]: () => machine.snapshot() }];
+}
+
+/** Returns what the machine's method gets for an input of the workload, which must be valid. */
+export function acceptedInput(machine: StateMachine, kind: InputKind, input: unknown): unknown {
+  if (machine.inputSchemas === undefined) return input;
+  const checked = checkInput(machine, kind, input);
+  if (!checked.ok)
+    throw new UserMistake(
+      `inputSchemas refuses the workload's ${shown(input, 100)}. ${checked.reason}`,
+    );
+  // A command passes through the log, so it shares no object with its schema.
+  return kind === 'command' ? decodeOrThrow(encode(checked.value)) : checked.value;
 }
 
 /** Runs the user's code; `what` is the beginning of the error message if it throws. */

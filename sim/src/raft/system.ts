@@ -31,6 +31,7 @@ import { upToLastAnswer } from '../workloads/history.ts';
 import type { Subject } from '../workloads/kv.ts';
 import { checkLargeSnapshot } from '../workloads/large-snapshot.ts';
 import { subjectOf } from '../workloads/subject.ts';
+import { checkWrongShapes } from '../workloads/wrong-shapes.ts';
 import { Archive } from './archive/archive.ts';
 import { ApplicationEnd } from './checkers/application-end.ts';
 import { MajorityService } from './checkers/majority-service.ts';
@@ -223,13 +224,18 @@ export class RaftSystem implements System {
     if (verdict.outcome === 'inconclusive') return inconclusive(verdict.reason);
     // A scenario with written calls tests only those.
     const isClass = this.#user !== null && this.#user.forRun === undefined;
-    if (
-      isClass &&
-      this.world.plan.workload.calls === undefined &&
-      checkLargeSnapshot(this.#user!) > 1
-    )
-      this.#ofLargeState = { [CLASS_COUNTS.moreChunks]: 1 };
+    if (isClass && this.world.plan.workload.calls === undefined) this.#checkClassAlone(this.#user!);
     return PASS;
+  }
+
+  #checkClassAlone(user: UserSystem): void {
+    if (checkLargeSnapshot(user) > 1) this.#ofLargeState = { [CLASS_COUNTS.moreChunks]: 1 };
+    if (this.#run!.inputSchemas!() === undefined) return;
+    checkWrongShapes(
+      user,
+      this.clients.commands(),
+      this.world.randomness.own('wrong shapes', 0, 0),
+    );
   }
 
   checkHistorySoFar(): RunOutcome {

@@ -15,6 +15,7 @@ import { shown } from '../values/show.ts';
 import { BrokenMachine } from '../violations/machine.ts';
 import { Text } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
+import { execute } from './direct-calls.ts';
 import { WorkloadDraw } from './user-workload.ts';
 
 /** The state grows until its snapshot has `ENOUGH_CHUNKS`, or the workload has made `MAX_OPERATIONS`. */
@@ -24,8 +25,6 @@ const ENOUGH_CHUNKS = 8;
 const BETWEEN_CHUNKS = 8;
 const COMPARED_OPERATIONS = 200;
 const CLIENTS = 3;
-/** More runs of `onTime` before one command mean that the class keeps its deadline in the past. */
-const MAX_TIMERS = 100;
 
 interface Outcome {
   /** How many chunks the snapshot had while no command ran. */
@@ -190,16 +189,4 @@ class LargeSnapshot {
     }
     return this.#clients[number];
   }
-}
-
-function execute(
-  machine: SampledMachine,
-  { command, query }: UserOperation,
-  position: number,
-): unknown {
-  const context = { index: position, time: position, sessionId: 0 };
-  const request = decodeOrThrow(encode(query === undefined ? command : query));
-  for (let runs = 0; runs < MAX_TIMERS && machine.nextDeadline!() <= position; runs += 1)
-    machine.onTime!(position, position);
-  return query === undefined ? machine.apply(request, context) : machine.query(request, context);
 }

@@ -7,7 +7,14 @@
 import { checkClaimedOrder, type Model, type Operation } from '#check';
 import { encode } from '#codec';
 import type { Entry } from '#core';
-import { COMMAND, decodeEnvelope, isThenable, type ReadMode } from '#replica';
+import {
+  COMMAND,
+  checkInput,
+  decodeEnvelope,
+  isThenable,
+  type ReadMode,
+  type StateMachine,
+} from '#replica';
 import { UserMistake } from '../engine/stop-reason.ts';
 import {
   type CheckedRun,
@@ -58,7 +65,7 @@ const emptyWrite = (): UserIntent => ({
 
 /** The operations of clients for a user's state machine. */
 export function userSubject(
-  user: UserSystem & Pick<CheckedRun, 'inputAt' | 'application'>,
+  user: UserSystem & Pick<CheckedRun, 'inputAt' | 'application' | 'inputSchemas'>,
   isSampled = false,
 ): Subject {
   const { machine, model } = user;
@@ -85,7 +92,7 @@ export function userSubject(
     // that the state machine never sees.
     fresh: emptyWrite,
     readsBack,
-    claimsOf,
+    claimsOf: (writes, applied) => claimsOf(writes, applied, user.inputSchemas?.()),
     withTime: withTimeOf(user),
     inputAt: user.inputAt,
     application: user.application,
@@ -136,12 +143,16 @@ function readsBack(operations: readonly Invocation[]): Map<string, Intent> {
  * command with an unknown outcome; the earliest entry is assigned to the earliest write. If any
  * assignment respects real time, this one does.
  */
-function claimsOf(writes: readonly Invocation[], applied: readonly Entry[]): Map<number, number> {
+function claimsOf(
+  writes: readonly Invocation[],
+  applied: readonly Entry[],
+  inputSchemas: StateMachine['inputSchemas'],
+): Map<number, number> {
   const lost = new Map<string, Invocation[]>();
   const acknowledged = new Set<number>();
   for (const write of writes) {
     if (write.outcome === 'ok') acknowledged.add(write.told);
-    else listOf(lost, keyOf(write.intent as UserIntent)).push(write);
+    else listOf(lost, keyOf(write.intent as UserIntent, inputSchemas)).push(write);
   }
 
   const claims = new Map<number, number>();
@@ -156,8 +167,11 @@ function claimsOf(writes: readonly Invocation[], applied: readonly Entry[]): Map
   return claims;
 }
 
-function keyOf({ ask, logged }: UserIntent): string {
-  return ask.type === 'command' ? encode(logged ?? ask.command).join() : '';
+function keyOf({ ask, logged }: UserIntent, inputSchemas: StateMachine['inputSchemas']): string {
+  if (ask.type !== 'command') return '';
+  // The log holds the output of a class's schema.
+  const checked = checkInput({ inputSchemas }, 'command', logged ?? ask.command);
+  return checked.ok ? encode(checked.value).join() : '';
 }
 
 function listOf<T>(lists: Map<string, T[]>, key: string): T[] {

@@ -185,6 +185,10 @@ test('a follower hides the errors of a leader of 0.9.0, also stored ones', async
 });
 
 class ThrowingClass {
+  inputSchemas = {
+    command: throwingSchema,
+    query: { '~standard': { validate: (value) => ({ value }) } },
+  };
   apply() {}
   query = fail;
   snapshot = () => [].values();
@@ -201,7 +205,7 @@ const replayed = current.defineMachine({
 });
 
 test.each([
-  ['a class', () => new ThrowingClass(), { '/query': 'MACHINE_ERROR' }],
+  ['a class', () => new ThrowingClass(), { '/query': 'MACHINE_ERROR', '/command': 'BAD_REQUEST' }],
   [
     'a replayed definition',
     replayed,

@@ -4,6 +4,7 @@ import { request } from 'node:http';
 import path from 'node:path';
 import { Agent, fetch } from 'undici';
 import { expect, test } from 'vitest';
+import { z } from 'zod';
 import { startMember, untilBound } from '../../tools/members.ts';
 import { Counter } from './counter.ts';
 import seats from './seats.ts';
@@ -82,7 +83,9 @@ test('tokens have roles, and a certificate makes the port refuse plain text', as
 });
 
 test('a class takes whole commands and queries', async () => {
-  const call = caller(await startMember({ machine: () => new Counter(), apis }));
+  const inputSchemas = { command: z.tuple([z.literal('add'), z.int()]), query: z.null() };
+  const machine = () => Object.assign(new Counter(), { inputSchemas });
+  const call = caller(await startMember({ machine, apis }));
   expect(await call('/command', '["add", 5]')).toEqual([200, { result: 5 }]);
   expect(await call('/query')).toEqual([200, { result: 5 }]);
   expect(await call('/command', '["add", {"$set": []}]')).toMatchObject([400, {}]);

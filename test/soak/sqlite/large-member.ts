@@ -44,7 +44,8 @@ const began = performance.now();
 const node = await createNode({ ...options, machine: () => new Filling(), snapshot: { keep: 0 } });
 const delays = monitorEventLoopDelay();
 delays.enable();
-for (let megabytes = 0; megabytes < fill; megabytes += 1) await node.propose(null);
+for (let megabytes = 0; megabytes < fill; megabytes += 1)
+  await node.propose({ type: 'open', name: 'a megabyte' });
 if (fill > 0) await node.request({ type: 'Snapshot' });
 while ((await node.query({ name: '' }).catch(() => null)) === null);
 

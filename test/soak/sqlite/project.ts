@@ -37,6 +37,7 @@ export class Project {
       writeFileSync(path.join(installed, 'index.js'), STAND_IN);
     } else symlinkSync(path.resolve(database), installed);
     symlinkSync(ROOT, path.join(folder, 'node_modules/seedraft'));
+    symlinkSync(path.join(ROOT, 'node_modules/zod'), path.join(folder, 'node_modules/zod'));
   }
 
   /** Runs Node. With `maxFileBytes`, a write beyond that size fails as on a full disk. */

@@ -48,7 +48,8 @@ function install(folder: string): void {
   const modules = path.join(folder, 'node_modules');
   mkdirSync(modules);
   symlinkSync(TOP, path.join(modules, 'seedraft'));
-  symlinkSync(path.join(TOP, 'node_modules/vitest'), path.join(modules, 'vitest'));
+  for (const name of ['vitest', 'zod'])
+    symlinkSync(path.join(TOP, 'node_modules', name), path.join(modules, name));
 }
 
 test('a bug in a machine fails the test of its seed, with the lines to paste', async () => {

@@ -11,7 +11,7 @@ import {
   UnsendableResult,
   UnstorableError,
 } from '#machine';
-import type { ClientReply, HiddenError } from '#replica';
+import { type ClientReply, type HiddenError, quotesSchemaException } from '#replica';
 import type { Gateway, GatewayRequest } from '../gateway.ts';
 import { type HttpAnswer, json } from '../http.ts';
 import { reasonOf } from '../reason.ts';
@@ -136,7 +136,7 @@ export function describeErrorForUser(
   const isException =
     thrown instanceof RejectedError
       ? issues !== undefined && isSchemaException(thrown.details)
-      : described.status === 500;
+      : described.status === 500 || quotesSchemaException(text);
   if (!isException) return described;
 
   const errorId = hide({ code, text });

@@ -4,10 +4,9 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { prototypeOf } from '#codec';
+import { parseInput, prototypeOf } from '#codec';
 import { inputOf, type Request } from '../protocol.ts';
 import { type Rejection, reject } from '../rejection.ts';
-import { parseInput } from '../schema.ts';
 import type { Spec } from '../spec.ts';
 import { type Call, callOf } from '../validation.ts';
 import { ownCopy, rememberConstant, sharedParts } from '../values/own-copy.ts';

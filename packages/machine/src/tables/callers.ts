@@ -1,8 +1,9 @@
 /** Authenticates tokens, outside any transaction. Only the caller is passed on, never the token. */
+
+import { parseInput } from '#codec';
 import type { Refusal, Supervisor } from '#replica';
 import { formatBytes } from '../format-limit.ts';
 import { Rejection } from '../rejection.ts';
-import { parseInput } from '../schema.ts';
 import type { Spec } from '../spec.ts';
 import { encodeRow } from '../values/cbor.ts';
 import { errorOf } from './evaluation/supervised.ts';

@@ -28,6 +28,7 @@ const CHECKED_RESULTS = 100;
 
 export class GuardedClass implements StateMachine {
   readonly [WRAPPED]: StateMachine;
+  readonly inputSchemas: StateMachine['inputSchemas'];
   // A member behaves differently if a class lacks one of these.
   readonly disk?: MachineOnDisk;
   readonly onTime?: Optional['onTime'];
@@ -48,6 +49,7 @@ export class GuardedClass implements StateMachine {
   constructor(machine: StateMachine, log: (sentence: string) => void = () => {}) {
     this[WRAPPED] = machine;
     this.#machine = machine;
+    this.inputSchemas = machine.inputSchemas;
     this.#log = log;
     this.#phase = ownsDirectory(machine) ? 'closed' : 'open';
     if (machine.disk !== undefined) this.disk = machine.disk;

@@ -233,6 +233,8 @@ export interface NodeOptions {
    * follow the member to other data.
    */
   readonly isDev?: boolean;
+  /** @internal The member gets a port for the HTTP API, so a class must validate its inputs. */
+  readonly servesHttp?: boolean;
   /** @internal Evaluates the modules of a definition anew, and returns a machine of those. */
   readonly reloadMachine?: (() => Promise<StateMachine>) | undefined;
   /** @internal Soak tests make these small. */

@@ -14,6 +14,7 @@ import type { RaiseLevel } from '../membership/raise-level.ts';
 import type { Snapshots } from '../snapshots/snapshots.ts';
 import { type Outcome, RESULT_LOST } from '../state/execution.ts';
 import { AdminRequests } from './admin-requests.ts';
+import { checkedRequest } from './checked-request.ts';
 import { CommandWindow } from './command-window.ts';
 import { Commands, isMalformedCommand } from './commands.ts';
 import { Proposals } from './proposals.ts';
@@ -134,9 +135,15 @@ export class Clients {
   /** Starts a request. Returns its reply if that is immediate, and null if it is answered later. */
   #begin(
     at: number,
-    { requestId, request, connection }: AskedRequest,
+    { requestId, request: sent, connection }: AskedRequest,
     proposals: Proposal[],
   ): ClientReply | null {
+    const request = checkedRequest(this.#member.state.calls, sent);
+    if (typeof request === 'string') {
+      const { leader } = this.#member.raft;
+      return { type: 'Refused', code: 'BAD_REQUEST', leader, reason: request };
+    }
+
     const isRead = request.type === 'Query' || request.type === 'Capture';
     if (!isRead && this.#jump.isPending) return refusal(this.#member, 'NOT_READY');
     if (this.#member.state.isWrong && !WITHOUT_STATE.includes(request.type)) {

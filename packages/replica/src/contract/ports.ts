@@ -3,6 +3,7 @@
  * production node to TCP and classic-level. Calls to a port return at once; the driver reports
  * their completion through a method of the replica.
  */
+import type { Schema } from '#codec';
 import type {
   Configuration,
   Effects,
@@ -193,8 +194,8 @@ export interface ApplyContext {
  * arrays and objects with string keys. A returned promise is refused. `apply` must not throw for
  * invalid commands, but return a value that says so.
  *
- * The type parameters reach callers through `connect<Machine>()` and `createNode`. Nothing checks
- * them at run time: a client can still send any value.
+ * The type parameters reach callers through `connect<Machine>()` and `createNode`. Only
+ * `inputSchemas` checks them at run time: without it, a client can send any value.
  */
 export interface StateMachine<
   Command = unknown,
@@ -202,6 +203,14 @@ export interface StateMachine<
   Query = unknown,
   Answer = unknown,
 > {
+  /**
+   * Synchronous Standard Schemas, such as those of zod. The member that receives a request refuses
+   * it with `BAD_REQUEST` unless its schema accepts it, and the method gets the schema's output.
+   * Entries of the log are never validated again. The HTTP API needs this property.
+   */
+  readonly inputSchemas?:
+    | { readonly command: Schema; readonly query: Schema; readonly watch?: Schema }
+    | undefined;
   /**
    * Applies a committed command. The result goes to the client, and is remembered in the session
    * table.

@@ -4,6 +4,7 @@
  */
 import type { Index } from '#core';
 import { isThenable, isUsersClass } from '../contract/classes.ts';
+import { type CheckedInput, checkInput, type InputKind } from '../contract/input-schemas.ts';
 import type { ApplyContext, Definition, StateMachine, Tracer } from '../contract/ports.ts';
 import { MachineError, MemberStopped } from '../contract/stopped.ts';
 import type { StateOnDisk } from '../rows/state-on-disk.ts';
@@ -61,6 +62,15 @@ export class MachineCalls {
     const validation = this.#definition!.validate(command, whoLacks);
     this.end();
     return validation;
+  }
+
+  /** Whether the machine is a class that declares schemas. */
+  get checksInputs(): boolean {
+    return this.#machine.inputSchemas !== undefined;
+  }
+
+  checkInput(kind: InputKind, input: unknown): CheckedInput {
+    return checkInput(this.#machine, kind, input);
   }
 
   /** Returns WAITS if its rows are being loaded. */

@@ -7,6 +7,7 @@
  */
 import type { Index } from '#core';
 import { isUsersClass } from '../contract/classes.ts';
+import { checkInput } from '../contract/input-schemas.ts';
 import type { StateMachine } from '../contract/ports.ts';
 import { detached } from './detached.ts';
 
@@ -53,8 +54,17 @@ export class Watches {
     return this.#open.size;
   }
 
+  /** @internal Why the schema of a class refuses this watch, or null if it does not. */
+  whyInvalid(query: unknown): string | null {
+    const checked = checkInput(this.#machine, 'watch', query);
+    return checked.ok ? null : checked.reason;
+  }
+
   /** Starts a watch. Returns null if the state machine does not know the query. */
-  begin(query: unknown, watcher: Watcher): Watch | null {
+  begin(sent: unknown, watcher: Watcher): Watch | null {
+    const checked = checkInput(this.#machine, 'watch', sent);
+    if (!checked.ok) return null;
+    const query = checked.value;
     // An entry that waits for rows has made some of its changes already, so the watch skips it.
     const index = Math.max(this.#progress.index, this.#progress.startedIndex);
     // A live query begins with its current result.

@@ -7,6 +7,7 @@ import os from 'node:os';
 import { encode } from '#codec';
 import type { StateMachine } from '#replica';
 import {
+  acceptedInput,
   callerOf,
   current,
   type Directories,
@@ -165,8 +166,8 @@ function whereLoadsDiffer(
         machine.onTime?.(context.time, context.index);
         answer =
           command === undefined
-            ? machine.query(query, context)
-            : machine.apply(structuredClone(command), context);
+            ? machine.query(acceptedInput(machine, 'query', query), context)
+            : machine.apply(acceptedInput(machine, 'command', structuredClone(command)), context);
         return answer;
       };
       if (differ(perform, machines)) return `gives another result for ${f}`;

@@ -2,6 +2,7 @@
 import type { Entry, Index, SnapshotMetadata } from '#core';
 import type { StateMachine } from '#replica';
 import { Replay } from '../../machine/replay.ts';
+import { acceptedInput } from '../../machine/system.ts';
 import type { Digest, MemberView, Observer } from '../../plan/observer.ts';
 import type { SimMember } from '../../raft/member.ts';
 import { callText } from '../../values/show.ts';
@@ -87,7 +88,8 @@ class AnswerComparison implements Observer {
     const { readOnly, input, index } = this.#asked;
     if (!readOnly) return { answer: { value } };
     try {
-      return { answer: { value: machine.query(input, { index, time: 0 }) } };
+      const query = acceptedInput(machine, 'query', input);
+      return { answer: { value: machine.query(query, { index, time: 0 }) } };
     } catch {
       return {};
     }

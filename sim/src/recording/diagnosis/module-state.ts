@@ -1,6 +1,7 @@
 /** Finds out whether the instances of a class share a variable, by running two side by side. */
 import type { StateMachine } from '#replica';
 import { Replay } from '../../machine/replay.ts';
+import { acceptedInput } from '../../machine/system.ts';
 import { withoutAmbient } from '../../time/ambient.ts';
 import { isSame } from '../../values/compare.ts';
 import { copyOf } from '../../values/copy.ts';
@@ -44,7 +45,8 @@ export function moduleState({ machines, recording, inspector, create }: Evidence
 /** The input for a model need not be a valid query. */
 function answerTo(query: unknown, machine: StateMachine): unknown {
   try {
-    return query === undefined ? null : copyOf(machine.query(query, { index: 0, time: 0 }));
+    if (query === undefined) return null;
+    return copyOf(machine.query(acceptedInput(machine, 'query', query), { index: 0, time: 0 }));
   } catch {
     return null;
   }

@@ -1,7 +1,7 @@
 /** Calls the handlers of effects, in real time. */
 
+import { parseInput } from '#codec';
 import type { Supervisor, UserCode } from '#replica';
-import { parseInput } from '../../schema.ts';
 import type { Spec } from '../../spec.ts';
 import { ownCopy } from '../../values/own-copy.ts';
 import { inputOfRun } from '../evaluation/effect-input.ts';

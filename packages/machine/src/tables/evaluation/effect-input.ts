@@ -9,8 +9,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { isRecord, prototypeOf } from '#codec';
-import { parseInput, type Schema } from '../../schema.ts';
+import { isRecord, parseInput, prototypeOf, type Schema } from '#codec';
 import type { Spec } from '../../spec.ts';
 import { decodeWritten, encodeRow, encodeValue } from '../../values/cbor.ts';
 import { MAX_DEPTH } from '../../values/kinds.ts';

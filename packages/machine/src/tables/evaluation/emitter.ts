@@ -1,7 +1,7 @@
 /** Implements `emit` for one run of a command or timer. */
 
+import { parseInput } from '#codec';
 import { formatBytes } from '../../format-limit.ts';
-import { parseInput } from '../../schema.ts';
 import type { Spec } from '../../spec.ts';
 import { inThisRealm } from '../../values/cbor.ts';
 import { addEffects, type Emitted, MAX_EFFECT_BYTES } from '../built-in/effects.ts';

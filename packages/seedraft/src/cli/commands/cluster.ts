@@ -7,6 +7,7 @@ import { Option } from 'commander';
 import pc from 'picocolors';
 import { quorumSize } from '#core';
 import { parseAddress } from '#node';
+import { whySchemasRefused } from '#replica';
 import { assertOpens, needsDisk, restoredClusterId, restoreMember } from '#server/exports/backups';
 import {
   type Exit,
@@ -139,6 +140,9 @@ async function up(flags: UpFlags): Promise<number> {
   const protocols = (flags.api ?? []).map((written) => apiSetting(written).protocol);
   const unfit = unfitApi(protocols, machine !== null);
   if (unfit !== null) throw new UsageError(`--api: ${unfit}.`);
+  const unvalidated =
+    machine?.form === 'class' && whySchemasRefused(machine.create(), protocols.includes('http'));
+  if (unvalidated) throw new UsageError(unvalidated);
 
   const held =
     flags.restore === undefined

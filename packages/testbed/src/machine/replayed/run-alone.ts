@@ -8,6 +8,7 @@ import { decodeOrThrow, tryEncode } from '#codec';
 import type { ApplyContext, StateMachine } from '#replica';
 import type { UserClient, UserDraw, UserOperation, UserSystem } from '#simulator';
 import {
+  acceptedInput,
   encodedOr,
   hasSameBytes,
   MachineFailure,
@@ -113,14 +114,16 @@ function execute(machine: StateMachine, operation: UserOperation, context: Apply
   const bytes = encodedOr(what, command ?? query, broken);
 
   // As in a cluster, the machine gets a decoded copy, so it cannot change the history.
-  const given = decodeOrThrow(bytes);
-  const answer =
-    command === undefined ? machine.query(given, context) : machine.apply(given, context);
+  const kind = command === undefined ? 'query' : 'command';
+  const given = acceptedInput(machine, kind, decodeOrThrow(bytes));
+  // The schema of a query may return what cannot be encoded, and so cannot be compared.
+  const before = tryEncode(given);
+  const answer = kind === 'query' ? machine.query(given, context) : machine.apply(given, context);
   const after = tryEncode(given);
-  if (!after.ok || !hasSameBytes(after.bytes, bytes)) {
+  if (before.ok && !(after.ok && hasSameBytes(after.bytes, before.bytes))) {
     const left = after.ok ? shown(given) : `something that cannot be encoded (${after.reason})`;
     throw broken(
-      `the machine changed ${what}: it was given ${shown(decodeOrThrow(bytes))}, and left ${left}. Copy it before changing it.`,
+      `the machine changed ${what}: it was given ${shown(decodeOrThrow(before.bytes))}, and left ${left}. Copy it before changing it.`,
     );
   }
 

@@ -1,6 +1,6 @@
 /** Validates inputs by any Standard Schema (standardschema.dev): zod, valibot, arktype. */
-import { cutText, isPromise } from '#codec';
-import { Rejection } from './rejection.ts';
+import { cutText } from './helpers.ts';
+import { isPromise } from './realm.ts';
 
 interface Issue {
   readonly message: string;
@@ -14,18 +14,19 @@ type Validated<Output> =
 /** The part of a Standard Schema that seedraft uses. */
 export interface Schema<Input = unknown, Output = Input> {
   readonly '~standard': {
+    // biome-ignore lint/style/noRestrictedGlobals: the standard allows a promise, which is refused.
     readonly validate: (value: unknown) => Validated<Output> | Promise<Validated<Output>>;
     readonly types?: { readonly input: Input; readonly output: Output } | undefined;
   };
 }
 
-interface Invalid {
+export interface InvalidInput {
   readonly ok: false;
   readonly message: string;
   readonly issues: readonly { readonly path: (string | number)[]; readonly message: string }[];
 }
 
-export type Parsed = { readonly ok: true; readonly value: unknown } | Invalid;
+export type ParsedInput = { readonly ok: true; readonly value: unknown } | InvalidInput;
 
 /** Bounds the answer, which members keep in the session table. */
 const MAX_MESSAGE_LENGTH = 300;
@@ -34,21 +35,29 @@ const MAX_ISSUES_LENGTH = 4096;
 const SCHEMA_THREW = 'its schema threw ';
 
 /** Never throws, since a client's input must not stop a member. */
-export function parseInput(schema: Schema | undefined, input: unknown): Parsed {
+export function parseInput(schema: Schema | undefined, input: unknown): ParsedInput {
   if (schema === undefined) {
-    return input === undefined ? { ok: true, value: undefined } : invalid('it takes no input');
+    return input === undefined ? { ok: true, value: undefined } : invalidInput('it takes no input');
   }
 
   try {
     const result = schema['~standard'].validate(input);
     if (isPromise(result)) {
       result.catch(() => {});
-      return invalid('its schema is asynchronous, or threw; members validate synchronously');
+      return invalidInput('its schema is asynchronous, or threw; members validate synchronously');
     }
     if (result.issues === undefined) return { ok: true, value: result.value };
-    return invalid(result.issues.slice(0, 3).map(describeIssue).join('; '), result.issues);
+    return invalidInput(result.issues.slice(0, 3).map(describeIssue).join('; '), result.issues);
   } catch (thrown) {
-    return invalid(SCHEMA_THREW + String(thrown));
+    return invalidInput(SCHEMA_THREW + textOf(thrown));
+  }
+}
+
+function textOf(thrown: unknown): string {
+  try {
+    return String(thrown);
+  } catch {
+    return 'a value that has no text';
   }
 }
 
@@ -56,8 +65,8 @@ export function parseInput(schema: Schema | undefined, input: unknown): Parsed {
 export const isSchemaException = (details: unknown): boolean =>
   typeof details === 'string' && details.startsWith(SCHEMA_THREW);
 
-export function invalid(message: string, found: readonly Issue[] = []): Parsed {
-  const issues: Invalid['issues'][number][] = [];
+export function invalidInput(message: string, found: readonly Issue[] = []): ParsedInput {
+  const issues: InvalidInput['issues'][number][] = [];
   let length = 0;
   for (const one of found) {
     const issue = { path: keysIn(one), message: shortened(String(one.message)) };
@@ -68,9 +77,6 @@ export function invalid(message: string, found: readonly Issue[] = []): Parsed {
   if (issues.length === 0) issues.push({ path: [], message: shortened(message) });
   return { ok: false, message: shortened(message), issues };
 }
-
-export const rejectInput = ({ message, issues }: Invalid): Rejection<'INVALID_INPUT', string> =>
-  new Rejection('INVALID_INPUT', message, { issues });
 
 const shortened = (text: string): string => cutText(text, MAX_MESSAGE_LENGTH);
 

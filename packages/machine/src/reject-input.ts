@@ -1,0 +1,9 @@
+/** How a definition answers an input that its schema refuses. */
+import type { InvalidInput } from '#codec';
+import { Rejection } from './rejection.ts';
+
+export const rejectInput = ({
+  message,
+  issues,
+}: InvalidInput): Rejection<'INVALID_INPUT', string> =>
+  new Rejection('INVALID_INPUT', message, { issues });
