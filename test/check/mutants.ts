@@ -175,7 +175,7 @@ export const CHECKERS: readonly Planted[] = [
     title: 'an exhausted search counts as a pass',
     file: 'packages/check/src/linearizability.ts',
     find: "if (progress === 'illegal') return illegal(partition, steps, options);",
-    replace: '',
+    replace: "if (progress === 'illegal') continue;",
   },
   {
     id: 'CHECK-CLAIM-REAL-TIME',

@@ -122,9 +122,12 @@ test('a connection beyond the limit is closed and counted, and its reset is igno
 
 test.each(['error', 'timeout'])('a refused connection is closed at its %s', (event) => {
   const socket = Object.assign(new Socket(), { end() {} });
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
   turnAway(socket, new Uint8Array(1));
   expect(socket.destroyed).toBe(false);
-  socket.emit(event, RESET);
+  if (event === 'error') socket.emit(event, RESET);
+  else vi.advanceTimersByTime(1000);
+  vi.useRealTimers();
   expect(socket.destroyed).toBe(true);
 });
 

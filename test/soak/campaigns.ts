@@ -119,7 +119,7 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     title: 'restores from the archive of the log, with a faulty store',
     command: `${FUZZ} archive`,
     full: `--seeds 1000 ${FRESH_SEEDS}`,
-    smoke: ONE_SEED,
+    smoke: '--seeds 3 --workers 1',
   },
   'faulty-store': {
     title: 'restores from SeaweedFS, through a proxy that breaks one request in twenty',

@@ -35,6 +35,8 @@ export function shownPath(file: string, cwd: string = process.cwd()): string {
 function program(): string {
   const bin = fileURLToPath(new URL('../../seedraft/bin/seedraft.js', import.meta.url));
   const { runs } = packageManager();
+  // A bundle, or a member on a simulated machine, has no installation to inspect.
+  if (!existsSync(bin)) return `${runs} seedraft`;
   const modules = foldersUp()
     .map((folder) => path.join(folder, 'node_modules'))
     .find((folder) => existsSync(path.join(folder, '.bin', 'seedraft')));

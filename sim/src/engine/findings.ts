@@ -104,6 +104,10 @@ export class RunFindings {
     return true;
   }
 
+  get hasMuted(): boolean {
+    return (this.#muted?.size ?? 0) > 0;
+  }
+
   isMuted(name: string): boolean {
     return this.#muted?.has(name) === true;
   }
@@ -146,7 +150,7 @@ export class HeldFinding {
     const held = this.finding;
     // If an earlier check has already found a bug, ignore an error in the user's rule or model. The
     // bug may have caused that error.
-    if (held !== null && thrown instanceof UserMistake) return;
+    if ((held !== null || active.hasMuted) && thrown instanceof UserMistake) return;
     const isFinding = thrown instanceof Violation || thrown instanceof MachineFailure;
     if (isFinding && rule !== undefined && active.mute(rule, thrown.identity())) return;
     if (!isFinding || !active.goesOnAfter(thrown.identity())) {

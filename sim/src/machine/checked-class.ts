@@ -15,6 +15,7 @@ import {
   isIterator,
   isThenable,
   type MachineOnDisk,
+  MemberStopped,
   type StateMachine,
   streamsRestore,
   WRAPPED,
@@ -340,6 +341,8 @@ class CheckedClass implements SampledMachine {
     try {
       result = this.#watched(method, action);
     } catch (thrown) {
+      // The rows have failed the class, as they would on a real member.
+      if (thrown instanceof MemberStopped) throw thrown;
       const hint = isFrozenWrite(thrown) ? FROZEN_HINT : '';
       const when = this.#wasInterrupted ? INTERRUPTED_HINT : '';
       const threw = `threw ${describeThrown(thrown)}${hint}${when}`;

@@ -59,8 +59,11 @@ export function run(plan: Plan, options: RunOptions = {}): RunResult {
   // A new finding is reported even if a known one comes first. Otherwise the run ends at the known
   // one, so that the user can work on it. Observers must see one run, so a trial decides which.
   const passing = passingKnown(own, sought.known);
-  const { identity } = runAs(chosen, plan, { own: passing });
-  const isNew = identity !== undefined && knownEntryOf(sought.known, identity) === undefined;
+  const { identity, verdict } = runAs(chosen, plan, { own: passing });
+  const isNew =
+    identity === undefined
+      ? verdict !== 'pass'
+      : knownEntryOf(sought.known, identity) === undefined;
   return runAs(chosen, plan, isNew ? { ...options, own: passing, sought: undefined } : options);
 }
 

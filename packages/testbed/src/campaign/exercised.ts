@@ -17,6 +17,13 @@ import { judgeParts, type Standard, strictnessOf } from './waivers.ts';
 export const drawsFaults = ({ swarm, search }: Scenario): boolean =>
   swarm.some((group) => group !== 'cluster') && search !== 'steps';
 
+const END_OF_RUN = {
+  kind: 'check',
+  name: 'end of a run',
+  sentence:
+    'every run ended early at a known finding, which hides what comes after it. Fix that finding',
+} as const;
+
 /** Counts the handlers and faults that one run has exercised. */
 export function exercisedBy(
   scenario: Scenario,
@@ -52,6 +59,8 @@ export function exercisedBy(
   // handler.
   const hasHandlers = handlers !== undefined && plan.expect === 'pass';
   const parts = plan.expect === 'pass' ? partsOf(scenario, result) : [];
+  if (known?.length && plan.expect === 'pass')
+    parts.push({ ...END_OF_RUN, tested: Number(!isCutShort) });
   return {
     ...(parts.length > 0 && { parts }),
     ...(written.length > 0 && { writtenFaults }),
@@ -63,11 +72,10 @@ export function exercisedBy(
 function partsOf(scenario: Scenario, result: RunResult): PartCount[] {
   const { races, outcomes = [], strikes = {}, faults, search, calls } = result;
   if (races !== undefined) {
-    return races.coverage.flatMap(({ name, untested }): PartCount[] =>
-      untested === null
-        ? []
-        : [{ kind: 'step', name, sentence: `the step "${name}": ${untested}`, tested: 0 }],
-    );
+    return races.coverage.map(({ name, untested }): PartCount => {
+      const sentence = `the step "${name}": ${untested}`;
+      return { kind: 'step', name, sentence, tested: Number(untested === null) };
+    });
   }
 
   const parts = outcomes.map(({ operation: name, ok: tested }): PartCount => {
@@ -108,7 +116,9 @@ export function withUntested(
   if (result.verdict !== 'pass' && !result.races) return { ...result, untested: [] };
   const { parts = [], ...counts } = exercisedBy(scenario, plan, result);
   // Many single runs of a swarm have no fault, and a run lists its operations anyway.
-  const exercised = { ...counts, parts: parts.filter(({ kind }) => kind === 'step') };
+  const isJudged = ({ kind }: PartCount): boolean =>
+    kind === 'step' || (kind === 'operation' && options.failOnUntested === true);
+  const exercised = { ...counts, parts: parts.filter(isJudged) };
   const strictness = result.verdict === 'pass' ? strictnessOf(1, [scenario], options) : 'none';
   const standard: Standard = { strictness, waive: options.waive, scenarios: [scenario] };
   return { ...result, untested: judgeParts(untestedOf(exercised), exercised, standard) };

@@ -124,7 +124,7 @@ export function notReproduced(
     return { ...first, sentence: `${first.sentence}. Besides, ${difference}. ${CAUSES}` };
   }
   const sentence = `${difference}. ${CAUSES}`;
-  const { check: _check, identity: _identity, ...unit } = first;
+  const { check: _check, identity: _identity, firstKnown: _firstKnown, ...unit } = first;
   return { ...unit, verdict: 'nondeterminism', rule: 'determinism', sentence };
 }
 

@@ -73,7 +73,10 @@ export function campaignVerdict(
     return { exit, message, untested: [] };
   }
 
-  const untested = judgeParts(untestedIn(deciding, vacuity), deciding.exercised, standard);
+  // Several swarms reach enough runs with fewer seeds.
+  const isFull = vacuity.isEnforced && standard.strictness === 'short';
+  const applied = isFull ? { ...standard, strictness: 'full' as const } : standard;
+  const untested = judgeParts(untestedIn(deciding, vacuity), deciding.exercised, applied);
   if (result.interrupted) {
     const message = 'interrupted: this covers only what had finished';
     return { exit: EXIT.interrupted, message, untested };

@@ -24,10 +24,15 @@ export type Strictness = 'none' | 'short' | 'full' | 'strict';
 export function strictnessOf(
   seeds: number,
   scenarios: readonly JudgedScenario[],
-  flags: { readonly failOnUntested?: boolean | undefined; readonly shard?: string },
+  flags: {
+    readonly failOnUntested?: boolean | undefined;
+    readonly shard?: string;
+    readonly results?: string;
+  },
 ): Strictness {
   if (flags.failOnUntested) return 'strict';
-  if (flags.shard !== undefined) return 'none';
+  // Without a file of results, no merge can judge the shard.
+  if (flags.shard !== undefined && flags.results !== undefined) return 'none';
   return seeds >= fullSeedsOf(scenarios) ? 'full' : 'short';
 }
 
@@ -69,7 +74,7 @@ export function judgeParts(
 
   return parts.flatMap((part): Untested[] => {
     // Among the many shipped scenarios, each swarm gets too few seeds to be sure of a fault.
-    if (part.kind === 'swarm' && isExcused(part)) return [];
+    if (part.kind === 'swarm' && isExcused(part) && strictness !== 'strict') return [];
     const waived = waiverOf(part, standard);
     if (waived !== undefined) return [{ ...part, waived }];
     return [fails(part) ? { ...part, fails: true } : part];

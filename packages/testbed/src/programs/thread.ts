@@ -120,7 +120,7 @@ async function execute(request: RunRequest): Promise<RunAnswer> {
     const cut = await executeOnce(seeking({ wanted: crash.identity }), false);
     return { ...cut, result: { ...cut.result, knownCrashes } };
   }
-  const hasMuted = identity === undefined && whole.result.known !== undefined;
+  const hasMuted = verdict === 'pass' && whole.result.known !== undefined;
   return hasMuted ? await executeOnce(seeking({}), false) : whole;
 }
 

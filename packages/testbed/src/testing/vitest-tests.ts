@@ -25,7 +25,8 @@ const TIMEOUT = 60_000;
 
 /**
  * Declares one vitest test for each seed. `scenario` is a file, a folder, the name of a shipped
- * scenario, or an object. The suite fails where `fuzz` would fail with the same seeds.
+ * scenario, or an object. The suite fails if a seed fails, or if its seeds leave a handler or a written fault
+ * untested. Each scenario is judged alone.
  * Throws UsageError, with line and column, if the scenario is not valid.
  *
  * @example

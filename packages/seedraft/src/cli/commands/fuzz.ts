@@ -99,7 +99,7 @@ export function addFuzz(program: CliCommand): void {
     )
     .option(
       '--seeds <N|A..B>',
-      `seed numbers: 1..N, or A..B (default: as many as fit; with a config and no --for, at least ${FULL_SEEDS}, or ${FULL_SEEDS_WITH_SEARCH} if they search a machine with tables)`,
+      `seed numbers: 1..N, or A..B (default: as many as fit; with a config and no --for under ${CAMPAIGN_SECONDS}s, at least ${FULL_SEEDS}, or ${FULL_SEEDS_WITH_SEARCH} if they search a machine with tables)`,
     )
     .option(
       '--for <time>',
@@ -173,7 +173,10 @@ async function readRequest(
   const survey = await threads.ask('survey', { ...bundled, names });
   if (survey.bundle?.attachments) threads.usePrograms(survey.bundle.attachments);
   const time = flags.for ?? (isOpenEnded ? campaignTime(survey.scenarios.length) : null);
-  const isPlain = isOpenEnded && flags.for === undefined && survey.bundle !== null && !isMembers;
+  // A longer --for is judged alike, so that the verdict of a CI job does not depend on its host.
+  const isLong =
+    flags.for === undefined || parseTime('--for', flags.for) >= CAMPAIGN_SECONDS * 1000;
+  const isPlain = isOpenEnded && isLong && survey.bundle !== null && !isMembers;
 
   const request = {
     ...survey,
