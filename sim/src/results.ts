@@ -4,4 +4,5 @@
 export { NO_SUCCESS, OutcomeSums } from './engine/outcomes.ts';
 export { CLASS_COUNTS } from './machine/class-counts.ts';
 export { formatDuration } from './time/format-duration.ts';
+export { ID_HOOKS, isIdPackage } from './time/id-libraries.ts';
 export { identityText, knownEntryOf } from './violations/identity.ts';

@@ -3,7 +3,7 @@
  * (sim/src/time/id-libraries.ts) with which its functions must begin.
  */
 import type { AnyNode, Function as FunctionNode } from 'acorn';
-import { ID_HOOKS } from '#simulator';
+import { ID_HOOKS } from '#simulator/results';
 import { childrenOf, parsedFile } from '../../function-source.ts';
 
 export interface HookCall {

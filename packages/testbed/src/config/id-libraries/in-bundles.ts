@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { Plugin } from 'esbuild';
 import { packageAround } from '#frames';
-import { isIdPackage } from '#simulator';
+import { isIdPackage } from '#simulator/results';
 import { withPrologues } from '../../function-source.ts';
 import { hookCallsIn } from './hook-calls.ts';
 
