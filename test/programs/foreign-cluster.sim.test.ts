@@ -198,8 +198,7 @@ test('faults wait for the first success, within the warm-up', async () => {
 
 test.each([
   [{}, /^(?!.*PASS).*only the final operations/],
-  [{ warmUp: '60s' }, /^(?!.*PASS).*add workload: \{ timeScale: 5, warmUp: 60s \}/],
-  [{ timeScale: 5, warmUp: '60s' }, /PASS /],
+  [{ warmUp: '60s' }, /PASS /],
 ])(
   'a service with a slow start is not called broken, and passes only with a warm-up: %j',
   async (more, expected) => {

@@ -32,8 +32,6 @@ export const HARMLESS: Readonly<Record<string, string>> = {
   baa7119876: 'The function tests again whether the removal is committed.',
   '73b24d8640': 'The only caller has returned before if a snapshot is being taken.',
   c76658bae4: 'A sentence for people has another beginning.',
-  '72ea4bf83d': 'A deadline that is never reached lies behind all others.',
-  '3d8c93ca2b': 'An estimate of memory differs for values of one length.',
   da2a5e8273:
     'Any start that differs from the share begins the loop, and a share of 1 has returned before.',
   '4c24177449': 'An array grows when its places are set.',

@@ -110,6 +110,7 @@ export function* runWorkload(parts: Workload, isStopped: Wait['isMet']): Phase<b
   if (warmUp > 0 && workload.clients > 0) {
     yield* awaitClients(parts, world.now + warmUp, () => isStopped?.() || seen.successes > 0);
     if (isStopped?.()) return true;
+    seen.endWarmUp();
     world.reportFault('ready', 'the warm-up is over; faults begin');
   }
   // `timeScale` makes faults and the run last longer, for programs with long timeouts. Clients slow

@@ -68,6 +68,7 @@ export class SeenRun implements Seen {
   readonly #running = new Map<number, Set<SeenOperation>>();
   /** The last status of HTTP that an operation was answered with. */
   readonly #statuses = new Map<SeenOperation, number>();
+  #warmUpOperations = 0;
   readonly #world: ProgramWorld;
   /** The values that the rules have not seen yet, each as its machine and its name. */
   readonly #unchecked = new Set<string>();
@@ -233,11 +234,17 @@ export class SeenRun implements Seen {
     }));
   }
 
+  /** Call this when a warm-up ends. Its failures are expected, unless nothing has succeeded. */
+  endWarmUp(): void {
+    if (this.successes > 0) this.#warmUpOperations = this.operations.length;
+  }
+
   /** An operation that returned although the server reported an error counts as failed here. */
   outcomes(): OperationOutcomes[] {
     const sums = new OutcomeSums();
-    for (const operation of this.operations) {
+    for (const [at, operation] of this.operations.entries()) {
       const { name, outcome, error } = operation;
+      if (at < this.#warmUpOperations && outcome === 'failed') continue;
       const status = this.#statuses.get(operation) ?? 0;
       const problem = outcome === 'ok' && status >= SERVER_ERROR ? `HTTP ${status}` : error;
       const message = problem === null ? undefined : firstLineOf(problem);

@@ -91,7 +91,10 @@ export function replayCalls<App extends ReplayedApp>(
   if (rejection === null) return;
   const call = callTexts.get(rejection);
   if (call === undefined) throw rejection;
-  if (steps.endsWithLastStep(() => calls(kept))) return;
+  if (steps.endsWithLastStep(() => calls(kept))) {
+    console.warn(`note: the regression test ended with a rejection: ${rejection.message}`);
+    return;
+  }
   throw new SimulationFailure(
     [
       `the regression test did not reach its last call, so it has not tested the bug: ${rejection.message}`,
