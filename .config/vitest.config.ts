@@ -16,7 +16,6 @@ import { fileURLToPath } from 'node:url';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { SIMULATOR_FLAGS } from '../packages/support/src/simulator-flags.ts';
-import { flagsFor } from '../packages/support/src/v8-flags.ts';
 import { RECORDED, readCosts } from '../scripts/costs.mjs';
 import { CostReporter } from './vitest.costs.ts';
 import { FailureReporter } from './vitest.failures.ts';
@@ -44,7 +43,7 @@ const SHARED = {
     REGISTRY_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS ?? '',
     NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --require ${JSON.stringify(SHORT_LIVED)}`,
     // Compilers, package managers and test runners have as much lukewarm code as the simulator.
-    SHORT_LIVED_FLAGS: flagsFor(SIMULATOR_FLAGS, '20').join(' '),
+    SHORT_LIVED_FLAGS: SIMULATOR_FLAGS.join(' '),
   },
   // This builds first, so that a stale build cannot pass.
   globalSetup: usesBuild ? [] : path.join(root, '.config/vitest.build.ts'),

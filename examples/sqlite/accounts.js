@@ -103,7 +103,7 @@ export default class Accounts {
       const page = reader.prepare(
         'SELECT rowid, * FROM accounts WHERE rowid > ? ORDER BY 1 LIMIT ?',
       );
-      for (let rows = page.all(0, this.#chunkRows); rows.length > 0; ) {
+      for (let rows = page.all(0, this.#chunkRows); rows.length > 0;) {
         yield rows.map(({ name, note, balance }) => ({ name, note, balance }));
         rows = page.all(rows.at(-1).rowid, this.#chunkRows);
       }

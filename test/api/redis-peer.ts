@@ -59,7 +59,7 @@ export class RedisPeer {
   }
 
   #take(): void {
-    for (let from = 0; ; ) {
+    for (let from = 0; ;) {
       const end = replyEnd(this.#held, from);
       if (end < 0) {
         this.#held = this.#held.subarray(from);

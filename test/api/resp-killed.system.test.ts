@@ -28,7 +28,7 @@ async function work(users: readonly RedisUser[]): Promise<void> {
   const reports = new Map<string, string>();
   const all = users.map(async (user) => {
     reports.set(user.name, 'nothing');
-    for (let done = 0; done < TURNS; ) {
+    for (let done = 0; done < TURNS;) {
       try {
         await user.turn();
         done += 1;

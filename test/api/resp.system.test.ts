@@ -326,7 +326,7 @@ test('two clients that increment under WATCH never lose an update', async () => 
   const count = async (): Promise<number> => {
     const own = await RedisPeer.connect(await cluster.follower());
     let tries = 0;
-    for (let n = 0; n < 10; ) {
+    for (let n = 0; n < 10;) {
       await own.ask('WATCH', 'count');
       const seen = Number(/\r\n(\d+)/.exec(await own.ask('GET', 'count'))![1]);
       const replies = await own.pipeline([['MULTI'], ['SET', 'count', seen + 1], ['EXEC']]);

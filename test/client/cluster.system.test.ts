@@ -69,7 +69,7 @@ test('a client under load survives repeated kills of the leader', async () => {
   await Promise.all(workers);
   await kv.put('end', 0);
   const there = new Set<string>();
-  for (let after = ''; ; ) {
+  for (let after = ''; ;) {
     const page = await kv.scan('', { limit: 1000, ...(after !== '' && { after }) });
     for (const { key } of page.items) there.add(key);
     if (!page.more) break;

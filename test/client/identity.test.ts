@@ -119,7 +119,7 @@ class World {
   }
 
   wait(ms) {
-    for (const end = this.now + ms; this.now < end; ) {
+    for (const end = this.now + ms; this.now < end;) {
       while (this.#due[0]?.at <= this.now) this.#due.shift().run();
       this.engine.tick(this.now);
       this.engine.flush(this.now);

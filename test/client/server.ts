@@ -103,7 +103,7 @@ export class TestServer {
     socket.on('error', () => {});
     socket.on('close', () => this.#sockets.delete(socket));
     socket.on('data', (bytes) => {
-      for (const frame of decoder.push(bytes).frames) {
+      for (const frame of decoder.push(bytes as Buffer).frames) {
         const read = readClientFrame(frame);
         if (!read.ok) throw new Error(read.reason);
         this.#onFrame(connection, socket, read.message, send);

@@ -122,7 +122,7 @@ export class MachineOnRows {
     const encode = disk.encoder();
     const chunks: unknown[] = [];
     this.encodedRows = 0;
-    for (let at = 0; at < all.length; ) {
+    for (let at = 0; at < all.length;) {
       const page = all.slice(at, at + pageRows);
       chunks.push(...encode(page));
       this.encodedRows += page.length;

@@ -27,7 +27,7 @@ test.each([
   ['decoder', () => decodeWritten(maps)],
 ])('after each of 2,000 timeouts in the %s', (_, work) => {
   const { inTime } = timeLimit(1);
-  for (let stops = 0; stops < 2000; ) {
+  for (let stops = 0; stops < 2000;) {
     let isInside = false;
     inTime(() => {
       for (;;) {

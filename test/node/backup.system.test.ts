@@ -117,7 +117,7 @@ test('after a slowly read backup, the connection answers other requests', async 
   let size = 0;
   let checksum = 0;
   let isOver = false;
-  for (let answers = 0; answers < 2; ) {
+  for (let answers = 0; answers < 2;) {
     const message = await client.message();
     if (message?.type === 'event' && message.value instanceof Uint8Array) {
       expect(isOver).toBe(false);

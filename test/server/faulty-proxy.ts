@@ -8,15 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 
 export type Operation =
-  | 'list'
-  | 'head'
-  | 'get'
-  | 'put'
-  | 'delete'
-  | 'create'
-  | 'part'
-  | 'complete'
-  | 'abort';
+  'list' | 'head' | 'get' | 'put' | 'delete' | 'create' | 'part' | 'complete' | 'abort';
 
 /** Faults that strike before the store sees the request. */
 const EARLY_FAULTS = [

@@ -10,20 +10,29 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { ProcessMember } from '../../packages/server/src/local-cluster/process-member.ts';
 import { MEMBER_FLAGS } from '../../packages/server/src/serve/v8-flags.ts';
 import { SIMULATOR_FLAGS } from '../../packages/support/src/simulator-flags.ts';
-import { flagsFor } from '../../packages/support/src/v8-flags.ts';
 
-test('every flag is one that this V8 knows; a version that was not tried gets none', () => {
+test('every flag is one that this V8 knows', () => {
   const known = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });
-  const all = [...MEMBER_FLAGS, ...SIMULATOR_FLAGS];
-  const flags = flagsFor(all, process.versions.node);
-  expect(flags.length).toBeGreaterThan(0);
-  for (const flag of flags) expect(known).toContain(flag.replace(/^--(no-)?/, '--').split('=')[0]);
-  expect(flagsFor(all, '99.0.0')).toEqual([]);
+  for (const flag of [...MEMBER_FLAGS, ...SIMULATOR_FLAGS])
+    expect(known).toContain(`${flag.replace(/^--(no-)?/, '--').split('=')[0]} (`);
+});
+
+test.each([
+  [process.versions.node, true],
+  ['99.0.0', false],
+])('flags are set only on the version that was tried: Node %s', (node, isSet) => {
+  const module = new URL('../../packages/support/dist/v8-flags.js', import.meta.url);
+  const code = `
+    Object.defineProperty(process.versions, 'node', { value: '${node}' });
+    (await import('${module.href}')).setV8Flags(['--expose-gc']);
+    console.log((await import('node:vm')).runInNewContext('typeof gc'));`;
+  const printed = execFileSync(process.execPath, ['--input-type=module', '--eval', code]);
+  expect(String(printed)).toBe(isSet ? 'function\n' : 'undefined\n');
 });
 
 test("the simulator's flags can change while another thread compiles", () => {
   const options = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });
-  const limits = flagsFor(SIMULATOR_FLAGS, process.versions.node).filter((one) => /=/.test(one));
+  const limits = SIMULATOR_FLAGS.filter((one) => /=/.test(one));
   const defaults = limits.map((one) => options.match(`default: (${one.split('=')[0]}=\\d+)`)[1]);
   // The inner function is sized so that V8's inlining limits decide whether it is inlined.
   const code = `

@@ -22,4 +22,4 @@ const verdicts = await fire({
 });
 clearInterval(timer);
 send({ type: 'end', verdicts: Object.fromEntries(verdicts) });
-process.disconnect();
+process.disconnect?.();

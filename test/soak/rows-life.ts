@@ -39,7 +39,7 @@ async function ask(
   node: RunningNode,
   request: Parameters<RunningNode['request']>[0],
 ): Promise<unknown> {
-  for (const deadline = performance.now() + 30_000; ; ) {
+  for (const deadline = performance.now() + 30_000; ;) {
     const reply = await node.request(request);
     if (reply.type === 'Ok') return reply.value;
     if (performance.now() > deadline) throw new Error(`no answer: ${JSON.stringify(reply)}`);

@@ -107,7 +107,7 @@ test('missing, repeated or reordered records are detected, and so is a newer for
   const file = await written();
   const bytes = readFileSync(file);
   const records: Buffer[] = [];
-  for (let at = 16; at < bytes.length; ) {
+  for (let at = 16; at < bytes.length;) {
     const end = at + 4 + bytes.readUInt32LE(at);
     records.push(bytes.subarray(at, end));
     at = end;

@@ -156,7 +156,11 @@ describe('text of a pass', () => {
 
   test('says what was tried, the faults by name, and what no seed reached', () => {
     const tried = { clusters: 9, steps: 102, faults: { crash: 3, pause: 4 }, leaderChanges: 1 };
-    const overview = { replay: 'again', isShort: true, gaps: ['the fault wipe never occurred', 'never seen: x'] };
+    const overview = {
+      replay: 'again',
+      isShort: true,
+      gaps: ['the fault wipe never occurred', 'never seen: x'],
+    };
     const report = { ...reportOf([unitResult(2, { tried })]), overview };
     expect(linesOf(report).slice(0, 6)).toEqual([
       'Tried:       9 clusters, 102 steps, 7 faults, 1 change of leader',

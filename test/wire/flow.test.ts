@@ -37,7 +37,7 @@ function linked(rate, delay) {
     }
   };
   const carry = (from, to) => {
-    for (let left = link.rate * STEP; left > 0 && from.buffered.length > 0; ) {
+    for (let left = link.rate * STEP; left > 0 && from.buffered.length > 0;) {
       const bytes = from.buffered[0].subarray(0, left);
       from.buffered[0] = from.buffered[0].subarray(left);
       if (from.buffered[0].length === 0) from.buffered.shift();

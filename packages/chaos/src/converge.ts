@@ -161,7 +161,7 @@ function textOf(value: unknown): unknown {
 
 async function scan(kv: Kv): Promise<Map<string, unknown>> {
   const found = new Map<string, unknown>();
-  for (let after: string | null = null; ; ) {
+  for (let after: string | null = null; ;) {
     const page = await kv.scan(WRITE_ONCE_PREFIX, {
       limit: PAGE,
       ...(after !== null && { after }),

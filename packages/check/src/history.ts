@@ -123,8 +123,7 @@ export interface Model<State = unknown> {
  * is legal if the whole is. The checker verifies both.
  */
 export type Shortcut =
-  | { readonly order: readonly Operation[] }
-  | { readonly suspects: readonly Operation[] };
+  { readonly order: readonly Operation[] } | { readonly suspects: readonly Operation[] };
 
 /** An operation with its linearization point: invoked <= point <= returned. */
 export interface Linearized {

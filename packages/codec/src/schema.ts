@@ -8,8 +8,7 @@ interface Issue {
 }
 
 type Validated<Output> =
-  | { readonly value: Output; readonly issues?: undefined }
-  | { readonly issues: readonly Issue[] };
+  { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly Issue[] };
 
 /** The part of a Standard Schema that seedraft uses. */
 export interface Schema<Input = unknown, Output = Input> {

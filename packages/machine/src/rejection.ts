@@ -53,8 +53,7 @@ export function reject<const Code extends string, Details = undefined>(
 
 /** Rejections that every machine has. Their details are a message. */
 export type BuiltInRejection =
-  | Rejection<'UNKNOWN_OPERATION', string>
-  | Rejection<'INVALID_INPUT', string>;
+  Rejection<'UNKNOWN_OPERATION', string> | Rejection<'INVALID_INPUT', string>;
 
 /** Rejections that a definition with tables has besides. Their details are a message. */
 export type TableRejection =

@@ -44,7 +44,7 @@ export function readInput(file: string, maxMebibytes: number, name = file): Buff
 
 function readAll(name: string, descriptor: number, maxMebibytes: number): Buffer {
   const parts: Buffer[] = [];
-  for (let total = 0; ; ) {
+  for (let total = 0; ;) {
     const part = Buffer.allocUnsafe(MEBIBYTE);
     const read = readSync(descriptor, part, 0, MEBIBYTE, null);
     if (read === 0) return Buffer.concat(parts, total);

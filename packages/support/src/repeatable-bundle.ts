@@ -9,9 +9,6 @@ import type { Bundle } from './bundle.ts';
 import { defaultOf, loading } from './import-bundle.ts';
 import { importBundle } from './link-bundle.ts';
 
-/** The lexer's value of `d` for an import statement, as opposed to `import()` or `import.meta`. */
-const STATEMENT = -1;
-
 /**
  * Returns a function that evaluates all modules of the bundle anew, and resolves to its default
  * export. That function reads no file. Both reject with UsageError.
@@ -34,14 +31,16 @@ export async function importRepeatable({
 export function repeatable(text: string): string {
   const [imports, exports] = parse(text);
   const mapAt = text.lastIndexOf('\n//# sourceMappingURL=');
-  const exportAt = exports[0] ? text.lastIndexOf('\nexport ', exports[0].s) : mapAt;
-  const given = exports.find(({ n: name }) => name === 'default');
+  const exportAt = exports[0] ? text.lastIndexOf('\nexport ', exports[0].start) : mapAt;
+  const given = exports
+    .filter((one) => one.type === 'direct')
+    .find((one) => one.name === 'default');
   // For a CommonJS file, the default export is a call instead of a variable.
-  const value = given && (given.ln ?? text.slice(given.e, text.indexOf(';', given.e)));
+  const value = given && (given.localName ?? text.slice(given.end, text.indexOf(';', given.end)));
 
   let [body, statements, done] = ['', '', 0];
-  for (const { d: kind, ss: start, se: end } of imports) {
-    if (kind !== STATEMENT) continue;
+  for (const { type, importStart: start, importEnd: end } of imports) {
+    if (type === 'dynamic' || type === 'import-meta') continue;
     const statement = text.slice(start, end);
     statements += `${statement};\n`;
     body += text.slice(done, start) + statement.replace(/./g, ' ');

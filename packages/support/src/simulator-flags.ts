@@ -1,5 +1,4 @@
 /** V8 flags of a process that simulates. Members have others: server/serve/v8-flags.ts. */
-import type { V8Flags } from './v8-flags.ts';
 
 /** Commands that spend their time in the simulator or the checker. */
 export const SIMULATING = [
@@ -19,21 +18,17 @@ export const SIMULATING = [
  * takes a third of a short campaign's time. These flags affect only optimisation and garbage
  * collection.
  */
-export const SIMULATOR_FLAGS: V8Flags = [
+export const SIMULATOR_FLAGS: readonly string[] = [
   // Skips the interpreter, in which the first runs would spend a tenth of their time.
-  ['--always-sparkplug', [20, 22, 24]],
-  // Optimises later, but does not make large functions wait longer than small ones.
-  ['--interrupt-budget=250000', [20]],
-  ['--ticks-before-optimization=1', [20]],
-  ['--bytecode-size-allowance-per-tick=100000', [20]],
+  '--always-sparkplug',
   // Inlines less, so that the optimiser has less code to compile. Do not lower
   // --max-inlined-bytecode-size too: V8 aborts the process if that limit falls while another thread
   // compiles.
-  ['--max-inlined-bytecode-size-cumulative=200', [20, 22, 24]],
-  ['--no-turbo-loop-peeling', [20, 22, 24]],
+  '--max-inlined-bytecode-size-cumulative=200',
+  '--no-turbo-loop-peeling',
   // With pretenuring, V8 may allocate some of a run's objects directly in the old generation. After
   // the run, everything that those objects refer to stays in memory until a full collection.
-  ['--no-allocation-site-pretenuring', [20, 22, 24]],
+  '--no-allocation-site-pretenuring',
   // The other cores are busy with other runs.
-  ['--no-parallel-scavenge', [20, 22, 24]],
+  '--no-parallel-scavenge',
 ];

@@ -179,7 +179,7 @@ const SAMPLE = 64;
 /** Runs the complete phase of `livenessPhase`. */
 export function runLiveness(world: LivenessWorld, ledger: Ledger): LivenessVerdict {
   const phase = livenessPhase(world, ledger);
-  for (let next = phase.next(); ; ) {
+  for (let next = phase.next(); ;) {
     if (next.done) return next.value;
     const { until, isMet } = next.value;
     next = phase.next(world.runUntil(isMet!, until - world.now));

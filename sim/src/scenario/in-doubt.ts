@@ -114,7 +114,7 @@ export function withWritesInDoubt(given: Plan, draw: Draw): Plan {
   ];
 
   const faults: Fault[] = [];
-  for (let at = START; at < DURATION - LONG_ABSENCE; ) {
+  for (let at = START; at < DURATION - LONG_ABSENCE;) {
     const length = Math.floor((workload.timeout * draw.between('loss', 12, 20)) / 10);
     const round = [
       // Every client sends a write in time.

@@ -134,7 +134,7 @@ function busySnapshots(given: Plan, draw: Draw): Plan {
     ? undefined
     : draw.pick('state', [undefined, 'mixed', 'disk'] as const);
   const faults: Fault[] = [];
-  for (let at = 700 * MILLISECOND; at < plan.duration; ) {
+  for (let at = 700 * MILLISECOND; at < plan.duration;) {
     // A leader keeps the entries that a follower lacks until it has been silent for a timeout.
     const back = at + timeout + draw.between('away', 100, 400) * MILLISECOND;
     const slow = { target: draw.pick('slow', ['leader', 'lagging follower']), factor: 10 };
@@ -378,7 +378,7 @@ function compacting(given: Plan, draw: Draw, duration: Micros): Plan {
 function halfDone(given: Plan, draw: Draw): Plan {
   const plan = { ...compacting(given, draw, 3 * SECOND), duration: 6 * SECOND };
   const faults: Fault[] = [];
-  for (let at = 400 * MILLISECOND; at < plan.duration; ) {
+  for (let at = 400 * MILLISECOND; at < plan.duration;) {
     const parameters = interrupt.draw(draw);
     faults.push(fault(at, interrupt.name, parameters));
     const losesLeader = parameters.by === 'restart' || parameters.by === 'overwrite';

@@ -63,7 +63,7 @@ export class Moves {
   /** Draws a set of `count` members that contains `first`. */
   anySet(count: number, first = this.anyMember()): MemberSet {
     let set = 1 << first;
-    for (let size = 1; size < count; ) {
+    for (let size = 1; size < count;) {
       const member = this.anyMember();
       if (has(set, member)) continue;
       set |= 1 << member;

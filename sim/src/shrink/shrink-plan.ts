@@ -193,7 +193,7 @@ export function shrinkPlan(
   // Such a plan has many operations, which make every later candidate slow.
   if (plan.checks !== undefined && all(loadEdits())) cut();
   soonerSeeds();
-  for (let again = true; again && !isSpent; ) {
+  for (let again = true; again && !isSpent;) {
     again = all(classEdits(best));
     again = fewerFaults() || again;
     again = all(modeEdits()) || again;

@@ -108,7 +108,7 @@ export function shrinkSteps<Step>(
   };
 
   if (budget.runs < 1 || !takeFirst(model.starts, (start) => take(start, Infinity))) return null;
-  for (let before: Schedule<Step> | undefined; best !== before && !isSpent; ) {
+  for (let before: Schedule<Step> | undefined; best !== before && !isSpent;) {
     before = best;
     removeSteps();
     if (best === before) for (const edit of model.whenStuck) takeFirst(edit(best));

@@ -241,7 +241,7 @@ export class ScheduleWorld implements WorldView, RosterWorld {
   persisted(member: SimMember): boolean {
     const waiting = this.#diskActions.get(member.id) ?? [];
     let isDone = false;
-    for (let action = 0; action < MAX_DISK_ACTIONS && this.#next.length === 0; ) {
+    for (let action = 0; action < MAX_DISK_ACTIONS && this.#next.length === 0;) {
       const first = waiting.shift();
       if (first === undefined) break;
       if (first.epoch !== member.epoch) continue;

@@ -103,7 +103,7 @@ export class Cluster {
   async settle(): Promise<void> {
     const used = (): number => this.members.reduce((sum, one) => sum + one.cpuSeconds(), 0);
     const deadline = performance.now() + SETTLED_MS;
-    for (let before = -Infinity; used() - before > IDLE_SECONDS; ) {
+    for (let before = -Infinity; used() - before > IDLE_SECONDS;) {
       if (performance.now() > deadline) return;
       before = used();
       await pause(2000);

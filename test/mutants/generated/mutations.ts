@@ -117,7 +117,13 @@ async function instrument(
   for (const line of text.split('\n')) starts.push(starts.at(-1)! + line.length + 1);
   const { files, mutants } = await new Instrumenter(LOGGER).instrument(
     [{ name: file, content: text, mutate }],
-    { plugins: null, excludedMutations: EXCLUDED, ignorers: [WITHOUT_ASSERTIONS], noHeader: true },
+    {
+      plugins: null,
+      excludedMutations: EXCLUDED,
+      ignorers: [WITHOUT_ASSERTIONS],
+      noHeader: true,
+      legacyDecorators: false,
+    },
   );
   const realistic = mutants.filter(
     ({ status, replacement }) => status !== 'Ignored' && !replacement.includes('Stryker was here'),

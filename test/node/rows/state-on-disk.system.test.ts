@@ -123,7 +123,7 @@ describe('three members, two of them with their state on disk', () => {
 
   async function add(count: number): Promise<void> {
     const node = nodes.find((one) => one !== null)!;
-    for (let done = 0; done < count; ) {
+    for (let done = 0; done < count;) {
       const command = ['add', `k${done % 50}`, 1];
       const request = { type: 'Command', sessionId: 0, sequence: 0, firstIncomplete: 0 } as const;
       const reply = await node.request({ ...request, command });

@@ -7,7 +7,7 @@ import { WebSocket } from 'ws';
 /** Connects again whenever the connection is lost. */
 async function chat(name: string, lines: number): Promise<number> {
   let heard = 0;
-  for (let said = 0; said < lines; ) {
+  for (let said = 0; said < lines;) {
     const socket = new WebSocket('ws://server:8080', { handshakeTimeout: 1000 });
     socket.on('message', () => {
       heard += 1;

@@ -42,7 +42,7 @@ test('saves reach open clients, and a bad one leaves the last good code running'
   expect((await live.next()).value).toBe('hello');
   dev.edit('hello', 'hi', 'words.ts');
   // This client has no retries, so the port must answer throughout the reload.
-  for (let result = 'hello'; result !== 'hi'; ) {
+  for (let result = 'hello'; result !== 'hi';) {
     ({ result } = await (await fetch(`${dev.api}/queries/greeting`, { headers: ADA })).json());
     expect(['hello', 'hi']).toContain(result);
   }

@@ -206,7 +206,7 @@ test('the status of a member does not ask a class with half of a state for its s
     },
   });
   const sizes = [guarded.size()];
-  for (const steps = guarded.restore([]); !steps.next().done; ) sizes.push(guarded.size());
+  for (const steps = guarded.restore([]); !steps.next().done;) sizes.push(guarded.size());
   expect([...sizes, guarded.size()]).toEqual([1, 1, 2]);
 });
 

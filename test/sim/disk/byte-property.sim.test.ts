@@ -285,7 +285,7 @@ class Life {
     const received = metadata(core.repairUntil, term, bytes);
     this.#pending.set(received.id, { index: received.lastIncludedIndex, bytes });
     // Retry, because errors that were injected earlier may still be pending. Each occurs only once.
-    for (let isHeard = false; !isHeard; ) {
+    for (let isHeard = false; !isHeard;) {
       this.disk.writeSnapshot(received.id, 0, bytes);
       this.disk.persist(write(1, term, [], { hardState, snapshot: received, repairUntil: 0 }));
       this.host.run();

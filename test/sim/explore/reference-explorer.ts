@@ -206,7 +206,7 @@ function step(
   const raft = Raft.restore(stateOf(member.raft));
   let pending = member.pending;
   const messages = [...state.messages];
-  for (let input: typeof message | null = message; input !== null; ) {
+  for (let input: typeof message | null = message; input !== null;) {
     const effects = raft.step(input);
     messages.push(...effects.messages);
     if (effects.persist !== null) {

@@ -117,7 +117,7 @@ function raftObserver(seen, world) {
       if (raft.role === 'leader' && raft.commitIndex === raft.log.lastIndex) seen.leads(at, name);
       if (message.type === 'Receive') seen.received.push(shown(message.rpc));
       if (message.type === 'Persisted') {
-        for (let seq = message.seq; writes.end(`${name} ${boots} ${seq}`, at); ) seq -= 1;
+        for (let seq = message.seq; writes.end(`${name} ${boots} ${seq}`, at);) seq -= 1;
       }
       if (message.type === 'PersistFailed') seen.failures.push({ at, name, code: message.code });
       if (message.type === 'PeerDown') note(member, 'told of a death');

@@ -6,7 +6,7 @@ const BLOCKED_MS = 3000;
 const WRITE_MS = 900;
 
 function blockLoop(): void {
-  for (const end = performance.now() + BLOCKED_MS; performance.now() < end; );
+  for (const end = performance.now() + BLOCKED_MS; performance.now() < end;);
 }
 
 function slowDisk(): void {

@@ -50,7 +50,7 @@ test.each([
   rmSync(member.file(folder, pattern));
   // The rows are checked at least twice a second, and saved far less often.
   const putForSeconds = async () => {
-    for (const end = Date.now() + 1000; Date.now() < end; ) await put(node, 'after');
+    for (const end = Date.now() + 1000; Date.now() < end;) await put(node, 'after');
     await put(node, 'after');
   };
   await expect(putForSeconds()).rejects.toThrow();

@@ -20,8 +20,7 @@ type Expects =
   | 'literal';
 
 export type Scanned =
-  | { readonly at: 'end'; readonly end: number }
-  | { readonly at: 'more' | 'invalid' };
+  { readonly at: 'end'; readonly end: number } | { readonly at: 'more' | 'invalid' };
 
 const MORE: Scanned = { at: 'more' };
 const INVALID: Scanned = { at: 'invalid' };

@@ -142,7 +142,7 @@ export class RedisConnection implements ReplySink {
   async #throttle(count: number): Promise<void> {
     const { gate } = this.#session.server.context;
     const address = this.#socket.remoteAddress ?? '';
-    for (let throttle = 0; throttle < count && !this.#socket.destroyed; ) {
+    for (let throttle = 0; throttle < count && !this.#socket.destroyed;) {
       if (gate.admit(address)) throttle += 1;
       else await new Promise((resolve) => setTimeout(resolve, THROTTLE_MS));
     }

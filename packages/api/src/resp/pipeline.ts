@@ -102,7 +102,7 @@ export class Pipeline {
 
   async #read(steps: readonly PipelinedCommand[]): Promise<boolean> {
     let batchSize = 1;
-    for (let at = 0; at < steps.length; ) {
+    for (let at = 0; at < steps.length;) {
       const batch = [steps[at]!];
       while (batch.length < batchSize && this.#canReadLocally(steps[at + batch.length])) {
         batch.push(steps[at + batch.length]!);

@@ -15,7 +15,7 @@ async function untilReady(host: string): Promise<void> {
 
 export async function rollOut(isOver: () => boolean): Promise<void> {
   for (const host of MEMBERS) await untilReady(host);
-  for (let left = MEMBERS; left.length > 0 && !isOver(); ) {
+  for (let left = MEMBERS; left.length > 0 && !isOver();) {
     const host = pick(left);
     left = left.filter((one) => one !== host);
     // The crash may cut off the answer.

@@ -168,7 +168,7 @@ export class Frontier {
 
   /** Places and excuses candidates as these bits say; none may be placed or excused yet. */
   load(bits: Int32Array, placed: number, placedBlind: number, excused: number): void {
-    for (let operation = this.first(); operation >= 0; ) {
+    for (let operation = this.first(); operation >= 0;) {
       const following = this.after(operation);
       const slot = this.problem.slots[operation]!;
       if (isSet(bits, placed, slot) || isSet(bits, placedBlind, slot)) this.place(operation);

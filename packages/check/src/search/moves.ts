@@ -210,7 +210,7 @@ export class Moves {
     const { frontier, automaton } = this;
     const { kinds } = this.problem;
     frontier.pass();
-    for (let operation = frontier.first(); operation >= 0; ) {
+    for (let operation = frontier.first(); operation >= 0;) {
       this.steps += 1;
       const excused =
         frontier.isRequired(operation) &&

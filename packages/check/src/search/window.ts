@@ -171,7 +171,7 @@ function shrink(cut: Cut, blocking: Operation, budgeted: BudgetedSearch): readon
   let chunk = Math.ceil(full.length / 2);
   while (chunk >= 1) {
     let shrunk = false;
-    for (let at = 0; at < full.length; ) {
+    for (let at = 0; at < full.length;) {
       const rest = full.filter(
         (operation, index) => index < at || index >= at + chunk || operation === blocking,
       );

@@ -146,7 +146,7 @@ export function splitPage(large: KvKeysPage, from: number, limit: number): Map<n
       yield { key: large.keys[at]!, hash: hashOfKey(large.keys[at]!) };
     }
   }
-  for (let cursor = from; ; ) {
+  for (let cursor = from; ;) {
     const page = pageOfKeys(rest(), limit);
     if (page.cursor === 0) return pages.set(cursor, { ...page, cursor: large.cursor });
     pages.set(cursor, page);

@@ -44,9 +44,7 @@ export interface PutOptions {
  * exactly this revision.
  */
 export type KvExpectation =
-  | readonly ['absent']
-  | readonly ['value', KvValue]
-  | readonly ['revision', number];
+  readonly ['absent'] | readonly ['value', KvValue] | readonly ['revision', number];
 
 export interface DeleteOptions {
   /** Deletes only a plain value; other types are refused (WRONG_TYPE). */

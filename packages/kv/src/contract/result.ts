@@ -108,8 +108,7 @@ export interface KvKeysPage {
 }
 
 export type KvStepFailure =
-  | { readonly status: 'conflict'; readonly current: KvItem | null }
-  | KvRefused;
+  { readonly status: 'conflict'; readonly current: KvItem | null } | KvRefused;
 
 export interface KvDescribed {
   readonly status: 'described';

@@ -162,7 +162,7 @@ export function ringOf({ bytes }: Content): KvRing {
 
 function runsOf(vnodes: readonly number[]): number[] {
   const runs: number[] = [];
-  for (let i = 0; i < vnodes.length; ) {
+  for (let i = 0; i < vnodes.length;) {
     const first = vnodes[i]!;
     let length = 1;
     while (vnodes[i + length] === first + length) length += 1;

@@ -73,7 +73,7 @@ export class Subscription<One extends Query> {
   isChanging = false;
   hasFallenSilent = false;
   readonly #controller = new AbortController();
-  readonly signal = this.#controller.signal;
+  readonly signal: AbortSignal = this.#controller.signal;
   #headers!: Headers;
   #nextAt: number;
   #parts = 0;

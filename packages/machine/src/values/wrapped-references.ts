@@ -39,7 +39,7 @@ export function unwrapReferences(bytes: Uint8Array): Uint8Array {
   if (found === null || found.shared <= WRAP) return bytes;
 
   const { references, shared } = found;
-  for (let first = 0; first < references.length; ) {
+  for (let first = 0; first < references.length;) {
     let end = first + 1;
     while (references[end]?.id === (references[end - 1]!.id + 1) % WRAP) end += 1;
     if (!resolve(references.slice(first, end))) throw new AmbiguousReferences(shared);
@@ -65,7 +65,7 @@ function resolve(run: readonly Reference[]): boolean {
 function narrowReferences(bytes: Uint8Array): { references: Reference[]; shared: number } | null {
   const references: Reference[] = [];
   let shared = 0;
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const head = bytes[at]!;
     const short = head & 31;
     const next = at + 1 + (short < 24 ? 0 : 1 << (short - 24));

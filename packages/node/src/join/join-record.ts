@@ -63,7 +63,7 @@ export class JoinRecord {
  */
 function hasBeenVoter(raft: History): boolean {
   const isCommitted = raft.commitIndex >= Math.max(1, raft.configurationIndex);
-  for (let upTo = raft.configurationIndex - Number(!isCommitted); upTo >= 0; ) {
+  for (let upTo = raft.configurationIndex - Number(!isCommitted); upTo >= 0;) {
     const { index, configuration } = raft.configurationAt(upTo);
     // The earlier ones are compacted.
     if (index > upTo) return false;

@@ -93,7 +93,7 @@ export class ReplayFile implements ReplayLog {
     }
 
     const records: ReplayRecord[] = [];
-    for (let at = 0; at + RECORD_BYTES <= bytes.length; ) {
+    for (let at = 0; at + RECORD_BYTES <= bytes.length;) {
       // A full disk can leave part of a record before later ones.
       if (bytes.readUInt32LE(at + CHECKED_BYTES) !== this.#checksum(bytes, at)) {
         at += 1;

@@ -28,10 +28,7 @@ export type UdpActivity =
 
 /** Why a power loss could change a file. */
 export type LossCause =
-  | 'unsynced file'
-  | 'unsynced folder'
-  | 'unsynced file and folder'
-  | 'failed fsync';
+  'unsynced file' | 'unsynced folder' | 'unsynced file and folder' | 'failed fsync';
 
 export type FileActivity = { readonly path: string } & (
   | { readonly type: 'created' | 'truncated' | 'removed' | 'synced' | 'sync failed' }

@@ -485,7 +485,7 @@ export class Connection {
     const isInOrder = kind === 'data' && sequence === this.#expected && this.#outOfOrder.size === 0;
     if (sequence > this.#expected) this.#outOfOrder.set(sequence, segment);
     else {
-      for (let next: Segment | undefined = segment; next !== undefined; ) {
+      for (let next: Segment | undefined = segment; next !== undefined;) {
         if (next.sequence === this.#expected) this.#accept(next);
         this.#outOfOrder.delete(next.sequence);
         next = this.#outOfOrder.get(this.#expected);

@@ -123,7 +123,7 @@ export function* runWorkload(parts: Workload, isStopped: Wait['isMet']): Phase<b
   }
 
   let workedAt = world.now;
-  for (let from = 0; from < duration; ) {
+  for (let from = 0; from < duration;) {
     const slowest = slowestOutage(startups);
     if (slowest === null) workedAt = world.now;
     const factor =
@@ -173,7 +173,7 @@ export function* awaitAfterFaults(
   timeout: Micros,
   isMet: () => boolean,
 ): Phase<boolean> {
-  for (let until = world.deadline(timeout); !(yield { until, isMet }); ) {
+  for (let until = world.deadline(timeout); !(yield { until, isMet });) {
     if (world.graceEnd + timeout <= until) return false;
     until = world.graceEnd + timeout;
   }

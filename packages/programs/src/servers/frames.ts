@@ -79,7 +79,7 @@ export function frame(type: FrameType, id = 0, bytes: Uint8Array = NOTHING): Buf
 
 export function framesOf(bytes: Buffer): Frame[] {
   const frames: Frame[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + HEADER_BYTES + bytes.readUInt32LE(at + 8);
     frames.push({
       type: TYPES.get(bytes.readUInt32LE(at))!,

@@ -133,7 +133,7 @@ export class ServerMachine {
   #warmUp(): void {
     const now = this.#host.micros();
     const replies: Frame[] = [];
-    for (let at = now - STARTUP_MICROS; at < now; ) {
+    for (let at = now - STARTUP_MICROS; at < now;) {
       const frames = this.#run(at);
       for (const { type, id } of frames)
         if (type === 'flush') this.#requests.push(frame('flush', id));

@@ -45,7 +45,10 @@ export function asyncHooksOf(host: ThreadHost): object {
     hooks.createHook(callbacks);
     const seen = new Set<number>();
     // Node would end the real process if a hook threw.
-    const call = (name: keyof hooks.HookCallbacks, ...args: unknown[]): void => {
+    const call = (
+      name: Exclude<keyof hooks.HookCallbacks, 'trackPromises'>,
+      ...args: unknown[]
+    ): void => {
       try {
         if (callbacks[name] !== undefined) Reflect.apply(callbacks[name], hook, args);
       } catch (thrown) {

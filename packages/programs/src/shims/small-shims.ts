@@ -17,7 +17,7 @@ type Callable = (...args: unknown[]) => unknown;
 
 const processOf = (host: ThreadHost): NodeJS.Process => host.builtin('process') as NodeJS.Process;
 
-function pathOf(host: ThreadHost, real: path.PlatformPath): object {
+function pathOf(host: ThreadHost, real: typeof path): object {
   const resolve = (...parts: string[]): string => real.resolve(processOf(host).cwd(), ...parts);
   return {
     resolve,

@@ -71,7 +71,7 @@ export class BackupScheduler {
   *lead(): Task<never> {
     const { lastIndex } = this.#source.status();
     let listing: Listing | undefined;
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       try {
         yield* this.#waitForHistory(lastIndex);
         const position = positionOf(this.#source.status());

@@ -248,14 +248,7 @@ export interface TableStatus {
  * `bookkeeping` changes the built-in tables.
  */
 export type TransactionKind =
-  | 'command'
-  | 'query'
-  | 'timer'
-  | 'deadline'
-  | 'catalog'
-  | 'migration'
-  | 'dry run'
-  | 'bookkeeping';
+  'command' | 'query' | 'timer' | 'deadline' | 'catalog' | 'migration' | 'dry run' | 'bookkeeping';
 
 /** @internal */
 export interface TransactionReport {

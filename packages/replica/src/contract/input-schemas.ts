@@ -12,8 +12,7 @@ const KINDS = ['command', 'query', 'watch'] as const;
 export type InputKind = (typeof KINDS)[number];
 
 export type CheckedInput =
-  | { readonly ok: true; readonly value: unknown }
-  | { readonly ok: false; readonly reason: string };
+  { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly reason: string };
 
 /** Returns the output of the schema, or the input itself if there is no schema. Never throws. */
 export function checkInput(

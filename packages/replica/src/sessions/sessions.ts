@@ -24,11 +24,7 @@ export const MAX_REMEMBERED = 4096;
  * STALE_SEQUENCE: the client has already confirmed that it has this result.
  */
 export type Admission =
-  | 'execute'
-  | Uint8Array
-  | 'SESSION_EXPIRED'
-  | 'STALE_SEQUENCE'
-  | 'OVERLOADED';
+  'execute' | Uint8Array | 'SESSION_EXPIRED' | 'STALE_SEQUENCE' | 'OVERLOADED';
 
 /** A session in the form that snapshots contain. */
 export type FrozenSession = readonly [

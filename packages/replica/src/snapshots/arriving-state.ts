@@ -67,7 +67,7 @@ export class ArrivingState {
       return;
     }
 
-    for (let bytes = 0; this.#chunks.length > 0 && disk.fill(); ) {
+    for (let bytes = 0; this.#chunks.length > 0 && disk.fill();) {
       if (bytes >= MAX_BYTES_AT_ONCE && disk.isWriting) break;
       const { offset, data } = this.#chunks.shift()!;
       bytes += data.length;

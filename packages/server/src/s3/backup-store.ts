@@ -12,7 +12,7 @@ export function* awaited<T>(action: (signal: AbortSignal) => Promise<T>): Task<T
 
 /** Runs a task that waits with `awaited`, until it ends or is aborted. */
 export async function runTask(task: Task<unknown>, signal: AbortSignal): Promise<void> {
-  for (let step = task.next(); !step.done; ) {
+  for (let step = task.next(); !step.done;) {
     const action = step.value as (signal: AbortSignal) => Promise<unknown>;
     const [result] = await Promise.allSettled([action(signal)]);
     if (signal.aborted) return;

@@ -31,7 +31,7 @@ export class Download {
   }
 
   async *pieces(): AsyncGenerator<Uint8Array, void> {
-    for (let progress = 0; ; ) {
+    for (let progress = 0; ;) {
       const from = this.#offset;
       try {
         return yield* this.#rest();

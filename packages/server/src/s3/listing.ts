@@ -44,7 +44,7 @@ export async function* listing(
   const resumedIn = new Set<string>();
   let last = after;
   let emptyPages = 0;
-  for (let position: Partial<Query> = {}; ; ) {
+  for (let position: Partial<Query> = {}; ;) {
     const page = await pageOf(transfer, { ...query, ...position });
     const known = seen.size;
     for (const object of [...page.objects, ...page.folders]) {

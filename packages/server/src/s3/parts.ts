@@ -49,7 +49,7 @@ export async function* inParts(
   let number = 1;
   let filled = 0;
   for await (const piece of bytes) {
-    for (let from = 0; from < piece.length; ) {
+    for (let from = 0; from < piece.length;) {
       const size = sizeOf(number);
       if (buffers[number % 2]?.length !== size) buffers[number % 2] = new Uint8Array(size);
       const part = buffers[number % 2]!;

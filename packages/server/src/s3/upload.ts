@@ -77,7 +77,7 @@ class UploadInParts {
     try {
       let size = 0;
       // One part is sent while the next one is collected.
-      for (let part: Uint8Array | undefined = first; part !== undefined; ) {
+      for (let part: Uint8Array | undefined = first; part !== undefined;) {
         const sending = this.#send(part);
         sending.catch(() => {});
         size += part.length;

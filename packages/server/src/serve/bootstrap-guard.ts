@@ -26,7 +26,7 @@ export function bootstrapGuard(
   { bucket, prefix }: S3Backups,
   start: Bootstrap,
   logger: Logger,
-  signal = new AbortController().signal,
+  signal: AbortSignal = new AbortController().signal,
 ): NonNullable<Bootstrap['guard']> {
   // Fail fast: the guard has its own retries, and logs the failure between them.
   const backups = new S3Backups(bucket.with({ patience: 0 }), prefix);

@@ -16,8 +16,7 @@ export function encodeChunk(id: string, offset: number, bytes: Uint8Array): Uint
 }
 
 export type OpenedChunk =
-  | { readonly status: 'intact'; readonly bytes: Uint8Array }
-  | Exclude<Opened, { status: 'intact' }>;
+  { readonly status: 'intact'; readonly bytes: Uint8Array } | Exclude<Opened, { status: 'intact' }>;
 
 export function openChunk(id: string, offset: number, record: Uint8Array): OpenedChunk {
   const opened = openRecord(chunkKey(id, offset), record);

@@ -103,7 +103,7 @@ const BLOCK_BYTES = 256 * 1024;
 
 function checkBackup(file: string, descriptor: number): BackupFile | Refused {
   const check = new BackupCheck(file);
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const block = bytesAt(descriptor, offset, BLOCK_BYTES);
     if (block.length === 0 || check.push(block) !== null) break;
     offset += block.length;

@@ -106,7 +106,7 @@ export class ContentFiles {
     }
 
     this.#isTorn = true;
-    for (let done = 0; done < contents.length; ) {
+    for (let done = 0; done < contents.length;) {
       const at = place - part.from + done;
       done += (await writeAt(part.descriptor, contents, done, contents.length - done, at))
         .bytesWritten;

@@ -73,7 +73,7 @@ export class DurableFiles {
     this.#before(`mkdir ${directory}`);
     // The path that `mkdirSync` returns is of no use, since Windows spells it in another way.
     const parents: string[] = [];
-    for (let at = path.resolve(directory); at !== path.dirname(at) && !existsSync(at); ) {
+    for (let at = path.resolve(directory); at !== path.dirname(at) && !existsSync(at);) {
       at = path.dirname(at);
       parents.push(at);
     }

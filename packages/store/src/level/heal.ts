@@ -145,9 +145,9 @@ class Healer {
 
   async run(): Promise<Healing | null> {
     const changes = findSplitKeys(this.#directory, this.#version);
-    for (let isComplete = false; !isComplete; ) {
+    for (let isComplete = false; !isComplete;) {
       const versions: Versions = new Map();
-      for (let bytes = 0; bytes < LOG_BYTES && !isComplete; ) {
+      for (let bytes = 0; bytes < LOG_BYTES && !isComplete;) {
         const { done, value: change } = changes.next();
         if (done) isComplete = true;
         else if (change === null) await nextTurn();

@@ -208,7 +208,7 @@ export class LevelRows implements RowEngine {
     const { contents } = this.#opened!;
     const space = spaceIn(this);
     if (space === null || !contents.begin(space)) return false;
-    for (let place = contents.first; isVerified && place < contents.end; ) {
+    for (let place = contents.first; isVerified && place < contents.end;) {
       const next = await contents.verify(place);
       if (next === null) return false;
       place = next;

@@ -140,7 +140,7 @@ export class RowCompactor {
     const { signal } = this.#abortController;
     // Any compaction moves the write buffer into a table, where its size counts.
     await this.#compact(FIRST, FIRST);
-    for (let from = FIRST; from !== LAST; ) {
+    for (let from = FIRST; from !== LAST;) {
       const began = performance.now();
       const { before, bytes } = await this.#readSlice(from);
       if ((await database.sizeOf(from, before)) > 1.5 * bytes) {

@@ -79,7 +79,7 @@ export class RowVerifier {
   async run(verified: Verified): Promise<string | null> {
     const { interval, confirmation } = this.#policy;
     let skipsFiles = verified === 'files';
-    for (let wait = verified === 'all' ? interval : 0; await this.#pause(wait); ) {
+    for (let wait = verified === 'all' ? interval : 0; await this.#pause(wait);) {
       try {
         let damaged = skipsFiles
           ? null
@@ -140,7 +140,7 @@ export class RowVerifier {
     const { contents } = this.#files;
     // Clients may write faster than this reads.
     const { end } = contents;
-    for (let place = 0; await this.#pause(); ) {
+    for (let place = 0; await this.#pause();) {
       // The first ones may have been deleted.
       place = Math.max(place, contents.first);
       if (place >= Math.min(end, contents.end)) break;
@@ -153,7 +153,7 @@ export class RowVerifier {
 
   async #checkDigest(rowPause: number): Promise<void> {
     const events = this.#events;
-    for (let isOver = !events.rowsCheckDue; !isOver && (await this.#pause(rowPause)); ) {
+    for (let isOver = !events.rowsCheckDue; !isOver && (await this.#pause(rowPause));) {
       isOver = await new Promise<boolean>((done) => events.rowsCheckDue!(done));
     }
   }
@@ -165,7 +165,7 @@ export class RowVerifier {
   async #damagedRow(rowPause: number): Promise<string | null> {
     const { database, location } = this.#files;
     try {
-      for (let from = ''; await this.#pause(rowPause); ) {
+      for (let from = ''; await this.#pause(rowPause);) {
         const { rows, isLast } = await database.read(from, '\uffff', ROWS_PER_STEP);
         if (!rows.every(isRowWhole)) return `a row in ${location}`;
         if (await this.#hasMisread(rows)) this.#events.rowsMisread?.();
@@ -212,7 +212,7 @@ function areEqual(one?: Uint8Array | null, other?: Uint8Array | null): boolean {
 
 async function bytesOf(handle: FileHandle): Promise<Uint8Array> {
   const bytes = new Uint8Array((await handle.stat()).size);
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const { bytesRead } = await handle.read(bytes, at, bytes.length - at, at);
     if (bytesRead === 0) break;
     at += bytesRead;

@@ -72,7 +72,7 @@ export class View {
     const rows: Put[] = [];
     let isLast = false;
     let inRange = countBelow(window.entries, before);
-    for (let bytes = 0; rows.length < limit; ) {
+    for (let bytes = 0; rows.length < limit;) {
       while (rows.length === window.entries.length && !window.isEnd) {
         await this.#extend(window, bytes > PAGE_BYTES ? 1 : limit - rows.length);
         inRange = countBelow(window.entries, before);

@@ -24,7 +24,7 @@ export function projectRoot(folder: string): string {
  */
 export function projectFolders(): readonly string[] {
   const folders = [''];
-  for (let folder = process.cwd(); !existsSync(path.join(folder, MANIFEST)); ) {
+  for (let folder = process.cwd(); !existsSync(path.join(folder, MANIFEST));) {
     const above = path.dirname(folder);
     if (above === folder) return [''];
     folder = above;

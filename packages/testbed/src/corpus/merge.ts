@@ -24,8 +24,7 @@ export interface Merged {
 }
 
 export type MergeResult =
-  | { readonly ok: true; readonly merged: Merged }
-  | { readonly ok: false; readonly message: string };
+  { readonly ok: true; readonly merged: Merged } | { readonly ok: false; readonly message: string };
 
 const refused = (message: string): MergeResult => ({ ok: false, message });
 

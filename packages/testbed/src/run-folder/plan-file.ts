@@ -9,8 +9,7 @@ import { messageOf } from '#codec';
 import { formatPath, type Plan, planToScenario, readScenario, scenarioToPlan } from '#simulator';
 
 export type PlanFile =
-  | { readonly ok: true; readonly plan: Plan }
-  | { readonly ok: false; readonly problem: string };
+  { readonly ok: true; readonly plan: Plan } | { readonly ok: false; readonly problem: string };
 
 /** Validates a parsed plan. Never throws; a problem names the path at which it was found. */
 export function readPlan(value: unknown): PlanFile {

@@ -21,8 +21,7 @@ import { learnSecretsOfTest } from './learn-secrets.ts';
  * One step of a test with `runCommands`: an operation of a client, or a snapshot with a restore.
  */
 export type MachineCommand =
-  | { readonly ask: number; readonly draws: readonly number[] }
-  | { readonly snapshot: true };
+  { readonly ask: number; readonly draws: readonly number[] } | { readonly snapshot: true };
 
 export interface CommandConstraints {
   /** Number of clients. Default 3. */

@@ -9,9 +9,7 @@ import { shown } from '../../values/show.ts';
 import type { Committed } from './committed.ts';
 
 type Entries =
-  | readonly unknown[]
-  | ReadonlyMap<unknown, unknown>
-  | Readonly<Record<number, unknown>>;
+  readonly unknown[] | ReadonlyMap<unknown, unknown> | Readonly<Record<number, unknown>>;
 
 interface Range {
   readonly entries: Entries;

@@ -250,7 +250,7 @@ export class Drill {
 
   *#update(member: SimMember, fields: Partial<Member>): Phase<void> {
     // The leader may promote the member meanwhile, and then refuses an update with its former role.
-    for (let role = ''; ; ) {
+    for (let role = ''; ;) {
       const { raft } = yield* this.#cluster.leader();
       const known = entryOf(raft!.configuration, member.id)!;
       if (known.role === role) return;

@@ -17,7 +17,7 @@ const ESCAPES: ReadonlyMap<number, number> = new Map([
 /** Splits a line into words. Returns null if a quote is not closed, or closes within a word. */
 export function wordsOf(line: Uint8Array): Buffer[] | null {
   const words: Buffer[] = [];
-  for (let at = 0; at < line.length; ) {
+  for (let at = 0; at < line.length;) {
     if (isBlank(line[at]!)) {
       at += 1;
       continue;

@@ -36,7 +36,7 @@ export function bytesOf(key: string): Buffer {
 
 function decodeByCharacter(bytes: Buffer): string {
   let text = '';
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = characterAt(bytes, at);
     if (length === 0) text += String.fromCodePoint(BASE + bytes[at]!);
     else text += bytes.toString('utf8', at, at + length);

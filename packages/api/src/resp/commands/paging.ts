@@ -128,7 +128,7 @@ function planKeys([, pattern]: Arguments, session: RedisSession): Plan {
   return deferred(async () => {
     const found: Reply[] = [];
     let bytes = 0;
-    for (let query = first; ; ) {
+    for (let query = first; ;) {
       const { keys, cursor } = await pageOf(session, query, query === first);
       const page = filterKeys(keys, pattern!);
       bytes += bytesOfReply(page);

@@ -28,7 +28,7 @@ export const scans: DrawTask<KvConnection> = () => {
       await Promise.all(names.map((key) => kv.put(key, textOf(size))));
       await atOnce(count, async () => {
         const found: string[] = [];
-        for (let hasMore = true; hasMore; ) {
+        for (let hasMore = true; hasMore;) {
           const { items, more } = await kv.scan('scans/', { after: found.at(-1) ?? '' });
           found.push(...items.map(({ key }) => key));
           hasMore = more;

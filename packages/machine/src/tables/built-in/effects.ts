@@ -99,7 +99,7 @@ export function* inOrderOfDue(
 
 export function* waitingNames(view: RowView): Generator<string> {
   const next = (from: string): string | undefined => view.seek(from, DUE + AFTER, false);
-  for (let entry = next(DUE); entry !== undefined; ) {
+  for (let entry = next(DUE); entry !== undefined;) {
     const [name] = decodeKey(entry, DUE.length) as [string];
     yield name;
     entry = next(DUE + encodePrefix([name]) + AFTER);

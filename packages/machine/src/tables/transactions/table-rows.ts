@@ -242,7 +242,7 @@ export class TableRows {
     const { rows } = this.#table.layout;
     const { from, before } = index ? this.#openIndex(index) : scanOf(rows);
     const found: [Key, unknown][] = [];
-    for (let low = from; found.length < limit; ) {
+    for (let low = from; found.length < limit;) {
       const name = this.#transaction.seek(low, before, false);
       if (name === undefined) break;
       const id = name.slice(index ? endOfKey(name, from.length) : from.length);
@@ -279,7 +279,7 @@ export class TableRows {
     isSkipped?: (cell: Cell, name: string) => boolean,
   ): Generator<Cell, undefined> {
     let [low, high] = [from, before];
-    for (let left = limit; left >= 1; ) {
+    for (let left = limit; left >= 1;) {
       const name = this.#transaction.seek(low, high, isReverse);
       if (name === undefined) return;
       if (isReverse) high = name;

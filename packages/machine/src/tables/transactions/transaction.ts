@@ -126,7 +126,7 @@ export class Transaction {
     const { rowsRead } = this;
     const wanted = Math.floor(limit);
     let total = 0;
-    for (let low = from; low < before && total < wanted; ) {
+    for (let low = from; low < before && total < wanted;) {
       this.#assertInTime();
       const { count, next } = this.#guarded(() => countStep(view, low, before, wanted - total));
       total = Math.min(total + count, wanted);

@@ -132,7 +132,7 @@ export class Tree {
     let folder = this.root;
     let hasSlash = path.endsWith('/');
 
-    for (let links = 0; links <= MAX_LINKS; ) {
+    for (let links = 0; links <= MAX_LINKS;) {
       const name = names.pop() ?? '.';
       if (isLonger(name, MAX_NAME_BYTES)) return 'ENAMETOOLONG';
       const isLast = names.length === 0;

@@ -285,7 +285,7 @@ export class RaceAttempt {
     const subjects: string[] = [];
     const entries = (): string[] => subjects.map((one) => `${raceName(this.#race)}: ${one}`);
     for (const trial of trials) {
-      for (let count = -1; count < subjects.length; ) {
+      for (let count = -1; count < subjects.length;) {
         count = subjects.length;
         const failure = this.#judge(trial, entries());
         const found = new Set(failure === null ? [] : subjectsIn(failure));

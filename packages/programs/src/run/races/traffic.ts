@@ -76,7 +76,7 @@ export class Traffic {
     const world = this.#world;
     const { quiet } = this.polls;
     const limit = world.now + MAX_QUIET_PERIODS * quiet;
-    for (let until = world.now + quiet; world.now < Math.min(until, limit); ) {
+    for (let until = world.now + quiet; world.now < Math.min(until, limit);) {
       if (yield { until: Math.min(until, limit), isMet }) return;
       const awaitsCall = [...(this.#exchange?.calls ?? [])].some(({ status }) => status === null);
       until = (awaitsCall ? world.now : this.#lastActivity) + quiet;

@@ -13,8 +13,7 @@ export const STARTUP_MICROS = 100_000;
 
 /** A request of the operator: bytes for a new connection, or an empty file and then a signal. */
 export type Order =
-  | { readonly command: string }
-  | { readonly file: string; readonly signal: NodeJS.Signals };
+  { readonly command: string } | { readonly file: string; readonly signal: NodeJS.Signals };
 
 export interface ServerKind {
   readonly name: string;

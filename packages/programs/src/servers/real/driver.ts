@@ -87,7 +87,7 @@ export class Driver implements ServerLink {
 
   #ask(request: Buffer): Buffer {
     if (this.isClosed) throw new Error('closed');
-    for (let sent = 0; sent < request.length; ) sent += writeSync(this.#requests, request, sent);
+    for (let sent = 0; sent < request.length;) sent += writeSync(this.#requests, request, sent);
 
     let received = 0;
     while (received < 4) received += this.#read(this.#buffer, received);

@@ -55,7 +55,7 @@ export function readSql(sql: string): Sql {
 function split(sql: string): Sql {
   const statements: string[][] = [[]];
   let text = '';
-  for (let at = 0; at < sql.length; ) {
+  for (let at = 0; at < sql.length;) {
     TOKEN.lastIndex = at;
     const { 0: token, groups } = TOKEN.exec(sql)!;
     const { space, value, dollars } = groups!;
@@ -79,7 +79,7 @@ function split(sql: string): Sql {
 function endOfComment(sql: string, start: number): number {
   const signs = /\/\*|\*\//g;
   signs.lastIndex = start;
-  for (let depth = 1; depth > 0; ) {
+  for (let depth = 1; depth > 0;) {
     const sign = signs.exec(sql);
     if (sign === null) return sql.length;
     depth += sign[0] === '/*' ? 1 : -1;

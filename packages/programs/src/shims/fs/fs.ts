@@ -196,7 +196,7 @@ export function fsOf(host: ThreadHost): object {
     openAsBlob: (path: unknown, { type = '' }: Options = {}) => {
       assertType('options.type', type, 'string');
       const bytes = runSync(contents.readFile(sync, pathOf(path)));
-      return Promise.resolve(new Blob([bytes], { type: type as string }));
+      return Promise.resolve(new Blob([bytes as Buffer<ArrayBuffer>], { type: type as string }));
     },
     _toUnixTimestamp: secondsOf,
     promises: promisesOf(host),

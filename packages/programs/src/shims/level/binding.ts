@@ -74,7 +74,7 @@ function readPage({ cursor, options, state, isAborted }: NativeIterator, size: n
 
   const { keys = true, values = true, highWaterMarkBytes = PAGE_BYTES } = options;
   const entries: unknown[] = [];
-  for (let bytes = 0; bytes <= highWaterMarkBytes >>> 0 && entries.length < size; ) {
+  for (let bytes = 0; bytes <= highWaterMarkBytes >>> 0 && entries.length < size;) {
     const row = cursor.next();
     if (row === null) {
       state[0] = STATE_ENDED;

@@ -74,7 +74,7 @@ function readFromDirectory(directory: string, { from, to }: Range): readonly Ent
 /** Fetches entries page by page. */
 async function fetchFromMember(client: Client, address: string, range: Range): Promise<Entry[]> {
   const all: Entry[] = [];
-  for (let { from, to } = range; from <= to; ) {
+  for (let { from, to } = range; from <= to;) {
     const page = await client.entries({ from, to }, { address });
     if (page.length === 0) break;
     all.push(...page);

@@ -108,7 +108,7 @@ function withEffects(
 
 async function select(send: Send, { failing, name }: SelectFlags): Promise<ListedEffect[]> {
   const all: ListedEffect[] = [];
-  for (let after = ''; ; ) {
+  for (let after = ''; ;) {
     const page = (await send(['list', after])) as ListedEffect[];
     if (page.length === 0) return all.sort((one, other) => one.emittedAt - other.emittedAt);
     all.push(

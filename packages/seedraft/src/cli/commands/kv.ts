@@ -189,7 +189,7 @@ function scan(prefix: string, flags: KvFlags): Action {
     const kv = client.kv(flags.namespace);
     const items: ReturnType<typeof itemJson>[] = [];
     let { after } = flags;
-    for (let left = limit; ; ) {
+    for (let left = limit; ;) {
       const from = after === undefined ? {} : { after };
       const page = await kv.scan(prefix, { mode, limit: Math.min(left, pageSize), ...from });
       left -= page.items.length;

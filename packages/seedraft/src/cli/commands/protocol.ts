@@ -165,7 +165,7 @@ async function serve(name: string, flags: ServeFlags): Promise<number> {
     throw new UsageError(`${error.code}: ${error.message}`);
   } finally {
     // The IPC channel to a parent would keep the process alive.
-    if (process.connected) process.disconnect();
+    if (process.connected) process.disconnect?.();
   }
 }
 

@@ -71,7 +71,7 @@ async function drop(
     client.command(dropRequest(table), options);
   let rows = 0;
   try {
-    for (let left = Infinity; left > 0; ) {
+    for (let left = Infinity; left > 0;) {
       const dropped = resultOf('rows drop', await sendUntilRun(send, { timeout })) as DroppedRows;
       rows += dropped.deleted;
       left = dropped.left;

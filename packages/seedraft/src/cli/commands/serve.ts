@@ -93,7 +93,7 @@ export function addServe(program: CliCommand): void {
         return await serve(command);
       } finally {
         // The IPC channel to the parent would keep the process alive.
-        if (process.connected) process.disconnect();
+        if (process.connected) process.disconnect?.();
       }
     });
 }

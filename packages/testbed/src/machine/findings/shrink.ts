@@ -105,7 +105,7 @@ class Shrinker {
       this.#linked().filter((step) => !('wait' in step) || step.afterTimer || step.wait > MAX_PACE),
     );
     this.#removeOperations();
-    for (let length = Infinity; this.#best.length < length; ) {
+    for (let length = Infinity; this.#best.length < length;) {
       ({ length } = this.#best);
       for (const isCall of length > SHORT ? this.#repeatedCalls() : []) {
         this.#makeUniform(isCall);
@@ -204,7 +204,7 @@ class Shrinker {
 
   /** Bisects the number of calls, since `ddmin` would spend the budget on a long sequence. */
   #removeLastCalls(isCall: IsCall): void {
-    for (let count = this.#best.filter(isCall).length; count > 1; ) {
+    for (let count = this.#best.filter(isCall).length; count > 1;) {
       count = Math.ceil(count / 2);
       const steps = this.#linked();
       const removed = new Set(steps.slice(0, -1).filter(isCall).slice(-count));
@@ -230,7 +230,7 @@ class Shrinker {
       !('f' in step) ||
       (workload === undefined && operationNamed(spec, step.f)?.examples === undefined);
     for (let at = 0; at < this.#best.length; at += 1) {
-      for (let isSimpler = true; isSimpler && this.#hasBudget; ) {
+      for (let isSimpler = true; isSimpler && this.#hasBudget;) {
         const steps = this.#linked();
         const step = steps[at];
         isSimpler =

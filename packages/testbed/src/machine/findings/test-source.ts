@@ -70,7 +70,7 @@ function statementOf(
 
 function withLoops(lines: readonly string[]): string[] {
   const folded: string[] = [];
-  for (let at = 0; at < lines.length; ) {
+  for (let at = 0; at < lines.length;) {
     const { period, rounds } = repetitionAt(lines, at, 3);
     const body = lines.slice(at, at + period);
     if (rounds === 1) folded.push(...body);

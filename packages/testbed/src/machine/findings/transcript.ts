@@ -114,7 +114,7 @@ export function transcriptLines(steps: readonly StateComparison[]): string[] {
       if (more > 1) lines.push(`${indent}and ${more} more changes`);
     }
   };
-  for (let at = 0; at < steps.length; ) {
+  for (let at = 0; at < steps.length;) {
     const { period, rounds } = repetitionAt(
       names,
       at,

@@ -13,8 +13,7 @@ const SCHEMA_ATTEMPTS = 6000;
 const RARE_AFTER = 8;
 
 export type Attempt =
-  | { readonly ok: true; readonly input: unknown }
-  | { readonly ok: false; readonly message: string };
+  { readonly ok: true; readonly input: unknown } | { readonly ok: false; readonly message: string };
 
 export interface UnreachedBranch {
   /** Such as `.payment (option 2).iban`. */

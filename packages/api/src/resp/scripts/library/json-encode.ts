@@ -85,7 +85,7 @@ class Encoder {
     }
     if (length > 0) return `${this.#counted('[')}${parts.join()}]`;
 
-    for (stack.pushNil(); module._lua_next(state, index) !== 0; ) {
+    for (stack.pushNil(); module._lua_next(state, index) !== 0;) {
       const key = index + 1;
       if (!stack.hasText(key)) this.#refuse(key, 'table key must be a number or string');
       const name = stack.type(key) === TYPE.number ? `"${this.#scalar(key)}"` : this.#scalar(key);

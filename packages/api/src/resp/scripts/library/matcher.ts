@@ -55,7 +55,7 @@ export class Matcher {
     const { items } = this.pattern;
     const { end } = this;
     let at = start;
-    for (let next = firstItem; next < items.length && at !== NO_MATCH; ) {
+    for (let next = firstItem; next < items.length && at !== NO_MATCH;) {
       const { kind, set, operand } = items[next]!;
       next += 1;
       this.#steps.spend(1);
