@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import type { Worker } from 'node:worker_threads';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect } from 'vitest';
 import { SIMULATOR_FLAGS } from '../packages/support/src/simulator-flags.ts';
 import { setV8Flags } from '../packages/support/src/v8-flags.ts';

@@ -4,7 +4,7 @@
  */
 import { once } from 'node:events';
 import { connect as connectTcp } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { canonical } from 'seedraft/check';
 import { type Client, connect } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';

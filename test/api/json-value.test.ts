@@ -1,6 +1,6 @@
 /** Proves that JSON is refused exactly when it would not survive a round trip. */
 import { isUtf8 } from 'node:buffer';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseJson, parseJsonBytes } from '../../packages/api/src/json-value.ts';
 

@@ -2,7 +2,7 @@
  * Proves that the RESP parser gives the same result however its input is split into chunks, and
  * runs in linear time.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Parsed, RequestParser } from '../../packages/api/src/resp/codec/request-parser.ts';
 import { encoded } from './redis-peer.ts';

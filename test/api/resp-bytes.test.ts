@@ -1,6 +1,6 @@
 /** Proves the byte level of RESP: parsing, key encoding, glob patterns and replies. */
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isWellFormed } from '#codec';
 import { matches } from '../../packages/api/src/resp/codec/glob.ts';

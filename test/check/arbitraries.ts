@@ -3,7 +3,7 @@
  * that never return.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Operation } from 'seedraft/check';
 
 export type Shape = Pick<Operation, 'f' | 'input' | 'output'>;

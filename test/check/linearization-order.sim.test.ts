@@ -3,7 +3,7 @@
  * passes, the black-box checker, which searches all orders, passes too.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { checkClaimedOrder, checkLinearizability, kv, type Model } from 'seedraft/check';
 import { expect, test } from 'vitest';
 import { kvShape, operations } from './arbitraries.ts';

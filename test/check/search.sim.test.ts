@@ -4,7 +4,7 @@
  * window of an `illegal` is illegal on its own and no larger than it must be.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   casRegister,

@@ -4,7 +4,7 @@
  * every call ends once, by its deadline; and after the faults end, every call is answered.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type Ask, Call, Engine, type Outcome } from '#client/engine';
 import { type Knobs, MODEL_ADDRESSES, ModelCluster } from './model.ts';

@@ -4,7 +4,7 @@
  * appended entries, and loses answers. It uses the core's own configuration rules.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Configuration, firstConfiguration } from 'seedraft/core';
 import type { MemberStatus } from 'seedraft/wire';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';

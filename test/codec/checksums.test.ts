@@ -3,7 +3,7 @@
  * stable.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { crc32c, crc32cChange, Hash64, hash64 } from '#codec';
 import { show } from './show.ts';

@@ -3,7 +3,7 @@
  * operation that does not apply does nothing.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Configuration, MemberChange, RaftConfig } from 'seedraft/core';
 import { defaultConfig } from 'seedraft/core';
 import type { Invariants } from './invariants.ts';

@@ -4,7 +4,7 @@
  * invariants.ts; and once faults stop, the cluster elects a leader, answers all pending requests
  * and converges. SEEDRAFT_RUNS=n explores n runs from a random seed instead of the fixed one.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Action,

@@ -2,7 +2,7 @@
  * Figure 2, AppendEntries RPC: tests for each of the receiver's steps 1 to 5, and a comparison of
  * all five with the model in paper.ts.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { appendEntries, type PaperServer } from './paper.ts';
 import { append, only, type Seen, Subject, snapshotAt } from './subject.ts';

@@ -2,7 +2,7 @@
  * Figure 2, RequestVote RPC: tests for the receiver's steps 1 and 2, and a comparison of both with
  * the model in paper.ts.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type PaperServer, requestVote } from './paper.ts';
 import { type LooseRpc, only, type Seen, Subject } from './subject.ts';

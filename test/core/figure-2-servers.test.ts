@@ -3,7 +3,7 @@
  * leaders.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { firstConfiguration, type RaftConfig } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
 import { append, type LooseRpc, only, Subject, snapshotAt } from './subject.ts';

@@ -4,7 +4,7 @@
  * state and digest from then on; they share no mutable state; and the digest distinguishes states.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Message, RaftConfig } from 'seedraft/core';
 import { defaultConfig, Raft, type RaftOptions } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';

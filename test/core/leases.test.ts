@@ -3,7 +3,7 @@
  * for every accepted timeout and drift bound, with clocks that drift as far as the bound allows,
  * and with different settings on the two members.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { append, only, Subject } from './subject.ts';
 

@@ -5,7 +5,7 @@
  * the two.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Entry } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
 import { entrySize, Log } from '../../packages/core/src/log.ts';

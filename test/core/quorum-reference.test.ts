@@ -2,7 +2,7 @@
  * Compares the quorum functions with a reference model that sorts and counts, for both sets of a
  * joint configuration.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   hasMajority,

@@ -3,7 +3,7 @@
  * enough keys to collide, and malformed ones.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   append,
   cas,

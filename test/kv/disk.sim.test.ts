@@ -5,7 +5,7 @@
  */
 
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeOrThrow, encode, hash64 } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
 import {

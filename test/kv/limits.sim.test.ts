@@ -4,7 +4,7 @@
  * cursor misses no key; snapshots of format 1 are readable.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encode } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
 import {

@@ -3,7 +3,7 @@
  * commands, expiry, snapshots read during applies, and restores.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type KvCommand, KvMachine } from '#kv';
 import { KvModel, withoutReasons } from '../../sim/src/properties/kv-model.ts';

@@ -4,7 +4,7 @@
  * machine.sim.test.ts compares it with its reference model.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeOrThrow, encode } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
 import { get, KvMachine, type KvResult, put, remove, scan } from '#kv';

@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { connect } from 'seedraft/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../node/free-ports.ts';

@@ -4,7 +4,7 @@
  * placement into the new one; `minimal` moves as few vnodes as an even ring allows.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   KvMachine,

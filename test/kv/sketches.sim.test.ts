@@ -5,7 +5,7 @@
  * and match known answers.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeOrThrow, encode } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
 import {

@@ -2,7 +2,7 @@
  * Proves, in memory and on disk: from feature level 6 on, an atomic transaction is all or nothing,
  * and guards notice keys that come and go; below that level, the store is that of 0.9.0.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import * as kv from '#kv';
 import { single } from './commands.ts';

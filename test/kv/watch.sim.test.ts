@@ -4,7 +4,7 @@
  * entry that advanced time.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   cas,

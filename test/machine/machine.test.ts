@@ -2,7 +2,7 @@
  * Proves: a definition yields a state machine that keeps the contract of
  * docs/applications/definitions.md.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeOrThrow, encode } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';

@@ -3,7 +3,7 @@
  * bytes are either refused or decode to some storable value.
  */
 import { deepStrictEqual } from 'node:assert';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   decodeState,

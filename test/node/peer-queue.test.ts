@@ -3,7 +3,7 @@
  * order, and the byte and message limits hold.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { MemberMessage } from '#replica';
 import { PeerQueue } from '../../packages/node/src/peers/peer-queue.ts';

@@ -1,5 +1,5 @@
 /** Proves that commands wait for a write that is under way, and that nothing waits for long. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { RequestQueue } from '../../packages/node/src/driver/request-queue.ts';
 

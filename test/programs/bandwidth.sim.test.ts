@@ -2,7 +2,7 @@
  * Tests simulated TCP with limited bandwidth: the transfer rate, how connections share it,
  * back-pressure on writers, and changes of the limit during a transfer.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { EventKind } from '#simulator';
 import { property } from '../tools/property.ts';

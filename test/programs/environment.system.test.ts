@@ -3,7 +3,7 @@
  * CI runs this on every supported version of Node.
  */
 import { builtinModules, isBuiltin } from 'node:module';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   ALIASES,

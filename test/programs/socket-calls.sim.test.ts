@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import realNet from 'node:net';
 import { setImmediate as turn } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import { property } from '../tools/property.ts';
 import { simulated } from './simulated.ts';

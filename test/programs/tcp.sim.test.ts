@@ -1,6 +1,6 @@
 /** Proves the guarantees of TCP for random writes over an unreliable network. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect } from 'vitest';
 import { property } from '../tools/property.ts';
 import { type Load, simulated } from './simulated.ts';

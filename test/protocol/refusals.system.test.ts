@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect as dial } from 'node:net';
 import path from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createNode } from 'seedraft';
 import { encode } from 'seedraft/codec';
 import { expect, test } from 'vitest';

@@ -4,7 +4,7 @@
  * each version reads the other's snapshots.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { crc32c } from 'seedraft/codec';
 import { expect, test } from 'vitest';
 import { atomic, KvMachine, meets, transact } from '#kv';

@@ -3,7 +3,7 @@
  * restored and which objects the retention policy keeps. Also proves that a segment of the log is
  * refused if it is damaged or belongs to another cluster history.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { crc32c, encodeAfter } from '#codec';
 import { ArchiveCatalog } from '../../packages/replica/src/archive/catalog.ts';

@@ -1,5 +1,5 @@
 /** Proves that a restore by time finds the right entry or refuses, even if a clock was wrong. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { crc32c } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
 import { ArchiveCatalog } from '../../packages/replica/src/archive/catalog.ts';

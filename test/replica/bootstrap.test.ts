@@ -4,7 +4,7 @@
  * (swarm seed 558). fast-check draws message loss, reordering, restarts and one lost disk.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { firstConfiguration } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';
 import type { Meet, MemberMessage, RecoveredMember } from '#replica';

@@ -2,7 +2,7 @@
  * Proves that cluster time is monotonic, advances at the rate of the leader's clock, and survives a
  * leader change between members with different clocks.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
 import { property } from '../tools/property.ts';

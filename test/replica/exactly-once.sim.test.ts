@@ -3,7 +3,7 @@
  * snapshots: every command of a session runs once and always gets the same answer, members agree at
  * equal indexes, and a snapshot plus its tail equals a full replay.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { EMPTY_CONFIGURATION, type Entry } from 'seedraft/core';
 import { expect } from 'vitest';
 import type { ClientReply, ClientRequest } from '#replica';

@@ -1,5 +1,5 @@
 /** Rows that pass their checksums but not their digest: who finds them, and who gives them up. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, test } from 'vitest';
 import { encodeRequest } from '#machine';

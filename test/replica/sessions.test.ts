@@ -2,7 +2,7 @@
  * Proves that the session table matches a reference model, and that its digest and frozen copy are
  * correct.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ExpiryQueue } from '../../packages/replica/src/sessions/expiry.ts';
 import {

@@ -5,7 +5,7 @@
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Credentials, formatAddress, type RunningNode } from '#node';
 import { type Apis, openApis } from '../../packages/server/src/serve/apis.ts';

@@ -1,5 +1,5 @@
 /** Proves which backup `--latest` takes, and which backups prevent a bootstrap. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { selectBackup } from '../../packages/seedraft/src/cli/shared/s3-flags.ts';
 import { S3Backups } from '../../packages/server/src/s3/backups.ts';

@@ -1,5 +1,5 @@
 /** Tests links with limited bandwidth on the simulated network alone, without any members. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { EventQueue, Network, Randomness } from '#simulator';
 import { CALM_NETWORK } from '../../sim/src/scenario/defaults.ts';

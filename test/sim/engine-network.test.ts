@@ -2,7 +2,7 @@
  * The simulated network alone: order, loss, blocks, clogs, capacity, healing, damage to bytes, and
  * that draws are keyed per link.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PeerMessage } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
 import { EventQueue, type Flight, Network, type NetworkKnobs, Randomness } from '#simulator';

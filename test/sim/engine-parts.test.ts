@@ -2,7 +2,7 @@
  * Compares the event queue with a sorted list, clocks with exact BigInt arithmetic, and the choice
  * log with its input.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ChoiceLog, Clock, decodeChoices, EventQueue, firstDifference } from '#simulator';
 import { property } from '../tools/property.ts';

@@ -2,7 +2,7 @@
  * Frames on simulated streams: they arrive as they were sent, and no frame that breaks the protocol
  * is accepted.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { encodePeer, FrameDecoder, readPeerFrame } from '#wire';
 import { throughCodec } from '../../sim/src/clients/frame-codec.ts';

@@ -2,7 +2,7 @@
  * Proves that the random stream matches known answers, is uniform, and is keyed: no draw affects
  * another.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { expandSeed, Randomness, Stream, scale } from '#simulator';
 import { property } from '../tools/property.ts';

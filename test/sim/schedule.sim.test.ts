@@ -3,7 +3,7 @@
  * (deterministic, checked, traced and hashed); an unplayable step is refused with its location; and
  * a recorded run without faults breaks no rule when replayed without its timing.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Message } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';
 import { formatStep, readScenario, run, type ScheduleStep, scenarioToPlan } from '#simulator';

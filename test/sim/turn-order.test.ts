@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import { sortForTurn } from '../../sim/src/engine/turn.ts';
 import { EventKind } from '../../sim/src/time/choices.ts';

@@ -1,6 +1,6 @@
 /** Proves: users' values have one notation, and their parts one syntax of paths. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { assertStorable } from '#machine';
 import { differencesOf, firstDifferingPart, pathText } from '../../sim/src/values/compare.ts';

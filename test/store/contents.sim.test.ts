@@ -3,7 +3,7 @@
  * its value while old contents are moved and deleted, under any updates and with a crash between
  * any two disk operations. Also proves that the space of unreferenced contents is reclaimed.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { type Batch, MemberRows, type Page, type Place, type RowEngine } from '#store';
 import { ValueLog } from '../../packages/store/src/rows/value-log.ts';

@@ -2,7 +2,7 @@
  * The smoke run of `npm run soak -- damage`: entries that are intact on one of three disks
  * survive, and the others are reported.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { smoke } from '../tools/smoke.ts';
 

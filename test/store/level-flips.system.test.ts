@@ -2,7 +2,7 @@
  * The smoke run of `npm run soak -- flips`: the real store opens directories of closed and
  * killed members in which one byte was changed.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { smoke } from '../tools/smoke.ts';
 

@@ -15,7 +15,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { crc32c } from 'seedraft/codec';
 import { afterAll, describe, expect, it } from 'vitest';
 import { MemberRows, recoverRows } from '#store';

@@ -1,5 +1,5 @@
 /** Proves that the encodings for a user's driver keep what they get, and notice damage. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { firstConfiguration, newMember } from 'seedraft/core';
 import { decodeWrites, encodeWrites } from 'seedraft/store';
 import { decodeMessage, encodeMessage, MessageDecoder } from 'seedraft/wire';

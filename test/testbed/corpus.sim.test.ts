@@ -6,7 +6,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { CampaignTally } from '../../packages/testbed/src/campaign/tally.ts';
 import type { UnitResult } from '../../packages/testbed/src/campaign/unit.ts';

@@ -1,7 +1,7 @@
 /** Proves: text fits the terminal without losing a character, and commands can still be copied. */
 import { execFileSync } from 'node:child_process';
 import { stripVTControlCharacters } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sanitize } from '../../packages/support/src/escape.ts';
 import { commandLine } from '../../packages/support/src/shell.ts';

@@ -14,7 +14,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { defineScenario, run, scenarioToPlan } from '#simulator';
 import { UsageError } from '../../packages/support/src/exit-codes.ts';

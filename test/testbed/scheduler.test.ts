@@ -2,7 +2,7 @@
  * Proves the rules of a campaign's scheduler in virtual time, without threads: what runs when, why
  * a campaign ends, and that neither changes its result.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { sortedUnits } from '../../packages/testbed/src/campaign/order.ts';
 import {

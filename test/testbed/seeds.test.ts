@@ -2,7 +2,7 @@
  * Proves that seed ranges are parsed as written, and that shards cover each seed of a range exactly
  * once.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   formatSeeds,

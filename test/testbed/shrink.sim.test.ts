@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseScenario } from 'seedraft';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { KvMachine } from '#kv';

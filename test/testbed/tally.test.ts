@@ -2,7 +2,7 @@
  * Proves that a campaign's counters and hash are independent of order, add up over shards, and
  * change with any run.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CampaignTally } from '../../packages/testbed/src/campaign/tally.ts';
 import type { UnitResult } from '../../packages/testbed/src/campaign/unit.ts';

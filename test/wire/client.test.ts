@@ -4,7 +4,7 @@
  */
 import { createHmac, scryptSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encode } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
 import type { MemberMessage } from '#replica';

@@ -3,7 +3,7 @@
  * and in order within their lane (a queue of the sender), that the link stays busy, that an urgent
  * frame overtakes bulk data, and that a reader below the minimum bandwidth counts as stalled.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { bytePort, encodeClient, Flow, FrameDecoder, PartDecoder, readClientFrame } from '#wire';
 

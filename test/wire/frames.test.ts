@@ -4,7 +4,7 @@
  * receiver owns what is decoded.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   decodeFrame,

@@ -1,6 +1,6 @@
 /** Arbitrary well-formed messages of both protocols, for the properties of this folder. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Configuration, Entry, Member, SnapshotMetadata } from 'seedraft/core';
 import type { MemberMessage } from '#replica';
 import type { ClientFrame } from '#wire';

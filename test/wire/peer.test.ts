@@ -4,7 +4,7 @@
  * throw or let through something ill-typed.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encode } from 'seedraft/codec';
 import { type AppendEntries, InvariantError } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';

@@ -2,7 +2,7 @@
  * Proves that frames which share a value's buffer have the same bytes as ordinary frames, also when
  * they are sent in parts.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { encodeClient, encodeEventValue, eventFrame, sharingPort } from '#wire';
 

@@ -3,7 +3,7 @@
  * the rows, and that this state includes every command of the page that has resolved. Also proves
  * that the page knows whether it is online.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { connect } from 'seedraft/browser';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { readLive, subscribeLive } from '../../../packages/machine/src/browser/live-store.ts';

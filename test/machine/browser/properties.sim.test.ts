@@ -2,7 +2,7 @@
  * Proves that the browser client's commands run at most once, in order and without needless delay,
  * under random faults, refusals, slow queries and changing tokens.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   after,

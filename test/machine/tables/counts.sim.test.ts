@@ -4,7 +4,7 @@
  * of a `multiIndex`, and how a table looks when it is logged.
  */
 import { inspect } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defineMachine, table } from 'seedraft';
 import { expect, test, vi } from 'vitest';
 import { Alone, Disk, handlers } from './alone.ts';

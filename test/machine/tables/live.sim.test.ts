@@ -2,7 +2,7 @@
  * Proves that subscribers to live queries have current results after any sequence of steps, and
  * that the number of subscribers and the size of their inputs are limited.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { encodeRequest } from '#machine';
 import { property } from '../../tools/property.ts';

@@ -3,7 +3,7 @@
  * entries, and through rejections, exceptions, hard stops, discarded entries, restarts and
  * restores.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defineBase, defineMachine, reject, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { Alone, anything, compareKeys, Disk, handlers } from './alone.ts';

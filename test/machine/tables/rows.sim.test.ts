@@ -1,6 +1,6 @@
 /** Proves the layer below transactions: the order of keys, the tree, and that damage is noticed. */
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { decodeKey, encodeKey } from '../../../packages/machine/src/tables/rows/keys.ts';

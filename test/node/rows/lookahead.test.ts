@@ -2,7 +2,7 @@
  * Proves: the rows that entries declare are prefetched before the entries are applied: once, in
  * bounded numbers, and only while some rows are not in memory.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encode } from 'seedraft/codec';
 import { expect, test } from 'vitest';
 import { BATCH } from '../../../packages/replica/src/contract/envelope.ts';

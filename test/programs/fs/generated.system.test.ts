@@ -3,7 +3,7 @@
  * simulator as on Node, in their synchronous, callback and promise forms.
  */
 import { constants } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { inSimulator, onNode } from '../project.ts';
 

@@ -1,5 +1,5 @@
 /** Proves what a program's LevelDB keeps through crashes and failures of the disk. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Exit } from '../../../packages/programs/src/kernel/context.ts';
 import { SimulatedFileSystem } from '../../../packages/programs/src/kernel/file-system.ts';

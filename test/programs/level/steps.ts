@@ -1,5 +1,5 @@
 /** Generates random sequences of LevelDB calls, which observe.cjs executes. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { anyCharacter } from '../../tools/any-character.ts';
 
 const key = fc.constantFrom(

@@ -1,7 +1,7 @@
 /**
  * Proves: the decoders pair statements with answers however the bytes are split, and survive any.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { PostgresSession } from '../../../packages/programs/src/servers/sessions/postgres-session.ts';
 import { RedisSession } from '../../../packages/programs/src/servers/sessions/redis-session.ts';

@@ -1,5 +1,5 @@
 /** Proves which texts name a moment. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { numberIsEntry, parseMoment } from '../../../packages/seedraft/src/cli/shared/moment.ts';
 

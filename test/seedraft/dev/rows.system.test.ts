@@ -5,7 +5,7 @@
 import { mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { handlers } from '../../machine/tables/alone.ts';

@@ -5,7 +5,7 @@
  */
 import { rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';

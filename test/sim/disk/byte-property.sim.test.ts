@@ -5,7 +5,7 @@
  * older vote, and without damage it is always intact.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Entry, HardState, Persist } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
 import type { RecoveredMember } from '#replica';

@@ -2,7 +2,7 @@
  * Proves that any sequence of faults that the atlas permits leaves a quorum of intact members in
  * every active configuration.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Atlas, type WorldView } from '#simulator';
 import { property } from '../../tools/property.ts';

@@ -2,7 +2,7 @@
  * Proves that each partition shape cuts the expected links, and that healing restores exactly
  * those.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { faultNamed } from '#simulator';
 import { property } from '../../tools/property.ts';

@@ -2,7 +2,7 @@
  * Tests quorum intersection, and proves that the membership rules (S14, S15) each catch a
  * hand-written violation and accept the closest legal case.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RULES } from '#simulator';
 import { isQuorum, quorumsIntersect } from '../../../sim/src/properties/quorum.ts';

@@ -4,7 +4,7 @@
  * limits still allow some drift and latency if the timeouts leave room for them.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defaultConfig, type RaftConfig } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
 import { type HealedLimits, healedLimits } from '../../../sim/src/raft/timing.ts';

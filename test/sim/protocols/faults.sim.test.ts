@@ -1,5 +1,5 @@
 /** Proves that faults keep a protocol's assumptions, reach their limits, and strike at triggers. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { simulate } from 'seedraft';
 import { describe, expect, test } from 'vitest';
 import { planToScenario, readScenario, record, validateProtocol } from '#simulator';

@@ -1,5 +1,5 @@
 /** Proves how the simulator handles messages held for a write, messages to self, and copying. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeOrThrow, encode, encodedLength, tryEncode } from '#codec';
 import { asReceived, seal } from '../../../sim/src/protocol/carried.ts';

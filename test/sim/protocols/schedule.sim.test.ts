@@ -1,7 +1,7 @@
 /**
  * Proves that a protocol's steps repeat its timed run, keep its assumptions, and shrink truthfully.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { shrinkRun, violation } from 'seedraft';
 import { expect, test } from 'vitest';
 import { defineScenario, planOptionsOf, readScenario, run, scenarioToPlan } from '#simulator';

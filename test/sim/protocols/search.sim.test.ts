@@ -3,7 +3,7 @@
  * it injects only faults that the protocol tolerates, that each run can be replayed from its list
  * of steps, and that end-of-run checks apply only after the step `heal` has ended all faults.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { shrinkRun } from 'seedraft';
 import { describe, expect, test } from 'vitest';
 import { defineProtocol, readScenario, run } from '#simulator';

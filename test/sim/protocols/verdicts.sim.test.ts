@@ -1,6 +1,6 @@
 /** Proves that a protocol's verdict claims what was checked: no more, and no less. */
 import assert from 'node:assert';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { simulate } from 'seedraft';
 import { checkLinearizability, kv, queue, register } from 'seedraft/check';
 import { describe, expect, test } from 'vitest';

@@ -2,7 +2,7 @@
  * Proves that recording a protocol's run seldom reads a member's state if that state is large, and
  * that the recording still contains nothing false.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { register } from 'seedraft/check';
 import { expect, test } from 'vitest';
 import {

@@ -2,7 +2,7 @@
  * Proves that scenario files parse into the plan's integers, that errors come with line, column and
  * a hint, and that no input throws.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseScenario } from 'seedraft';
 import { describe, expect, test } from 'vitest';
 import { defineScenario, ScenarioError, scenarioToPlan } from '#simulator';

@@ -2,7 +2,7 @@
  * Proves that a plan printed as a scenario parses back to the same plan under its seed, so the
  * shrinker's output is exactly what it ran.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { defineScenario, type Plan, planToScenario, scenarioToPlan } from '#simulator';

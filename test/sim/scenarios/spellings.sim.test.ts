@@ -2,7 +2,7 @@
  * Proves that the intuitive shorthands in scenario files work as expected, and that every error
  * message shows a valid example.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseScenario } from 'seedraft';
 import { describe, expect, test } from 'vitest';
 import { type Plan, readScenario, scenarioJsonSchema, scenarioToPlan } from '#simulator';

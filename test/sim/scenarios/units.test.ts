@@ -1,7 +1,7 @@
 /**
  * Proves that durations and ratios are parsed exactly, and that printing is the inverse of parsing.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { formatDuration, formatRatio, parseDuration, parseRatio } from '#simulator';
 import { property } from '../../tools/property.ts';

@@ -3,7 +3,7 @@
  * `isDeepStrictEqual`, so that no rule overlooks a difference.
  */
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isEqual, isSame } from '../../../sim/src/values/equality.ts';
 import { property } from '../../tools/property.ts';

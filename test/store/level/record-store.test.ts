@@ -1,7 +1,7 @@
 /** Proves that the store of a protocol's records returns what was written, or refuses to open. */
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { openRecords } from '#store/level';
 import { DirectoryNames } from '../../../packages/store/src/level/directory-names.ts';

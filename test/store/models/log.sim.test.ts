@@ -3,7 +3,7 @@
  * same answers to the same operations, while LevelDB compacts through several levels.
  */
 import { rmSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { crc32c } from 'seedraft/codec';
 import { afterAll, expect } from 'vitest';
 import type { Store } from '#replica';

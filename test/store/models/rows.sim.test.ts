@@ -3,7 +3,7 @@
  * same operations, while LevelDB compacts through several levels.
  */
 import { mkdirSync, rmSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, afterEach, expect, vi } from 'vitest';
 import { encodeRecord } from '../../../packages/store/src/format/record.ts';
 import { DurableFiles } from '../../../packages/store/src/level/files.ts';

@@ -1,5 +1,5 @@
 /** Runs a property once for each of a few seeds, or of as many as `npm run soak -- stores` asks. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'vitest';
 
 const COUNT = Number(process.env.STORE_SEEDS ?? 3);

@@ -1,5 +1,5 @@
 /** Proves that the runner gives the answers, rows, timers and effects of three real members. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defineMachine, reject, table, testMachine } from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';

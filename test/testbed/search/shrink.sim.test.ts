@@ -2,7 +2,7 @@
  * Proves, on machines with two bugs, that shrunk calls meet the same bug as the original ones, and
  * that a client could make each of them. A plain model is the judge of both.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defineMachine, reject, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';

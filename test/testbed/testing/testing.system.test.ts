@@ -15,7 +15,7 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type MachineConfig, type StateMachine, simulate } from 'seedraft';
 import { type Operation, register } from 'seedraft/check';
 import { machineCommands, runCommands, scenarios } from 'seedraft/fast-check';
