@@ -42,7 +42,9 @@ test.each([
     verdictOf(tally, { strictness: strictnessOf(seeds, [], flags), waive }).exit;
   expect(exitOf(FULL_SEEDS - 1, {})).toBe(ofShort);
   expect(exitOf(FULL_SEEDS, {})).toBe(14);
-  expect(exitOf(FULL_SEEDS, { shard: '1/2' })).toBe(0);
+  // Only a shard that writes its results leaves the verdict to a merge.
+  expect(exitOf(FULL_SEEDS, { shard: '1/2', results: 'one.jsonl' })).toBe(0);
+  expect(exitOf(FULL_SEEDS, { shard: '1/2' })).toBe(14);
   expect(exitOf(1, { failOnUntested: true })).toBe(14);
 
   const [{ item }] = verdictOf(tally).untested;
@@ -70,6 +72,21 @@ test('a shipped scenario among others neither fails nor stands in for the faults
   expect([exitOf(1, 0, 'full'), exitOf(1, 0, 'strict'), exitOf(0, 1, 'short')]).toEqual([
     0, 14, 14,
   ]);
+});
+
+test('the swarm of a shipped scenario among others fails only under --fail-on-untested', () => {
+  const scenarios = [{ name: 'a', isOneOfShipped: true }];
+  const exitOf = (strictness) =>
+    verdictOf(tallyOf({ parts: [part('swarm')] }), { strictness, scenarios }).exit;
+  expect([exitOf('full'), exitOf('strict')]).toEqual([0, 14]);
+});
+
+test('few seeds make a full campaign if their swarms have had enough runs', () => {
+  const result = { tally: tallyOf(REDEEM), interrupted: false };
+  const standard = { strictness: 'short', scenarios: [{ name: 'a' }] };
+  const exitOf = (isEnforced) =>
+    campaignVerdict(result, [], { ...NO_GAPS, isEnforced }, standard).exit;
+  expect([exitOf(false), exitOf(true)]).toEqual([0, 14]);
 });
 
 test('later seeds of a plain campaign fill no gap, but their undecided history counts', () => {

@@ -202,6 +202,7 @@ test('replay skips a step that a fix has made impossible, with a note', () => {
   });
   expect(warn.mock.calls.flat()).toEqual([
     'note: a step of the regression test was skipped, since that effect charge is not waiting',
+    expect.stringContaining('note: the regression test ended with a rejection: signUp'),
   ]);
 });
 
