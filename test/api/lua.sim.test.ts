@@ -26,6 +26,7 @@ test.each([
     'a:-0000000005000000000:4294967296.0',
   ],
   ["('%u %o %#X'):format(2^32, 2^33, -1)", '4294967296 100000000000 0XFFFFFFFFFFFFFFFF'],
+  ["('%c%c%c'):format(65, 2^40, -190)", 'AB'],
   ["tonumber('ffffffffff', 16)", 2 ** 40 - 1],
   ["tonumber('0x') == nil", true],
   ["('abc'):sub(2, 2^53) .. ('abc'):sub(-2^40, 1) .. ('abc'):byte(3, 2^31)", 'bca99'],

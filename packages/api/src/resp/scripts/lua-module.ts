@@ -4,7 +4,7 @@ export type Pointer = number;
 
 /** The part of Lua's C interface that is used here. */
 export interface LuaModule {
-  readonly HEAPU8: Uint8Array;
+  readonly HEAPU32: Uint32Array;
   addFunction(work: (...args: number[]) => number | undefined, signature: string): Pointer;
   _malloc(bytes: number): Pointer;
   _realloc(from: Pointer, bytes: number): Pointer;
@@ -71,7 +71,7 @@ export class Heap {
   }
 
   #renew(): void {
-    const { buffer } = this.module.HEAPU8;
+    const { buffer } = this.module.HEAPU32;
     this.#bytes = Buffer.from(buffer);
     this.#view = new DataView(buffer);
   }

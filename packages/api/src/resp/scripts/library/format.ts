@@ -33,7 +33,10 @@ export function format(stack: Stack): number {
     const [flags = '', width, digits, letter] = parts;
     if (letter === undefined) return whole;
     index += 1;
-    if (RADIX[letter] === undefined || !isWide(index)) return whole;
+    if (!isWide(index)) return whole;
+    // x86-64 turns a number beyond an `int` into -2^31, whose low byte is 0.
+    if (letter === 'c' && stack.number(index) >= 2 ** 31) stack.setNumber(index, 0);
+    if (RADIX[letter] === undefined) return whole;
     const precision = digits === undefined ? null : Number(digits);
     const directive = { flags, width: Number(width ?? 0), precision, letter };
     return formatInteger(stack.number(index), directive) + SKIP;

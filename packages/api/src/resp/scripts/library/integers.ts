@@ -1,6 +1,6 @@
 /**
  * Converts numbers to C's integers as Redis does on x86-64. Our Lua's `long` has only 32 bits, and
- * it turns every larger number into -2^31.
+ * it turns every larger number into the nearest one that fits.
  */
 import type { Stack } from '../stack.ts';
 
