@@ -90,7 +90,7 @@ const { value } = fc.letrec((tie) => ({
 test('a value stored through one protocol is returned by all', async () => {
   const gateways = Object.keys(PROTOCOLS);
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom(...gateways), value, async (writer, written) => {
+    fc.property(fc.constantFrom(...gateways), value, async (writer, written) => {
       await PROTOCOLS[writer]!.put('k', written);
       for (const reader of gateways) {
         const read = await PROTOCOLS[reader]!.get('k');

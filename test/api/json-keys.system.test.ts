@@ -13,10 +13,10 @@ test('the key of an earlier request does not replace a similar one', () => {
   expect(Object.keys(value)).toEqual(['id', 'café']);
 });
 
-test('a text with an escaped key gives the same value as any other', () => {
+test('a text with an escaped key gives the same value as any other', async () => {
   const key = fc.string({ unit: fc.constantFrom('\\', '"', '\n', ':', '}', 'a', '1', ' ') });
   const object = fc.dictionary(fc.oneof(key, fc.constant('__proto__')), fc.jsonValue());
-  fc.assert(
+  await fc.assert(
     fc.property(object, fc.constantFrom(0, 2), (fields, indent) => {
       const text = JSON.stringify([{ '\n': fields }], null, indent);
       expect(JSON.stringify(parseJsonText(text), null, indent)).toBe(text);

@@ -4,14 +4,14 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseJson, parseJsonBytes } from '../../packages/api/src/json-value.ts';
 
-test('every double that JSON.stringify writes is accepted, at any position', () => {
+test('every double that JSON.stringify writes is accepted, at any position', async () => {
   const finite = fc.double({ noNaN: true, noDefaultInfinity: true });
   const double = fc.oneof(
     finite,
     fc.maxSafeInteger(),
     fc.bigInt(-(2n ** 70n), 2n ** 70n).map(Number),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(double), fc.string(), (numbers, text) => {
       const written = JSON.stringify({ [text]: [text, ...numbers] });
       expect(parseJson(written)).toEqual({ ok: true, value: JSON.parse(written) });
@@ -19,8 +19,8 @@ test('every double that JSON.stringify writes is accepted, at any position', () 
   );
 });
 
-test('an integer is kept if it comes back as it was written, and otherwise refused', () => {
-  fc.assert(
+test('an integer is kept if it comes back as it was written, and otherwise refused', async () => {
+  await fc.assert(
     fc.property(fc.bigInt(-(2n ** 70n), 2n ** 70n), (integer) => {
       const isKept = JSON.stringify(Number(integer)) === `${integer}`;
       expect(parseJson(`[0.5,${integer}]`).ok).toBe(isKept);
@@ -60,8 +60,8 @@ test.each([
   });
 });
 
-test('bytes are accepted if they are valid UTF-8', () => {
-  fc.assert(
+test('bytes are accepted if they are valid UTF-8', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ min: 0x20, maxLength: 6 }), (bytes) => {
       const inside = bytes.filter((byte) => byte !== 0x22 && byte !== 0x5c);
       const whole = Buffer.concat([Buffer.from('"'), inside, Buffer.from('"')]);

@@ -34,8 +34,8 @@ function parsed(pieces: readonly Uint8Array[]): Parsed[] {
   return all;
 }
 
-test('commands and protocol errors are the same however the input is split', () => {
-  fc.assert(
+test('commands and protocol errors are the same however the input is split', async () => {
+  await fc.assert(
     fc.property(stream, fc.array(fc.nat({ max: 7 })), (bytes, cuts) => {
       const pieces: Buffer[] = [];
       let at = 0;
@@ -51,8 +51,8 @@ test('commands and protocol errors are the same however the input is split', () 
   );
 });
 
-test('encoded commands parse back unchanged, in linear time even byte by byte', () => {
-  fc.assert(
+test('encoded commands parse back unchanged, in linear time even byte by byte', async () => {
+  await fc.assert(
     fc.property(fc.array(command, { maxLength: 20 }), (commands) => {
       const bytes = Buffer.concat(commands.map(encoded));
       expect(parsed([bytes])).toEqual(commands.map((one) => ({ at: 'command', command: one })));

@@ -18,7 +18,7 @@ test('inline commands are split at spaces, with quotes and escapes', () => {
   for (const problem of ['"', "a 'b", '"a"b', '"\\"']) expect(words(problem)).toBeUndefined();
 });
 
-test('any bytes round-trip as a key through a unique text, and UTF-8 is unchanged', () => {
+test('any bytes round-trip as a key through a unique text, and UTF-8 is unchanged', async () => {
   const nearly = fc.oneof(
     fc.uint8Array({ maxLength: 12 }),
     fc.string({ unit: anyCharacter, maxLength: 6 }).map((text) => Buffer.from(text)),
@@ -35,7 +35,7 @@ test('any bytes round-trip as a key through a unique text, and UTF-8 is unchange
       )
       .map((hex) => Buffer.from(hex, 'hex')),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(nearly, { maxLength: 5 }), (pieces) => {
       const bytes = Buffer.concat(pieces);
       const text = textOf(bytes);
@@ -67,10 +67,10 @@ function slow(pattern: string, text: string): boolean {
   return text[0] === literal && slow(pattern.slice(mark === '\\' ? 2 : 1), text.slice(1));
 }
 
-test('patterns agree with the reference matcher, in time bounded by pattern times text', () => {
+test('patterns agree with the reference matcher, in time bounded by pattern times text', async () => {
   const piece = fc.constantFrom('*', '?', 'a', 'b', '[ab]', '[^a]', '\\*', '**');
   const text = fc.string({ unit: fc.constantFrom('a', 'b', '*'), maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 6 }), text, (pieces, against) => {
       const pattern = pieces.join('');
       expect(matches(Buffer.from(pattern), Buffer.from(against))).toBe(slow(pattern, against));

@@ -8,14 +8,14 @@ import { checkClaimedOrder, checkLinearizability, kv, type Model } from 'seedraf
 import { expect, test } from 'vitest';
 import { kvShape, operations } from './arbitraries.ts';
 
-test('ok implies that the black-box search says ok, whatever is claimed', () => {
+test('ok implies that the black-box search says ok, whatever is claimed', async () => {
   const store = kv() as Model;
   let passed = 0;
   const claimed = fc.tuple(
     operations(kvShape, 5),
     fc.array(fc.nat(4), { minLength: 5, maxLength: 5 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(claimed, ([history, indexes]) => {
       const claims = history.map((one, at) => {
         const witness = { index: indexes[at]!, read: one.f === 'get' };

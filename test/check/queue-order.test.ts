@@ -35,7 +35,7 @@ const stepWith = (...fates) =>
     fate: fc.constantFrom(...Array(6).fill('applied'), 'unknown', 'unknown and lost', ...fates),
   });
 
-test('the shortcut of a queue agrees with the complete search', () => {
+test('the shortcut of a queue agrees with the complete search', async () => {
   const verdicts = new Set();
   const steps = fc.array(stepWith('lost', 'reversed'), { maxLength: 10, size: 'max' });
   const agrees = (drawn) => {
@@ -47,19 +47,19 @@ test('the shortcut of a queue agrees with the complete search', () => {
     expect(checkLinearizability(inOrder ?? suspects, SEARCHED, UNEXPLAINED).verdict).toBe(verdict);
     verdicts.add(verdict);
   };
-  fc.assert(fc.property(steps, agrees), { numRuns: 500 });
+  await fc.assert(fc.property(steps, agrees), { numRuns: 500 });
   expect(verdicts).toEqual(new Set(['ok', 'illegal']));
 });
 
 /** Sixty items stay in the queue, while others come and go. */
-const longQueue = () =>
-  fc
-    .sample(stepWith(), { seed: 1, numRuns: 600 })
-    .map((step, at) => ({ ...step, isEnqueue: at < 60 || at % 2 === 0 }));
+const LONG_QUEUE = (await fc.sample(stepWith(), { seed: 1, numRuns: 600 })).map((step, at) => ({
+  ...step,
+  isEnqueue: at < 60 || at % 2 === 0,
+}));
 const FEW_STEPS = { maxSteps: 4000, linearization: true };
 
 test('a long queue with unknown outcomes gets a legal order, which the search alone misses', () => {
-  const history = historyOf(longQueue());
+  const history = historyOf(LONG_QUEUE);
   expect(checkLinearizability(history, SEARCHED, FEW_STEPS).verdict).toBe('unknown');
   const { verdict, linearization } = checkLinearizability(history, queue(), FEW_STEPS);
   expect(verdict).toBe('ok');
@@ -67,7 +67,7 @@ test('a long queue with unknown outcomes gets a legal order, which the search al
 });
 
 test('a long queue that loses an item is illegal, and a few operations show it', () => {
-  const steps = longQueue().map((step, at) => ({ ...step, fate: at === 300 ? 'lost' : 'applied' }));
+  const steps = LONG_QUEUE.map((step, at) => ({ ...step, fate: at === 300 ? 'lost' : 'applied' }));
   const history = historyOf(steps);
   expect(checkLinearizability(history, SEARCHED, FEW_STEPS).verdict).toBe('unknown');
   const { verdict, window } = checkLinearizability(history, queue(), FEW_STEPS);
@@ -77,7 +77,7 @@ test('a long queue that loses an item is illegal, and a few operations show it',
 });
 
 test('a wrong order from a shortcut proves nothing', () => {
-  const steps = longQueue().map((step, at) => ({ ...step, fate: at === 300 ? 'lost' : 'applied' }));
+  const steps = LONG_QUEUE.map((step, at) => ({ ...step, fate: at === 300 ? 'lost' : 'applied' }));
   const lying = { ...queue(), shortcut: (operations) => ({ order: operations }) };
   expect(checkLinearizability(historyOf(steps), lying, FEW_STEPS).verdict).toBe('unknown');
 });

@@ -59,10 +59,10 @@ const cases = [
 ];
 
 describe.each(cases)('$model.name', ({ model, shape }) => {
-  test('agrees with every permutation of up to 7 operations', () => {
+  test('agrees with every permutation of up to 7 operations', async () => {
     let legal = 0;
     let illegal = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(operations(shape, 7), (history) => {
         const expected = bruteForce(history, model);
         if (expected) legal += 1;
@@ -80,8 +80,8 @@ describe.each(cases)('$model.name', ({ model, shape }) => {
     expect(Math.min(legal, illegal)).toBeGreaterThan(100);
   });
 
-  test('an ok can be replayed: its order is legal and each point lies within its operation', () => {
-    fc.assert(
+  test('an ok can be replayed: its order is legal and each point lies within its operation', async () => {
+    await fc.assert(
       fc.property(operations(shape, 7), (history) => {
         for (const strategy of strategies) {
           const verdict = checkLinearizability(history, model, { linearization: true, strategy });

@@ -46,8 +46,8 @@ const event: fc.Arbitrary<HistoryEvent> = fc.record(
 );
 const formats: HistoryFormat[] = ['json', 'ndjson', 'edn', 'edn-lines'];
 
-test.each(formats)('a history survives %s, and its format is recognised', (format) => {
-  fc.assert(
+test.each(formats)('a history survives %s, and its format is recognised', async (format) => {
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 5 }), (events) => {
       const text = printHistory(events, format);
       for (const parsed of [parseHistory(text, format), parseHistory(text)]) {
@@ -59,8 +59,8 @@ test.each(formats)('a history survives %s, and its format is recognised', (forma
   );
 });
 
-test('the JSON output is valid JSON', () => {
-  fc.assert(
+test('the JSON output is valid JSON', async () => {
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 3 }), (events) => {
       expect(canonical(JSON.parse(printHistory(events, 'json')))).toBe(canonical(events));
     }),
@@ -140,7 +140,7 @@ describe('errors name line and column', () => {
     ]);
   });
 
-  test('no text makes the reader throw', () => {
+  test('no text makes the reader throw', async () => {
     const piece = fc.constantFrom(
       '{',
       '}',
@@ -160,7 +160,7 @@ describe('errors name line and column', () => {
       '-',
       ':',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece), (pieces) => {
         for (const format of formats) parseOperations(pieces.join(''), format);
       }),

@@ -182,10 +182,10 @@ const UNNOTICED_BREAK: Knobs = {
 };
 
 describe('against a model cluster', () => {
-  test('with sessions: exactly once, and every reported outcome is true', () => {
+  test('with sessions: exactly once, and every reported outcome is true', async () => {
     const seen = { unknowns: 0, cuts: 0, expiries: 0, redirects: 0, duplicates: 0, groups: 0 };
     const codes = new Map<string, number>();
-    fc.assert(
+    await fc.assert(
       fc.property(knobs, (k) => {
         const { cluster, asked } = live(k, 60_000);
         for (const name of Object.keys(seen) as (keyof typeof seen)[])
@@ -205,8 +205,8 @@ describe('against a model cluster', () => {
     }
   });
 
-  test('without sessions: at most once, and every reported outcome is true', () => {
-    fc.assert(
+  test('without sessions: at most once, and every reported outcome is true', async () => {
+    await fc.assert(
       fc.property(knobs, (k) => void live(k, null)),
       { numRuns: 25, examples: [[UNNOTICED_BREAK]] },
     );

@@ -107,32 +107,36 @@ const requests = fc.array(
 
 test('an id is issued for one address only, and an issued ticket stays', async () => {
   await fc.assert(
-    fc.asyncProperty(requests, fc.infiniteStream(fc.nat()), async (asked, choices) => {
-      const cluster = new ModelCluster((most) => (choices.next().value as number) % most);
-      const tell = async ({ address, after, lostDisk }: Wish) => {
-        await new Promise((resolve) => setTimeout(resolve, after));
-        const deadline = new Deadline({}, 60_000);
-        const ticket = await requestId(cluster, `m${address}:1`, { lostDisk }, deadline);
-        if (lostDisk) cluster.bind(ticket.reservedId);
-        return ticket;
-      };
-      const telling = Promise.all(asked.map(tell));
-      await vi.advanceTimersByTimeAsync(PAST_ALL_TIMEOUTS);
-      const tickets = await telling;
-      const members = cluster.log.at(-1)!.members;
-      const addresses = new Map<number, string>();
-      for (const { reservedId, raftAddr } of tickets) {
-        expect(addresses.get(reservedId) ?? raftAddr).toBe(raftAddr);
-        addresses.set(reservedId, raftAddr);
-        const member = members.find(({ id }): boolean => id === reservedId)!;
-        expect(member.peerAddress).toBe(raftAddr);
-      }
-      // No disk was lost, so each address has one id, however often it asked.
-      if (asked.every(({ lostDisk }) => !lostDisk)) {
-        expect(addresses.size).toBe(new Set(asked.map(({ address }) => address)).size);
-        expect(members).toHaveLength(addresses.size + 1);
-      }
-    }),
+    fc.property(
+      requests,
+      fc.iterator(fc.nat(), { minLength: Infinity }),
+      async (asked, choices) => {
+        const cluster = new ModelCluster((most) => choices.next().value % most);
+        const tell = async ({ address, after, lostDisk }: Wish) => {
+          await new Promise((resolve) => setTimeout(resolve, after));
+          const deadline = new Deadline({}, 60_000);
+          const ticket = await requestId(cluster, `m${address}:1`, { lostDisk }, deadline);
+          if (lostDisk) cluster.bind(ticket.reservedId);
+          return ticket;
+        };
+        const telling = Promise.all(asked.map(tell));
+        await vi.advanceTimersByTimeAsync(PAST_ALL_TIMEOUTS);
+        const tickets = await telling;
+        const members = cluster.log.at(-1)!.members;
+        const addresses = new Map<number, string>();
+        for (const { reservedId, raftAddr } of tickets) {
+          expect(addresses.get(reservedId) ?? raftAddr).toBe(raftAddr);
+          addresses.set(reservedId, raftAddr);
+          const member = members.find(({ id }): boolean => id === reservedId)!;
+          expect(member.peerAddress).toBe(raftAddr);
+        }
+        // No disk was lost, so each address has one id, however often it asked.
+        if (asked.every(({ lostDisk }) => !lostDisk)) {
+          expect(addresses.size).toBe(new Set(asked.map(({ address }) => address)).size);
+          expect(members).toHaveLength(addresses.size + 1);
+        }
+      },
+    ),
     { numRuns: 120 },
   );
 });

@@ -31,8 +31,8 @@ describe('crc32c', () => {
     expect(crc32c(bytes)).toBe(expected);
   });
 
-  test('agrees with the definition at every length and offset', () => {
-    fc.assert(
+  test('agrees with the definition at every length and offset', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 70, size: 'max' }),
         fc.nat(70),
@@ -62,8 +62,8 @@ describe('crc32c', () => {
     }
   });
 
-  test('can be updated for a changed byte without reading the others', () => {
-    fc.assert(
+  test('can be updated for a changed byte without reading the others', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ minLength: 1, maxLength: 300, size: 'max' }),
         fc.nat(299),

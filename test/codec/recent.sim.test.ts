@@ -46,8 +46,8 @@ const step = fc.oneof(
 test.each([
   ['packed', () => new PackedMap(2048)],
   ['sized', () => new SizedMap<Uint8Array>(2048, (_, { length }) => 30 + length)],
-])('%s: a lookup returns the latest item or nothing', (_, half) => {
-  fc.assert(
+])('%s: a lookup returns the latest item or nothing', async (_, half) => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
       const recent = new Recent<Uint8Array>(half);
       const last = new Map<string, Uint8Array>();

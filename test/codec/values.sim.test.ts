@@ -96,21 +96,21 @@ function sorted(v: unknown): unknown {
 }
 
 describe('encode and decode', () => {
-  test('round trip: every value of the data model comes back equal', () => {
-    fc.assert(
+  test('round trip: every value of the data model comes back equal', async () => {
+    await fc.assert(
       fc.property(value, (v) => {
         expect(decode(encode(v))).toEqual({ ok: true, value: v });
       }),
     );
   });
 
-  test('__proto__ is a key like any other, at any depth, and nothing is inherited by it', () => {
+  test('__proto__ is a key like any other, at any depth, and nothing is inherited by it', async () => {
     const key = fc.oneof({ weight: 2, arbitrary: fc.constant('__proto__') }, text);
     const { any } = fc.letrec((tie) => ({
       any: fc.oneof({ maxDepth: 4 }, leaf, fc.array(tie('any'), { maxLength: 3 }), tie('object')),
       object: fc.array(fc.tuple(key, tie('any')), { maxLength: 4 }).map(Object.fromEntries),
     }));
-    fc.assert(
+    await fc.assert(
       fc.property(any, (v) => {
         const back = decodeOrThrow(encode(v));
         expect(hex(encode(back))).toBe(hex(encode(v)));
@@ -126,8 +126,8 @@ describe('encode and decode', () => {
     });
   });
 
-  test('canonical: the order in which keys were set does not affect the encoding', () => {
-    fc.assert(
+  test('canonical: the order in which keys were set does not affect the encoding', async () => {
+    await fc.assert(
       fc.property(value, (v) => {
         expect(hex(encode(reversed(v)))).toBe(hex(encode(v)));
       }),
@@ -140,11 +140,11 @@ describe('encode and decode', () => {
     for (const [at, shape] of shapes.entries()) expect(sortKeys(shape.split(' '))).toBe(orders[at]);
   });
 
-  test('cached key orders that share a slot are not confused', () => {
+  test('cached key orders that share a slot are not confused', async () => {
     // The keys have equal lengths, so that lists of equally many keys collide in one slot.
     const key = fc.constantFrom('ab', 'ba', 'aa', 'bb', '10', '01', 'a1', 'äb', '\u{10400}');
     const record = fc.uniqueArray(key, { minLength: 2, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(record, { minLength: 1, maxLength: 12 }), (shapes) => {
         for (const keys of shapes) {
           const members = [...keys]
@@ -166,8 +166,8 @@ describe('encode and decode', () => {
     expect(decodeOrThrow(encode(texts))).toEqual(texts);
   });
 
-  test('injective: values with equal encodings are equal', () => {
-    fc.assert(
+  test('injective: values with equal encodings are equal', async () => {
+    await fc.assert(
       fc.property(value, value, (a, b) => {
         if (hex(encode(a)) === hex(encode(b))) expect(a).toEqual(b);
         else expect(a).not.toEqual(b);
@@ -175,12 +175,12 @@ describe('encode and decode', () => {
     );
   });
 
-  test('cbor-x reads our bytes as the same value', () => {
+  test('cbor-x reads our bytes as the same value', async () => {
     const reference = new TwinDecoder({ useRecords: false, mapsAsObjects: true });
     // cbor-x drops a leading U+FEFF from texts beyond 64 bytes: one of the reasons for a reader of
     // our own.
     const fair = value.filter((v) => !hex(encode(v)).includes('efbbbf'));
-    fc.assert(
+    await fc.assert(
       fc.property(fair, (v) => {
         const seen = JSON.stringify(reference.decode(encode(v)), bytesAsHex);
         expect(seen).toBe(JSON.stringify(decodeOrThrow(encode(v)), bytesAsHex));
@@ -188,13 +188,13 @@ describe('encode and decode', () => {
     );
   });
 
-  test('we read the bytes of cbor-x as the same value', () => {
+  test('we read the bytes of cbor-x as the same value', async () => {
     const reference = new TwinEncoder({
       useRecords: false,
       mapsAsObjects: true,
       tagUint8Array: false,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(value, (v) => {
         expect(decode(reference.encode(v))).toEqual({ ok: true, value: v });
       }),
@@ -326,7 +326,7 @@ describe('refusals', () => {
     expect(tryEncode([deep])).toMatchObject({ ok: false, code: 'TOO_DEEP' });
   });
 
-  test('arbitrary and damaged bytes never throw, and what is accepted encodes again', () => {
+  test('arbitrary and damaged bytes never throw, and what is accepted encodes again', async () => {
     const damaged = fc
       .tuple(value, fc.nat(), fc.integer({ min: 0, max: 255 }), fc.nat())
       .map(([v, at, byte, cut]) => {
@@ -334,7 +334,7 @@ describe('refusals', () => {
         bytes[at % bytes.length] = byte;
         return bytes.subarray(0, bytes.length - (cut % 3));
       });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 40 }), damaged), (bytes) => {
         const decoded = decode(bytes);
         if (decoded.ok) expect(decode(encode(decoded.value))).toEqual(decoded);
@@ -354,9 +354,9 @@ describe('ownership of bytes', () => {
     expect(first.constructor).toBe(Uint8Array);
   });
 
-  test('allocations of any size never overlap, and are zeroed', () => {
+  test('allocations of any size never overlap, and are zeroed', async () => {
     const sizes = fc.array(fc.integer({ min: 0, max: 1200 }), { maxLength: 40, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, (lengths) => {
         const all = lengths.map((length) => allocate(length));
         for (const bytes of all) expect(bytes.every((b) => b === 0)).toBe(true);
@@ -398,8 +398,8 @@ describe('ownership of bytes', () => {
 });
 
 describe('text and keys', () => {
-  test('UTF-8 helpers agree with Buffer', () => {
-    fc.assert(
+  test('UTF-8 helpers agree with Buffer', async () => {
+    await fc.assert(
       fc.property(text, (t) => {
         expect(hex(utf8Encode(t))).toBe(Buffer.from(t).toString('hex'));
         expect(utf8Decode(utf8Encode(t))).toBe(t);
@@ -409,8 +409,8 @@ describe('text and keys', () => {
     expect(utf8Decode(unhex('ff'))).toBe(null);
   });
 
-  test('isWellFormed accepts exactly the strings that survive a UTF-8 round trip', () => {
-    fc.assert(
+  test('isWellFormed accepts exactly the strings that survive a UTF-8 round trip', async () => {
+    await fc.assert(
       fc.property(
         fc.string({
           unit: fc.integer({ min: 0xd700, max: 0xe100 }).map((c) => String.fromCharCode(c)),
@@ -422,12 +422,12 @@ describe('text and keys', () => {
     );
   });
 
-  test('keys are ordered as the bytes of their encoding are', () => {
+  test('keys are ordered as the bytes of their encoding are', async () => {
     const keys = fc.oneof(
       text,
       fc.string({ unit: fc.constantFrom('a', 'é', '€', '\uffee', '😀'), maxLength: 3 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(keys, keys, (a, b) => {
         expect(Math.sign(compareKeys(a, b))).toBe(Buffer.compare(encode(a), encode(b)));
       }),

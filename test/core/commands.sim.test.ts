@@ -102,12 +102,12 @@ describe('a manually driven cluster', () => {
   const explore = Number(process.env.SEEDRAFT_RUNS ?? 0);
   const total = new Map<Happened, number>();
 
-  it('keeps the invariants, and recovers once faults stop', () => {
+  it('keeps the invariants, and recovers once faults stop', async () => {
     const commands = fc.commands([action.map((drawn) => new ActionCommand(drawn))], {
       maxCommands: 300,
       size: 'max',
     });
-    fc.assert(
+    await fc.assert(
       fc.property(setup, commands, (drawn: Setup, drawnOrders) => {
         const invariants = new Invariants();
         const cluster = assemble(drawn, invariants);

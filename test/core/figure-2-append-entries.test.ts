@@ -191,8 +191,8 @@ const parts = fc.array(
 );
 
 describe('F2 AE.1-5 together', () => {
-  it('agree with the paper on any sequence of messages from one leader', () => {
-    fc.assert(
+  it('agree with the paper on any sequence of messages from one leader', async () => {
+    await fc.assert(
       fc.property(twoLogs, parts, ({ follower, leader, term, committed }, sent) => {
         const subject = new Subject({ term, log: follower });
         const paper: PaperServer = {

@@ -93,7 +93,7 @@ describe('F2 RV.2 one vote a term, for a log at least as up to date', () => {
     expect(after.messages).toMatchObject([{ voteGranted: true }]);
   });
 
-  it('F2 RV.1-2 agree with the paper on any sequence of candidates', () => {
+  it('F2 RV.1-2 agree with the paper on any sequence of candidates', async () => {
     const candidates = fc.array(
       fc.record({
         from: fc.integer({ min: 2, max: 4 }),
@@ -104,7 +104,7 @@ describe('F2 RV.2 one vote a term, for a log at least as up to date', () => {
       { minLength: 1, maxLength: 20, size: 'max' },
     );
     const logs = fc.array(fc.integer({ min: 1, max: 4 }), { maxLength: 5, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(logs, candidates, (unsorted, asked) => {
         const log = unsorted.slice().sort((a, b) => a - b);
         const term = log.at(-1) ?? 0;

@@ -515,9 +515,9 @@ describe('F2 RS.L.3 entries from nextIndex on are sent to followers that lack th
     ]);
   });
 
-  it('F2 RS.L.3b any two logs converge on that of the leader, with at most one probe per term', () => {
+  it('F2 RS.L.3b any two logs converge on that of the leader, with at most one probe per term', async () => {
     const terms = fc.array(fc.integer({ min: 1, max: 9 }), { maxLength: 20, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(terms, terms, fc.nat({ max: 20 }), (left, right, agreed) => {
         const ours = left.slice().sort((a, b) => a - b);
         // Log matching: after they diverge, no index has the same term in both.

@@ -96,8 +96,8 @@ function seen(raft: Raft) {
 }
 
 describe('fork, digest, restore', () => {
-  it('behave like a replay of the messages', () => {
-    fc.assert(
+  it('behave like a replay of the messages', async () => {
+    await fc.assert(
       fc.property(someLife, share, (life, at) => {
         const count = Math.floor((life.messages.length * at) / 100);
         const original = replay(life, count);
@@ -123,8 +123,8 @@ describe('fork, digest, restore', () => {
     );
   });
 
-  it('share no mutable state: stepping one leaves the others unchanged', () => {
-    fc.assert(
+  it('share no mutable state: stepping one leaves the others unchanged', async () => {
+    await fc.assert(
       fc.property(someLife, share, (life, at) => {
         const count = Math.floor((life.messages.length * at) / 100);
         const original = replay(life, count);
@@ -144,8 +144,8 @@ describe('fork, digest, restore', () => {
     );
   });
 
-  it('the state is plain data', () => {
-    fc.assert(
+  it('the state is plain data', async () => {
+    await fc.assert(
       fc.property(someLife, (life) => {
         const state = replay(life).state();
         expect(structuredClone(state)).toEqual(state);
@@ -162,8 +162,8 @@ describe('fork, digest, restore', () => {
     );
   });
 
-  it('digests are equal exactly when states are, at every step', () => {
-    fc.assert(
+  it('digests are equal exactly when states are, at every step', async () => {
+    await fc.assert(
       fc.property(someLife, (life) => {
         const raft = new Raft(life.options);
         const states = new Map<string, string>();

@@ -45,9 +45,9 @@ const setup = fc.record({
   ),
 });
 
-it('has ended when the follower may vote for another', () => {
+it('has ended when the follower may vote for another', async () => {
   let served = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(setup, ({ timeouts, bound, slow, fast, offsets }) => {
       const ours = { offset: 200_000 + offsets[0], rate: 1 - bound * slow };
       const theirs = { offset: 200_000 + offsets[1], rate: 1 + bound * fast };

@@ -141,9 +141,9 @@ function compare(log: Log, slow: SlowLog): void {
 }
 
 describe('log', () => {
-  it('answers like a plain array after any sequence of operations', () => {
+  it('answers like a plain array after any sequence of operations', async () => {
     const lives = fc.array(act, { minLength: 1, maxLength: 30, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(lives, (life) => {
         const log = new Log(0, 0);
         const slow = new SlowLog();
@@ -156,10 +156,10 @@ describe('log', () => {
     );
   });
 
-  it('returns correct slices that never change afterwards', () => {
+  it('returns correct slices that never change afterwards', async () => {
     const asks = fc.option(fc.tuple(share, share));
     const lives = fc.array(fc.tuple(act, asks), { minLength: 1, maxLength: 30, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(lives, (life) => {
         const log = new Log(0, 0);
         const slow = new SlowLog();
@@ -186,12 +186,12 @@ describe('log', () => {
     );
   });
 
-  it('batches as many entries as fit, at least one', () => {
+  it('batches as many entries as fit, at least one', async () => {
     const limits = fc.record({
       count: fc.integer({ min: 1, max: 8 }),
       bytes: fc.nat({ max: 500 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(act, { maxLength: 12, size: 'max' }),
         limits,
@@ -211,13 +211,13 @@ describe('log', () => {
     );
   });
 
-  it('has a digest that depends on its content, not on its history', () => {
+  it('has a digest that depends on its content, not on its history', async () => {
     const lives = fc.array(fc.tuple(act, fc.boolean()), {
       minLength: 1,
       maxLength: 30,
       size: 'max',
     });
-    fc.assert(
+    await fc.assert(
       fc.property(lives, (life) => {
         const log = new Log(0, 0);
         const slow = new SlowLog();

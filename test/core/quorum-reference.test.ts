@@ -43,8 +43,8 @@ describe('quorum', () => {
     }
   });
 
-  it('quorumValue agrees with sort and count', () => {
-    fc.assert(
+  it('quorumValue agrees with sort and count', async () => {
+    await fc.assert(
       fc.property(values, (all) => {
         all.forEach((value, i) => {
           quorumScratch()[i] = value;
@@ -55,8 +55,8 @@ describe('quorum', () => {
     );
   });
 
-  it('hasMajority agrees with counting, and ignores grants of non-voters', () => {
-    fc.assert(
+  it('hasMajority agrees with counting, and ignores grants of non-voters', async () => {
+    await fc.assert(
       fc.property(ids, ids, (voters, granted) => {
         expect(hasMajority(voters, granted)).toBe(slowHasMajority(voters, granted));
       }),
@@ -64,14 +64,14 @@ describe('quorum', () => {
     );
   });
 
-  it('a joint configuration needs both majorities, and learners do not count', () => {
+  it('a joint configuration needs both majorities, and learners do not count', async () => {
     const roles = fc.array(fc.constantFrom('voter', 'learner', 'leaving', null), {
       minLength: 7,
       maxLength: 7,
       size: 'max',
     });
     const matches = fc.array(fc.nat({ max: 20 }), { minLength: 7, maxLength: 7, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(roles, ids, matches, fc.boolean(), (drawn, old, match, joint) => {
         const members = drawn.flatMap((role, i) => (role === null ? [] : [member(i + 1, role)]));
         const outgoing = old.filter((id) => members.some((known) => known.id === id)).sort();

@@ -184,8 +184,8 @@ class Both {
 }
 
 describe('the same in memory and on disk', () => {
-  test('answers, changes, digests and snapshots over any history', () => {
-    fc.assert(
+  test('answers, changes, digests and snapshots over any history', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 60, size: 'max' }), (steps) => {
         const both = new Both();
         for (const s of steps) {
@@ -202,7 +202,7 @@ describe('the same in memory and on disk', () => {
     );
   });
 
-  test('pages of keys whatever their characters, in order and by hash', () => {
+  test('pages of keys whatever their characters, in order and by hash', async () => {
     const text = fc.string({
       unit: fc.oneof(
         fc.constantFrom('\0', '\x01', '\x7f', '\x80', '\uffff', '😀'),
@@ -210,7 +210,7 @@ describe('the same in memory and on disk', () => {
       ),
       maxLength: 4,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(text, { maxLength: 12 }),
         text,
@@ -246,7 +246,7 @@ describe('the same in memory and on disk', () => {
     both.ask(keys('', 0, 1));
   });
 
-  test('a transaction reads past what it has deleted or shortened', () => {
+  test('a transaction reads past what it has deleted or shortened', async () => {
     const name = fc.nat(11).map((i) => `k${i}`);
     const change = fc.oneof(
       name.map((k) => remove('', k)),
@@ -260,7 +260,7 @@ describe('the same in memory and on disk', () => {
         .map(([p, l]) => scan('', p, l)),
       fc.integer({ min: 1, max: 5 }).map((l) => keys('', 0, l)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(change, read), { maxLength: 9 }), (steps) => {
         const both = new Both();
         for (let i = 0; i < 12; i += 1) both.apply(put('', `k${i}`, i));

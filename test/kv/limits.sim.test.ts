@@ -180,8 +180,8 @@ describe('many keys', () => {
     expect(back.digest()).toEqual(digest);
   });
 
-  test('a cursor returns each surviving key exactly once, on any member, while other keys come and go', () => {
-    fc.assert(
+  test('a cursor returns each surviving key exactly once, on any member, while other keys come and go', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 60 }),
         fc.integer({ min: 1, max: 9 }),

@@ -31,8 +31,8 @@ const step: fc.Arbitrary<MachineAction> = fc.oneof(
 );
 
 describe('against the reference model', () => {
-  test('the same answers, deadlines and states over any history', () => {
-    fc.assert(
+  test('the same answers, deadlines and states over any history', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 80, size: 'max' }), (steps) => {
         // One row per chunk, so that commands are applied in the middle of a snapshot's iteration.
         let machine = new KvMachine({ chunkBytes: 1 });

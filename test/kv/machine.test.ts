@@ -13,7 +13,7 @@ import { countEntryVisits } from './entry-visits.ts';
 import { at, digestText, drain, restored, stateOf } from './states.ts';
 
 describe('against the reference model', () => {
-  test('digests and sizes are equal exactly when states are, whatever the histories', () => {
+  test('digests and sizes are equal exactly when states are, whatever the histories', async () => {
     const seen = new Map<string, string>();
     const few = fc.oneof(
       fc
@@ -22,7 +22,7 @@ describe('against the reference model', () => {
       fc.tuple(fc.constantFrom('a', 'b'), fc.constantFrom('x', 'y')).map(([n, k]) => remove(n, k)),
       fc.constant(put('a', 'x', 1, { ttl: 5 })),
     );
-    fc.assert(
+    await fc.assert(
       // Indexes are random, not sequential, so that different histories reach the same state.
       fc.property(fc.array(fc.tuple(few, fc.nat(1)), { maxLength: 8 }), (history) => {
         const machine = new KvMachine();
@@ -157,7 +157,7 @@ describe('commands', () => {
     expect(machine.size()).toBe(0);
   });
 
-  test('no command whatever makes it throw', () => {
+  test('no command whatever makes it throw', async () => {
     const anything = fc.oneof(
       fc.anything(),
       fc.tuple(
@@ -184,7 +184,7 @@ describe('commands', () => {
         fc.anything(),
       ),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(anything, (c) => {
         const machine = new KvMachine();
         expect(machine.apply(c, at(1))).toHaveProperty('status');
@@ -216,8 +216,8 @@ describe('commands', () => {
     expect(machine.query(get('', 'k'))).toMatchObject({ item: { value: { list: [1] } } });
   });
 
-  test('every result can be encoded for the wire', () => {
-    fc.assert(
+  test('every result can be encoded for the wire', async () => {
+    await fc.assert(
       fc.property(fc.array(command, { maxLength: 20 }), (commands) => {
         const machine = new KvMachine();
         commands.forEach((c, i) => {

@@ -50,7 +50,7 @@ test('every kind of command takes no more than is counted, or than it has reserv
     size: 50,
   };
   const examples = [[{ ...all, bloom: { capacity: 1_000_000, error: 0.01, fixed: true } }]];
-  const property = fc.asyncProperty(drawn, async (one) => {
+  const property = fc.property(drawn, async (one) => {
     child.stdin.write(`${JSON.stringify(one)}\n`);
     for (const { kind, reserved, added, taken, counted } of await next()) {
       expect(added, `reserved by ${kind}`).toBeLessThan(reserved + NOISE_BYTES);

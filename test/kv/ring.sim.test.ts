@@ -120,8 +120,8 @@ function owners({ size, nodes }: KvRing): (string | undefined)[] {
 const step = fc.tuple(fc.constantFrom('ringAdd', 'ringRemove'), fc.integer({ min: 1, max: 7 }));
 
 describe.each(['continuous', 'minimal'] as const)('%s, over any history', (strategy) => {
-  test('one owner per vnode, even shares, and exact relocations, as in the reference model', () => {
-    fc.assert(
+  test('one owner per vnode, even shares, and exact relocations, as in the reference model', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 40 }),
         fc.array(step, { maxLength: 30 }),

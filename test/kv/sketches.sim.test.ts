@@ -66,9 +66,9 @@ describe('HyperLogLog', () => {
     }
   });
 
-  test('the union, counted or merged, is the sketch of all elements, whatever the order and the batches', () => {
+  test('the union, counted or merged, is the sketch of all elements, whatever the order and the batches', async () => {
     const sizes = fc.constantFrom(0, 3, 300, 900, 2000, 6000);
-    fc.assert(
+    await fc.assert(
       fc.property(
         sizes,
         sizes,

@@ -42,7 +42,7 @@ function storeOf(state, isIsolated = true) {
 const TRANSFER = kv.atomic([], [kv.increment('', 'from', -30), kv.increment('', 'to', 30)]);
 
 describe.each(['memory', 'disk'])('with the state in %s', (state) => {
-  test('a transaction does what its steps do one by one, or nothing at all', () => {
+  test('a transaction does what its steps do one by one, or nothing at all', async () => {
     const outcomes = { done: 0, undone: 0 };
     const steps = fc.array(single, { minLength: 1, maxLength: 6 });
     const property = fc.property(
@@ -68,7 +68,7 @@ describe.each(['memory', 'disk'])('with the state in %s', (state) => {
         }
       },
     );
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
     expect(Math.min(outcomes.done, outcomes.undone)).toBeGreaterThan(50);
   });
 

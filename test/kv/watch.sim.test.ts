@@ -75,8 +75,8 @@ const contents = (machine: KvMachine, namespace: string, prefix: string) => {
 };
 
 describe('watch', () => {
-  test('applying the events to the initial values gives the current ones, with the right indexes', () => {
-    fc.assert(
+  test('applying the events to the initial values gives the current ones, with the right indexes', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 5, maxLength: 60, size: 'max' }), (steps) => {
         const machine = new KvMachine();
         const plain = new KvMachine();

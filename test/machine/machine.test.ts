@@ -70,11 +70,11 @@ test('an invalid input is rejected before it is sent', async () => {
   expect(sent).toEqual([]);
 });
 
-test('no request stops a member or changes its state, unless a handler runs', () => {
+test('no request stops a member or changes its state, unless a handler runs', async () => {
   const name = fc.constantFrom('hold', 'toString', '__proto__', 'other');
   const request = fc.oneof(fc.jsonValue(), fc.tuple(name), fc.tuple(name, fc.uint8Array()));
   const machine = holds();
-  fc.assert(
+  await fc.assert(
     fc.property(request, (command) => {
       for (const method of ['apply', 'query']) {
         const { code } = decodeAnswer(carried(machine[method](command, { time: 0 })));
@@ -95,9 +95,9 @@ test.each([
   expect(run(machine, 'a', '{')).toMatchObject({ code: 'INVALID_INPUT' });
 });
 
-test('the state does not depend on when the log advances the time, or on restores', () => {
+test('the state does not depend on when the log advances the time, or on restores', async () => {
   const step = fc.record({ seat: fc.nat(3), ttl: fc.nat(50), wait: fc.nat(40), tick: fc.nat(40) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), (steps) => {
       const plain = holds();
       let other = holds();

@@ -51,8 +51,8 @@ function isStorable(value) {
   }
 }
 
-test('a storable value comes back equal, in the same order, with the same digest', () => {
-  fc.assert(
+test('a storable value comes back equal, in the same order, with the same digest', async () => {
+  await fc.assert(
     fc.property(anything.filter(isStorable), (value) => {
       const copies = [
         decodeValue(encodeValue(value, 'value'), 'value'),
@@ -69,9 +69,9 @@ test('a storable value comes back equal, in the same order, with the same digest
   );
 });
 
-test('damaged bytes are refused or give a storable value, and leave the decoder intact', () => {
+test('damaged bytes are refused or give a storable value, and leave the decoder intact', async () => {
   const probe = { a: new Map([[1, { b: 2 }]]) };
-  fc.assert(
+  await fc.assert(
     fc.property(anything.filter(isStorable), fc.nat(), fc.nat(255), (value, at, byte) => {
       const bytes = encodeValue(value, 'value');
       bytes[at % bytes.length] = byte;

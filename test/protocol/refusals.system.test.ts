@@ -163,7 +163,7 @@ test('no bytes stop a member, or use up its numbers', async () => {
     fc.tuple(fc.nat(32), bytes).map((one) => encodeFrame(...one)),
   );
   const start = fc.constantFrom(hello(''), hello('n2'), new Uint8Array(0));
-  for (const frames of fc.sample(fc.tuple(start, frame, frame), { numRuns: 200 }))
+  for (const frames of await fc.sample(fc.tuple(start, frame, frame), { numRuns: 200 }))
     await send(...frames);
 
   expect(seen('Receive')).toHaveLength(1);

@@ -126,7 +126,7 @@ test.for(levels)('the same log gives the same state at level %i', async (level, 
   if (released === null) skip();
   const old = await modulesOf(released);
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 60, size: 'max' }), (steps) => {
       let [one, other] = [ours(), theirs(old)];
       const fork = level >= HISTORY_LEVEL ? (['history', '', 0, 1] as const) : undefined;

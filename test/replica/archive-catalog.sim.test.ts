@@ -81,8 +81,8 @@ const isRestorable = (archive, at) =>
   archive.backups.some((one) => one.index === at) ||
   (has(archive.names, at) && isRestorable(archive, at - 1));
 
-test('exactly the entries that follow a backup without a gap can be restored', () => {
-  fc.assert(
+test('exactly the entries that follow a backup without a gap can be restored', async () => {
+  await fc.assert(
     fc.property(archives, (archive) => {
       const catalog = new ArchiveCatalog(archive.backups, archive.names);
       for (const to of INDEXES) {
@@ -98,8 +98,8 @@ test('exactly the entries that follow a backup without a gap can be restored', (
   );
 });
 
-test('a time gives its own entry or a refusal, and never an entry beside a gap', () => {
-  fc.assert(
+test('a time gives its own entry or a refusal, and never an entry beside a gap', async () => {
+  await fc.assert(
     fc.property(archives, (archive) => {
       const catalog = new ArchiveCatalog(archive.backups, archive.names);
       for (const at of INDEXES) {
@@ -113,8 +113,8 @@ test('a time gives its own entry or a refusal, and never an entry beside a gap',
   );
 });
 
-test('retention keeps its whole period restorable, and drops segments that are older', () => {
-  fc.assert(
+test('retention keeps its whole period restorable, and drops segments that are older', async () => {
+  await fc.assert(
     fc.property(archives, fc.integer({ min: 1, max: 400 }), (archive, retention) => {
       const { needed, marker, expired } = planRetention(archive.backups, archive.names, retention);
       const left = archive.names.filter((name) => !expired.includes(name));
@@ -159,10 +159,10 @@ describe('segments', () => {
     expect(() => decodeSegment('other', one.name, bytes)).toThrow(/not of the history other/);
   });
 
-  test('are refused with a right checksum over other contents', () => {
+  test('are refused with a right checksum over other contents', async () => {
     const head = [1, 'h', formatSegmentName(one.name), null, ''];
     const value = fc.jsonValue({ maxDepth: 2 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(
           value,

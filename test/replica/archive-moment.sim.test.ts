@@ -73,8 +73,8 @@ describe('a restore by time, when a clock was ten minutes wrong for some entries
     wrongBy: fc.constantFrom(-10 * MINUTE, 10 * MINUTE),
   });
 
-  test('finds the right entry or refuses, and still works for times an hour from those entries', () => {
-    fc.assert(
+  test('finds the right entry or refuses, and still works for times an hour from those entries', async () => {
+    await fc.assert(
       fc.property(runs, ({ sizes, step, from, length, wrongBy }) => {
         let n = 0;
         const next = () => ({

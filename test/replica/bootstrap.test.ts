@@ -130,8 +130,8 @@ const step = fc.oneof(
 );
 
 describe('cluster bootstrap', () => {
-  test('completes despite loss, delay, duplicates and restarts, with every member bound to its disk by all', () => {
-    fc.assert(
+  test('completes despite loss, delay, duplicates and restarts, with every member bound to its disk by all', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 2, max: 5 }), fc.array(step, { maxLength: 120 }), play),
       { numRuns: 300 },
     );
@@ -148,10 +148,10 @@ describe('cluster bootstrap', () => {
     }
   });
 
-  test('with a disk lost at any moment, the old and the new disk never both complete, and all others do', () => {
+  test('with a disk lost at any moment, the old and the new disk never both complete, and all others do', async () => {
     let refused = 0;
     let begunAgain = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 2, max: 5 }),
         fc.array(step, { maxLength: 80 }),

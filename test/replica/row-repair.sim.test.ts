@@ -422,7 +422,7 @@ describe('a deleted key that is back', () => {
     expect(cluster.replica(2).raft.currentTerm).toBe(term);
   });
 
-  test('is removed despite writes, lost messages and crashes at any moment', () => {
+  test('is removed despite writes, lost messages and crashes at any moment', async () => {
     const step = fc.record({ wait: fc.nat(400), crashes: fc.integer({ min: -6, max: 3 }) });
     const wrong = fc.subarray([1, 2, 3], { minLength: 1, maxLength: 2 });
     let suspended = 0;
@@ -460,7 +460,7 @@ describe('a deleted key that is back', () => {
             expect(values(cluster, `new${n}`)).toEqual([1, 1, 1]);
       },
     );
-    fc.assert(property, { numRuns: 3 });
+    await fc.assert(property, { numRuns: 3 });
     expect(suspended).toBeGreaterThan(0);
   });
 });

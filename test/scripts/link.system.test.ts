@@ -189,7 +189,7 @@ function reachedFrom(starts, next) {
   return [...reached].sort();
 }
 
-test('chunks form no cycle, and no entry loads a module that it does not import', () => {
+test('chunks form no cycle, and no entry loads a module that it does not import', async () => {
   const rarely = fc.nat(4).map((number) => number === 0);
   const module = fc.record({
     picks: fc.array(fc.nat(), { maxLength: 3 }),
@@ -197,7 +197,7 @@ test('chunks form no cycle, and no entry loads a module that it does not import'
     usesImportMeta: rarely,
   });
   const nameOf = (at) => `${DIST}/${at}.js`;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(module, { minLength: 10 }), (modules) => {
       const graph = new Map(
         modules.map((one, at) => [

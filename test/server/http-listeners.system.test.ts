@@ -84,7 +84,7 @@ const method = fc.constantFrom('GET', 'GET', 'HEAD', 'POST', 'OPTIONS', 'CONNECT
 test('every listener answers every request line in HTTP', async () => {
   const listeners = [listener.address, ...Object.values(apis.addresses)];
   expect(listeners).toHaveLength(1 + HTTP_PROTOCOLS.length);
-  const property = fc.asyncProperty(method, target, async (command, path) => {
+  const property = fc.property(method, target, async (command, path) => {
     const answers = await Promise.all(
       listeners.map((at) => ask(at, `${command} ${path} HTTP/1.1`)),
     );

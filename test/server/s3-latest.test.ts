@@ -30,8 +30,8 @@ function storeOf(written) {
 
 const latest = (written) => selectBackup({ backups: storeOf(written) }, { latest: true });
 
-test('backup names and --from accept any safe integer as a log index', () => {
-  fc.assert(
+test('backup names and --from accept any safe integer as a log index', async () => {
+  await fc.assert(
     fc.property(fc.maxSafeNat(), (index) => {
       expect(readName(`shop/${nameOf({ takenAt: 0, index })}`).index).toBe(index);
       expect(wholeNumber('--from', `${index}`)).toBe(index);

@@ -112,7 +112,7 @@ test('a listing has every key once, or fails; it fails only if the store cannot 
     flaws,
   });
   const outcomes = new Set<string>();
-  const property = fc.asyncProperty(network, listing, async ({ faults, isPatient }, given) => {
+  const property = fc.property(network, listing, async ({ faults, isPatient }, given) => {
     const { keys, isFolder, isByFolder, prefix, ...settings } = given;
     // Skip this combination of flaws: no client could detect the keys that such a store omits.
     const hides =
@@ -138,7 +138,10 @@ test('a listing has every key once, or fails; it fails only if the store cannot 
       hasToken || (sortsVisibly && showsEnd && !given.flaws.has('ignores start-after'));
     if (listed !== null || (isPatient && canPage)) expect(listed).toEqual([...expected].sort());
   });
-  const [plain] = fc.sample(listing, 1).map((one) => ({ ...one, flaws: new Set<never>() }));
+  const [plain] = (await fc.sample(listing, { numRuns: 1 })).map((one) => ({
+    ...one,
+    flaws: new Set<never>(),
+  }));
   const examples = EACH_FAULT.map((one) => [one, plain] as never);
   await fc.assert(property, { numRuns: 60, examples });
   expectAllStruck('list');
@@ -149,7 +152,7 @@ test('a listing has every key once, or fails; it fails only if the store cannot 
 
 test('a download returns the exact bytes, and fails only if retries run out', async () => {
   const sizes = fc.constantFrom(0, 1, 300, 200_000);
-  const property = fc.asyncProperty(network, sizes, flaws, async (given, size, some) => {
+  const property = fc.property(network, sizes, flaws, async (given, size, some) => {
     const bytes = LARGE.subarray(0, size);
     store('object', bytes);
     server.flaws = some;
@@ -164,7 +167,7 @@ test('a download returns the exact bytes, and fails only if retries run out', as
 
 test('writing, inspecting and deleting an object fail only if retries run out', async () => {
   let count = 0;
-  const property = fc.asyncProperty(network, async ({ faults, isPatient }) => {
+  const property = fc.property(network, async ({ faults, isPatient }) => {
     const [key, bytes, client] = [`object ${++count}`, randomBytes(100), hasty(isPatient)];
     inject(faults);
     const size = await orFailure(client.write(key, { of: 'test' }, source(bytes)));
@@ -342,8 +345,8 @@ test('a listing continues past many empty pages', async () => {
   expect(await keysOf(bucket.list(''))).toEqual(['a']);
 });
 
-test('upload parts have one size until twice the estimated total is sent, and then grow', () => {
-  fc.assert(
+test('upload parts have one size until twice the estimated total is sent, and then grow', async () => {
+  await fc.assert(
     fc.property(fc.nat(1024), (gibibytes) => {
       const sizeOf = partSizes(gibibytes * GIB);
       const sizes = Array.from({ length: 10_000 }, (_, at) => sizeOf(at + 1));
@@ -359,7 +362,7 @@ test('upload parts have one size until twice the estimated total is sent, and th
 
 test('splitting loses no bytes, and a part stays valid while the next is filled', async () => {
   const pieces = fc.array(fc.uint8Array({ maxLength: 9 }));
-  const property = fc.asyncProperty(pieces, async (all) => {
+  const property = fc.property(pieces, async (all) => {
     const copies: Buffer[] = [];
     let last: Uint8Array = new Uint8Array(0);
     for await (const part of inParts(source(...all), (number) => (number < 4 ? 3 : 5))) {

@@ -17,6 +17,7 @@ import { expandSeed, Randomness } from '../../sim/src/time/random.ts';
 import { MUTANTS } from '../mutants/mutants.ts';
 import { switchable } from '../mutants/switchable.ts';
 import { importWithBug } from '../tools/planted.ts';
+import { runDetails } from '../tools/run-details.ts';
 import { withSomeSeed } from '../tools/seeds.ts';
 import { counters } from './user-machines.ts';
 
@@ -72,19 +73,21 @@ describe('with a planted bug', () => {
     expect(lab.run(scenarioToPlan(scenario, shrunk.plan.seed)).rule).toBe('S14');
   });
 
-  test('a property fails, and passes without the bug', () => {
+  test('a property fails, and passes without the bug', async () => {
     globalThis.plantedBug = 'M26';
     const check = (play) =>
-      fc.check(
+      runDetails(
         fc.property(scenarios({ bare: true }), (scenario) => {
           expect(scenario.bare).toBe(true);
           assertPass(play(scenario));
         }),
         { numRuns: 30, endOnFailure: true },
       );
-    const failed = check((scenario) => lab.run(scenarioToPlan(defineScenario(scenario), '1')));
+    const failed = await check((scenario) =>
+      lab.run(scenarioToPlan(defineScenario(scenario), '1')),
+    );
     expect(failed.errorInstance.message).toContain('S16');
-    expect(check((scenario) => simulate(undefined, scenario, 1)).errorInstance).toBeNull();
+    expect((await check((scenario) => simulate(undefined, scenario, 1))).errorInstance).toBeNull();
   });
 });
 

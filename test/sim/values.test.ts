@@ -23,12 +23,12 @@ test.each([
   expect(shown(value)).toBe(text);
 });
 
-test('JSON is shown as JSON, and nothing is left out without a limit', () => {
+test('JSON is shown as JSON, and nothing is left out without a limit', async () => {
   const property = fc.property(fc.json(), (json) => {
     const value = [JSON.parse(json), numbers];
     expect(shown(value, Infinity)).toBe(JSON.stringify(value));
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test('a cut splits no character', () => {

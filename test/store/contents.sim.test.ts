@@ -106,9 +106,9 @@ const turn = fc.record({
   crash: fc.option(fc.nat(9), { freq: 4 }),
 });
 
-test('contents survive any history, with crashes between any two steps', () => {
+test('contents survive any history, with crashes between any two steps', async () => {
   let moved = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(turn, { minLength: 20, maxLength: 120, size: 'max' }), (turns) => {
       let engine = new Steps();
       let written = 0;
@@ -176,10 +176,10 @@ test('contents survive any history, with crashes between any two steps', () => {
   expect(moved).toBeGreaterThan(0);
 });
 
-test('a prefetched row is the one that was written last, in whatever order reads and writes end', () => {
+test('a prefetched row is the one that was written last, in whatever order reads and writes end', async () => {
   const action = fc.constantFrom('prefetch', 'arrive', 'put', 'delete', 'step', 'step', 'get');
   let prefetched = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(action, { minLength: 100, maxLength: 200 }), (actions) => {
       const engine = new Steps();
       const readAtOnce = vi.spyOn(engine, 'get');

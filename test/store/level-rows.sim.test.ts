@@ -223,9 +223,9 @@ it('a large table is verified in steps, between which its member answers', async
   expect(stepsOf(table.with(700_000, table[700_000]! ^ 1)).isWhole).toBe(false);
 });
 
-it('the checksum of a name is that of its UTF-8 bytes, for any characters and length', () => {
+it('the checksum of a name is that of its UTF-8 bytes, for any characters and length', async () => {
   const letter = fc.integer({ min: 0, max: 0x110 }).map((unit) => String.fromCharCode(unit));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: letter, maxLength: 80 }), (name) => {
       expect(checksumOfKey(name)).toBe(crc32c(Buffer.from(name)));
     }),
@@ -297,7 +297,7 @@ it('contents are read in any order, and adjacent ones in one read unless they ar
   await files.append(0, contents);
   const one = fc.record({ place: fc.nat(299_000), length: fc.integer({ min: 1, max: 1000 }) });
   await fc.assert(
-    fc.asyncProperty(fc.array(one, { maxLength: 20 }), async (places) => {
+    fc.property(fc.array(one, { maxLength: 20 }), async (places) => {
       const expected = places.map(({ place, length }) => contents.slice(place, place + length));
       expect(await files.read(places)).toEqual(expected);
     }),

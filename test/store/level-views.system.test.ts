@@ -97,7 +97,7 @@ describe('the pinned binding', () => {
 
 test('in any order of calls, nothing can flush a write that a running get does not see', async () => {
   const calls = fc.array(fc.constantFrom('get', 'write', 'compact'), { size: 'medium' });
-  const property = fc.asyncProperty(fc.scheduler(), calls, async (scheduler, kinds) => {
+  const property = fc.property(fc.scheduler(), calls, async (scheduler, kinds) => {
     const guard = new SnapshotGuard();
     /** For each running get, the number of writes that had ended when it began. */
     const gets = new Set();
@@ -151,7 +151,7 @@ describe('a view', () => {
     const readAll = (all, view) =>
       Promise.all(all.map(async (read) => summary(await database.read(...read, view))));
 
-    const property = fc.asyncProperty(some, some, some, reads, async (small, large, later, all) => {
+    const property = fc.property(some, some, some, reads, async (small, large, later, all) => {
       await database.write({ deletes: keys, puts: [] });
       await put(small, 'small');
       await put(large.slice(0, 12), Buffer.alloc(70_000));

@@ -54,8 +54,8 @@ function written(drawn) {
   });
 }
 
-test('a file gives the sum of its whole records, and only its last one may be damaged', () => {
-  fc.assert(
+test('a file gives the sum of its whole records, and only its last one may be damaged', async () => {
+  await fc.assert(
     fc.property(syncs, fc.nat(), (drawn, position) => {
       const records = written(drawn);
       const file = Buffer.concat(records.map(({ bytes }) => bytes));

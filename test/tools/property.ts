@@ -6,9 +6,4 @@ import * as fc from 'fast-check';
 import { test } from 'vitest';
 
 export const property = (arbitraries, parameters?) => (name, holds) =>
-  test(name, () =>
-    fc.assert(
-      fc.asyncProperty(...arbitraries, async (...values) => holds(...values)),
-      parameters,
-    ),
-  );
+  test(name, () => fc.assert(fc.property(...arbitraries, holds), parameters));

@@ -40,8 +40,8 @@ import { clientFrame } from './messages.ts';
 const opened = (bytes: Uint8Array) => decodeFrame(bytes) as Frame;
 
 describe('client messages', () => {
-  test('round trip', () => {
-    fc.assert(
+  test('round trip', async () => {
+    await fc.assert(
       fc.property(clientFrame, (message) => {
         expect(readClientFrame(opened(encodeClient(message)))).toEqual({ ok: true, message });
       }),

@@ -67,9 +67,9 @@ function linked(rate, delay) {
   return { link, send, runUntil, flow: sender.flow, events: receiver.events };
 }
 
-test('frames of any size arrive whole, and in the order of their lane', () => {
+test('frames of any size arrive whole, and in the order of their lane', async () => {
   const frame = fc.tuple(fc.constantFrom(0, 900, 30_000, 300_000), fc.constantFrom(0, 1, null));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(frame, { maxLength: 12 }), (frames) => {
       const { send, runUntil, events } = linked(2500, 20);
       for (const [n, [size, lane]] of frames.entries()) send(n + 1, size, lane);

@@ -37,17 +37,17 @@ function pushInPieces(decoder: FrameDecoder, bytes: Uint8Array, lengths: readonl
 }
 
 describe('frames', () => {
-  test('one frame survives a round trip', () => {
-    fc.assert(
+  test('one frame survives a round trip', async () => {
+    await fc.assert(
       fc.property(kind, payload, (k, p) => {
         expect(decodeFrame(encodeFrame(k, p))).toEqual({ ok: true, kind: k, payload: p });
       }),
     );
   });
 
-  test('a stream split anywhere decodes to the original frames', () => {
+  test('a stream split anywhere decodes to the original frames', async () => {
     const lengths = fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 1, maxLength: 5 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(kind, payload), { maxLength: 6 }), lengths, (sent, cuts) => {
         const stream = concat(sent.map(([k, p]) => encodeFrame(k, p)));
         const { frames, error } = pushInPieces(new FrameDecoder(), stream, cuts);
@@ -70,8 +70,8 @@ describe('frames', () => {
     }
   });
 
-  test('any one damaged byte of any frame is found, whole or in a stream', () => {
-    fc.assert(
+  test('any one damaged byte of any frame is found, whole or in a stream', async () => {
+    await fc.assert(
       fc.property(kind, payload, fc.nat(), fc.integer({ min: 1, max: 255 }), (k, p, at, mask) => {
         const bytes = encodeFrame(k, p);
         bytes[at % bytes.length]! ^= mask;
@@ -131,9 +131,9 @@ describe('errors', () => {
     expect(decoder.push(intact)).toEqual({ frames: [], error: pushed.error });
   });
 
-  test('arbitrary bytes never throw', () => {
+  test('arbitrary bytes never throw', async () => {
     const start = fc.constantFrom([], [0x5d], [0x5d, 1], [0x5d, 1, 2, 0, 0, 0, 0, 1]);
-    fc.assert(
+    await fc.assert(
       fc.property(
         start,
         fc.array(fc.uint8Array({ maxLength: 30, size: 'max' })),

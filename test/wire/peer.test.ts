@@ -28,9 +28,9 @@ const framed = (value: unknown) => encodeFrame(FRAME_KIND.peer, encode(value));
 const opened = (bytes: Uint8Array) => decodeFrame(bytes) as Frame;
 
 describe('peer messages', () => {
-  test('all message types survive a round trip', () => {
+  test('all message types survive a round trip', async () => {
     const seen = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(peerMessage, (message) => {
         seen.add(message.type);
         expect(decodePeer(encodePeer(message))).toEqual({ ok: true, message });
@@ -89,8 +89,8 @@ describe('peer messages', () => {
     expect(decodePeer(encodePeer(negative)).ok).toBe(false);
   });
 
-  test('a message has one encoding', () => {
-    fc.assert(
+  test('a message has one encoding', async () => {
+    await fc.assert(
       fc.property(peerMessage, (message) => {
         const decoded = decodePeer(encodePeer(message));
         if (!decoded.ok) throw new Error(decoded.reason);
@@ -99,14 +99,14 @@ describe('peer messages', () => {
     );
   });
 
-  test('encoding once for all followers gives the same bytes as encoding each message', () => {
+  test('encoding once for all followers gives the same bytes as encoding each message', async () => {
     const receivers = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 2, maxLength: 4 });
     const changed = fc.constantFrom('term', 'leaderCommit', 'round', 'from', 'type');
     let readdressed = 0;
     const check = (encoder: PeerEncoder, message: MemberMessage): void => {
       expect(Buffer.compare(encoder.encode(message), encodePeer(message))).toBe(0);
     };
-    fc.assert(
+    await fc.assert(
       fc.property(peerMessage, receivers, changed, (message, ids, field) => {
         const encoder = new PeerEncoder();
         for (const to of ids) check(encoder, { ...message, to });
@@ -219,13 +219,13 @@ describe('peer messages', () => {
     expect(decodePeer(frame, 3)).toMatchObject({ code: 'TOO_LARGE' });
   });
 
-  test('payloads damaged behind a valid checksum never throw, and accepted ones encode again', () => {
+  test('payloads damaged behind a valid checksum never throw, and accepted ones encode again', async () => {
     const mutated = fc.tuple(peerMessage, fc.nat(), fc.nat(255)).map(([m, at, byte]) => {
       const { payload } = opened(encodePeer(m));
       payload[at % payload.length] = byte;
       return payload;
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(mutated, fc.uint8Array({ maxLength: 60 })), (payload) => {
         const decoded = decodePeer(encodeFrame(FRAME_KIND.peer, payload));
         if (decoded.ok) expect(decodePeer(encodePeer(decoded.message))).toEqual(decoded);

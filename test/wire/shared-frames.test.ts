@@ -6,10 +6,10 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { encodeClient, encodeEventValue, eventFrame, sharingPort } from '#wire';
 
-test('an event and its parts are encoded as if the value had been copied', () => {
+test('an event and its parts are encoded as if the value had been copied', async () => {
   const size = fc.constantFrom(0, 4092, 4093, 70_000);
   const cut = fc.oneof(fc.integer({ min: -5, max: 40 }), fc.nat(70_000));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.maxSafeNat(), fc.nat(), size, cut, (requestId, index, length, at) => {
       const value = new Uint8Array(length).map((_, n) => n * 7);
       const plain = encodeClient({ type: 'event', requestId, index, value });

@@ -96,7 +96,7 @@ test('under any faults, queries agree, never go back, and end with the latest ro
     delays: fc.array(fc.nat(40), { minLength: 1 }),
     sizes: fc.array(fc.integer({ min: 20, max: 300 }), { minLength: 1 }),
   });
-  const property = fc.asyncProperty(steps, settings, async (all, chosen) => {
+  const property = fc.property(steps, settings, async (all, chosen) => {
     const page = await openPage();
     const { network, client } = page;
     Object.assign(network, chosen, { struck });
@@ -123,7 +123,7 @@ test('under any faults, queries agree, never go back, and end with the latest ro
 
 test('without faults, every command resolves at its mark, and is only one request', async () => {
   const step = fc.tuple(fc.constantFrom('add', 'idle', 'other'), fc.constantFrom(0, 5, 60));
-  const property = fc.asyncProperty(fc.array(step, { minLength: 6 }), async (steps) => {
+  const property = fc.property(fc.array(step, { minLength: 6 }), async (steps) => {
     const page = await openPage();
     for (const [name, pause] of steps) {
       ACTIONS[name](page);

@@ -4,6 +4,7 @@
  */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { runDetails } from '../../tools/run-details.ts';
 import {
   after,
   FAULTS,
@@ -57,7 +58,7 @@ const story = fc.record({
 const SLOW_QUERY = { fault: 'indexBuild', delay: 2500 };
 
 const inOrder = (options, seen = new Set()) =>
-  fc.asyncProperty(story, async ({ token, faults, calls }) => {
+  fc.property(story, async ({ token, faults, calls }) => {
     let [requests, tokens, time] = [0, 0, 0];
     const log = network((_, url) => (url.includes('/queries/') ? SLOW_QUERY : faults[requests++]));
     const cache = {};
@@ -92,7 +93,7 @@ test('no command runs twice, and those with a known outcome run in order if they
 });
 
 test('with ordered: false, the same faults reorder the commands', async () => {
-  expect((await fc.check(inOrder({ ordered: false }), { endOnFailure: true })).failed).toBe(true);
+  expect((await runDetails(inOrder({ ordered: false }), { endOnFailure: true })).failed).toBe(true);
   expect(() => open({ ordered: 'false' })).toThrow('give true or false');
 });
 
@@ -111,7 +112,7 @@ const healthyCluster = fc.record({
 
 test('refused commands and slow queries delay the other commands by less than a second', async () => {
   let delayed = 0;
-  const makesProgress = fc.asyncProperty(healthyCluster, async ({ token, roundTrip, calls }) => {
+  const makesProgress = fc.property(healthyCluster, async ({ token, roundTrip, calls }) => {
     // Each command is named after the fault that it meets.
     network((_, url) =>
       url.includes('/queries/') ? SLOW_QUERY : { fault: url.split('/').pop(), delay: roundTrip },

@@ -37,7 +37,7 @@ function start(declare = byTag, disk = null) {
 
 const upTo = (length) => Array.from({ length }, (_, n) => n);
 
-test('counts agree with a Set across leaves, unapplied entries and own writes', () => {
+test('counts agree with a Set across leaves, unapplied entries and own writes', async () => {
   const { alone, write, evaluate } = start(byTag, new Disk());
   const stored = upTo(1500).filter((n) => n % 3 > 0);
   write((rows) => stored.map((n) => rows.set(n, [n, n + 0.5]).size));
@@ -61,7 +61,7 @@ test('counts agree with a Set across leaves, unapplied entries and own writes', 
     const { length } = [...model].filter((n) => n >= from && n < before);
     expect(counts).toEqual([Math.min(length, limit), Math.min(2 * length, limit)]);
   };
-  fc.assert(fc.property(toggled, toggled, number, number, fc.nat(3000), check));
+  await fc.assert(fc.property(toggled, toggled, number, number, fc.nat(3000), check));
 });
 
 test('a query counts a million entries leaf by leaf, and stops at its limits', () => {

@@ -226,7 +226,7 @@ const step = fc.record({
   isStopped: sometimes(fc.constant(true)),
 });
 
-test.each(['memory', 'disk'])('tables in %s agree with a sorted list', (place) => {
+test.each(['memory', 'disk'])('tables in %s agree with a sorted list', async (place) => {
   const seen = new Set();
   const property = fc.property(fc.array(step, { minLength: 15, maxLength: 30 }), (steps) => {
     const alone = new Alone(machine, place === 'disk' ? new Disk() : null);
@@ -263,6 +263,6 @@ test.each(['memory', 'disk'])('tables in %s agree with a sorted list', (place) =
       }
     }
   });
-  fc.assert(property, { numRuns: 60 });
+  await fc.assert(property, { numRuns: 60 });
   expect(seen).toEqual(new Set([undefined, 'NO', 'MACHINE_ERROR', 'DUPLICATE_KEY']));
 });

@@ -15,7 +15,7 @@ const part = fc.oneof(
 );
 const key = fc.oneof(part, fc.array(part, { maxLength: 3 }));
 
-test('encoded keys sort like keys, and come back as they were', () => {
+test('encoded keys sort like keys, and come back as they were', async () => {
   const withoutSign = (one) => (Array.isArray(one) ? one.map(withoutSign) : one === 0 ? 0 : one);
   const property = fc.property(key, key, (one, other) => {
     const [a, b] = [encodeKey(one), encodeKey(other)];
@@ -23,7 +23,7 @@ test('encoded keys sort like keys, and come back as they were', () => {
     expect(a !== b && a.startsWith(b)).toBe(false);
     expect([decodeKey(a + b), decodeKey(a + b, a.length)]).toEqual([one, other].map(withoutSign));
   });
-  fc.assert(property, { numRuns: 3000 });
+  await fc.assert(property, { numRuns: 3000 });
 });
 
 test('the tree agrees with a sorted list while it grows to three levels, and frees its pages', () => {

@@ -48,7 +48,7 @@ describe.skipIf(!hasServer('postgres') || !hasServer('redis'))('a shop', () => {
   });
 });
 
-describe.skipIf(!hasServer('postgres'))('a shop', () => {
+describe.skipIf(!hasServer('postgres'))('a shop without Redis', () => {
   test('sells its last print to two users', async () => {
     expect(findingsIn(await search('print'))).toEqual({
       buy: like(/at once for the last item\n[\s\S]*items.stock: -2 instead of -1/),

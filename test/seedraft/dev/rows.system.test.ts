@@ -86,7 +86,7 @@ async function play(root, allRuns, seen) {
 
 test('after any saves, choices and restarts, every row that was written is in some folder', async () => {
   const seen = new Set();
-  const property = fc.asyncProperty(runs, async (allRuns) => {
+  const property = fc.property(runs, async (allRuns) => {
     const root = mkdtempSync(path.join(tmpdir(), 'seedraft-dev-'));
     try {
       const written = await play(root, allRuns, seen);
@@ -97,6 +97,6 @@ test('after any saves, choices and restarts, every row that was written is in so
     }
   });
   // Shrinking would start hundreds of members, and the cases are short already.
-  await fc.assert(property, { numRuns: 6, unbiased: true, endOnFailure: true });
+  await fc.assert(property, { numRuns: 6, plugins: [fc.unbiased()], endOnFailure: true });
   expect(seen).toEqual(new Set(['undo', 'restore', 'reset']));
 });

@@ -118,7 +118,7 @@ test('restores to random moments equal the model, also on the restored cluster',
     const moments = fc
       .integer({ min: 1, max: times.length - 1 })
       .chain((n) => fc.integer({ min: times[n - 1], max: times[n] - 1 }));
-    for (const date of fc.sample(fc.noBias(moments), { numRuns: MOMENTS, seed: version }))
+    for (const date of await fc.sample(fc.noBias(moments), { numRuns: MOMENTS, seed: version }))
       await expectModel(`${source} --to ${new Date(date).toISOString()}`, version, date);
     await expectModel(`--backup ${PREFIX} --latest`, version, Infinity);
     const causes = (

@@ -156,7 +156,7 @@ test('the search names the command that broke an invariant', async () => {
     write(output, await text(command.replace(/\S+/g, (word) => words[word] ?? word)));
   }
   write('find-entry.mjs', /```js find-entry.mjs\n(.*?)```/s.exec(page)[1]);
-  // Node 20 cannot import TypeScript.
+  // The folder has no node_modules, so the script and the machine get seedraft's full path.
   const { outputFiles } = await build({
     entryPoints: [file('find-entry.mjs')],
     write: false,

@@ -383,21 +383,21 @@ function live(seed: number, actions: readonly Action[]): Life {
 const RUNS = 150;
 
 describe('byte disk, random histories', () => {
-  it('without damage, recovery is always intact and includes all acknowledged writes', () => {
+  it('without damage, recovery is always intact and includes all acknowledged writes', async () => {
     const life = fc.array(fc.oneof(...peaceful), { minLength: 5, maxLength: 80 });
     const property = fc.property(fc.integer(), life, (seed, actions) => {
       expect(new Set(live(seed, actions).outcomes)).toEqual(new Set(['intact']));
     });
-    fc.assert(property, { numRuns: RUNS });
+    await fc.assert(property, { numRuns: RUNS });
   });
 
-  it('with damage, recovery never loses data silently or returns an older vote, and every verdict occurs', () => {
+  it('with damage, recovery never loses data silently or returns an older vote, and every verdict occurs', async () => {
     const outcomes = new Set<string>();
     const life = fc.array(fc.oneof(...peaceful, damage), { minLength: 10, maxLength: 80 });
     const property = fc.property(fc.integer(), life, (seed, actions) => {
       for (const outcome of live(seed, actions).outcomes) outcomes.add(outcome);
     });
-    fc.assert(property, { numRuns: RUNS, seed: 20261120 });
+    await fc.assert(property, { numRuns: RUNS, seed: 20261120 });
     expect([...outcomes].sort()).toEqual(['damaged', 'intact', 'repairable']);
   });
 });

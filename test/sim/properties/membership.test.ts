@@ -34,13 +34,13 @@ describe('quorums', () => {
     expect(quorumsIntersect(many, configuration([50, 51], { outgoing: upTo(41) }))).toBe(true);
   });
 
-  it('intersect exactly if no set of members is a quorum of one while the rest is a quorum of the other', () => {
+  it('intersect exactly if no set of members is a quorum of one while the rest is a quorum of the other', async () => {
     const ids = fc.uniqueArray(fc.integer({ min: 1, max: 7 }), { minLength: 1 });
     const any = fc
       .tuple(ids, fc.option(ids, { freq: 2 }))
       .map(([voters, outgoing]) => configuration(voters, outgoing === null ? {} : { outgoing }));
     const sets = Array.from({ length: 256 }, (_, bits) => (id: number) => (bits & (1 << id)) > 0);
-    fc.assert(
+    await fc.assert(
       fc.property(any, any, (one, other) => {
         const splits = sets.some((has) => isQuorum(one, has) && isQuorum(other, (id) => !has(id)));
         expect(quorumsIntersect(one, other)).toBe(!splits);
@@ -49,9 +49,9 @@ describe('quorums', () => {
     );
   });
 
-  it('agree with brute-force counting, for every joint configuration and set of members', () => {
+  it('agree with brute-force counting, for every joint configuration and set of members', async () => {
     const ids = fc.uniqueArray(fc.integer({ min: 1, max: 6 }), { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(ids, fc.option(ids), ids, (voters, outgoing, set) => {
         const joint = configuration(voters, outgoing === null ? {} : { outgoing });
         const enough = (half: number[]): boolean =>

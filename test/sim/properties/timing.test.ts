@@ -30,8 +30,8 @@ function longestGap({ heartbeatInterval }: RaftConfig, { drift, latency }: Heale
 }
 
 describe('the slack between heartbeat and election timeout', () => {
-  it('is never exceeded, even with clock drift, the slowest messages and turns, and millisecond clocks', () => {
-    fc.assert(
+  it('is never exceeded, even with clock drift, the slowest messages and turns, and millisecond clocks', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 20_000 }),
         fc.integer({ min: 2, max: 60_000 }),

@@ -10,7 +10,7 @@ const SHORT = { ...SWARM, workload: { for: '5s' } };
 const written = (...faults) => ({ name: 'written', workload: { for: '1s' }, faults });
 
 describe('assumptions', () => {
-  test('as many members are down or recovering as may be, and never more', () => {
+  test('as many members are down or recovering as may be, and never more', async () => {
     const limits = [
       [0, 0],
       [1, 1],
@@ -40,7 +40,7 @@ describe('assumptions', () => {
           most <= limit
         );
       };
-      fc.assert(fc.property(fc.nat(), holds), { seed: 1, numRuns: 20 });
+      await fc.assert(fc.property(fc.nat(), holds), { seed: 1, numRuns: 20 });
       expect(most).toBe(limit);
     }
   });
@@ -53,7 +53,7 @@ describe('assumptions', () => {
     expect([1, 3].map(stopped)).toEqual([1, 3]);
   });
 
-  test('clocks drift up to the bound, in both directions, and no further', () => {
+  test('clocks drift up to the bound, in both directions, and no further', async () => {
     const rates = [];
     const holds = (seed) => {
       const last = new Map();
@@ -68,7 +68,7 @@ describe('assumptions', () => {
       });
       return play(own, { ...SHORT, swarm: ['clock'] }, seed).verdict === 'pass';
     };
-    fc.assert(fc.property(fc.nat(), holds), { seed: 1, numRuns: 30 });
+    await fc.assert(fc.property(fc.nat(), holds), { seed: 1, numRuns: 30 });
     expect([Math.min(...rates), Math.max(...rates)]).toEqual([
       expect.closeTo(0.9),
       expect.closeTo(1.1),

@@ -56,7 +56,7 @@ test("a fault's trigger fires when a held message is finally sent", () => {
   expect([faults.crash, messages.Own]).toEqual([1, 1]);
 });
 
-test("a receiver's copy of a value equals the result of encoding and decoding it", () => {
+test("a receiver's copy of a value equals the result of encoding and decoding it", async () => {
   const key = fc.oneof(fc.constantFrom('__proto__', '10', '9', 'é', 'ab'), fc.string());
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
@@ -74,10 +74,10 @@ test("a receiver's copy of a value equals the result of encoding and decoding it
     expect(JSON.stringify(copy)).toBe(JSON.stringify(decoded));
     expect(encodedLength(one)).toBe(encode(one).length);
   });
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });
 
-test('seal accepts only what the codec accepts, and never underestimates the size', () => {
+test('seal accepts only what the codec accepts, and never underestimates the size', async () => {
   const odd = { withBigInt: true, withBoxedValues: true, withDate: true, withMap: true };
   const stringUnit = fc.constantFrom('a', '€', '\ud800');
   const property = fc.property(
@@ -90,5 +90,5 @@ test('seal accepts only what the codec accepts, and never underestimates the siz
   const nested = (depth) => (depth === 0 ? 0 : [nested(depth - 1)]);
   const cycle = [];
   cycle.push(cycle, cycle);
-  fc.assert(property, { numRuns: 500, examples: [[nested(65)], [cycle]] });
+  await fc.assert(property, { numRuns: 500, examples: [[nested(65)], [cycle]] });
 });

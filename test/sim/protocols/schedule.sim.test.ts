@@ -117,7 +117,7 @@ test.each([
   expect(seen.slice(-2).join('; ')).toBe(end);
 });
 
-test('clocks stay within their bound, and wrong steps are refused', () => {
+test('clocks stay within their bound, and wrong steps are refused', async () => {
   const { own } = noting({ clockDriftBound: 0.01 });
   const play = (...steps) => run(scheduled(own, steps), { own });
   expect(play('drift n1 10001ppm', 'jump n1 50ms', 'tick n1').simulatedMicros).toBe(100_000);
@@ -145,7 +145,7 @@ test('clocks stay within their bound, and wrong steps are refused', () => {
     '1',
     '"',
   );
-  for (const text of fc.sample(fc.array(words, { maxLength: 5 }), { numRuns: 20_000 })) {
+  for (const text of await fc.sample(fc.array(words, { maxLength: 5 }), { numRuns: 20_000 })) {
     const step = parseProtocolStep(text.join(' '));
     if (step !== null) expect(formatProtocolStep(step)).toBe(text.join(' '));
   }
@@ -157,7 +157,10 @@ test('no part of the steps of correct Paxos fails', async () => {
   for (let seed = 1; seed <= 12; seed += 1) {
     const scenario = { swarm: 'all', cluster: { voters: 3 }, workload: { for: '4s' } };
     const steps = protocolStepsOf(planOf(own, scenario, seed), own).map(formatProtocolStep);
-    for (const draws of fc.sample(fc.infiniteStream(fc.noBias(fc.nat(19))), { seed, numRuns: 3 })) {
+    for (const draws of await fc.sample(
+      fc.iterator(fc.noBias(fc.nat(19)), { minLength: Infinity }),
+      { seed, numRuns: 3 },
+    )) {
       const result = run(
         scheduled(
           own,

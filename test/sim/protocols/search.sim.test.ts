@@ -71,7 +71,7 @@ describe('the choice between a search by steps and a timed run', () => {
   });
 });
 
-test('rules see the same events when the schedule of a search is replayed', () => {
+test('rules see the same events when the schedule of a search is replayed', async () => {
   const protocols = [viewstamped(), chain(), gossip(), paxos(), oneServer(DATA_TYPES.queue)];
   const property = fc.property(fc.constantFrom(...protocols), fc.nat(), (protocol, seed) => {
     const runs = [];
@@ -85,7 +85,7 @@ test('rules see the same events when the schedule of a search is replayed', () =
     expect([verdict, runs.length]).toEqual(['pass', searched.runs + 1]);
     expect(runs.at(-1).join('\n')).toBe(runs.at(-2).join('\n'));
   });
-  fc.assert(property, { numRuns: 8 });
+  await fc.assert(property, { numRuns: 8 });
 });
 
 test('a passing search has the same result with and without a replay of its schedule', () => {

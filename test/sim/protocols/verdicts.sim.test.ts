@@ -119,7 +119,7 @@ describe('histories', () => {
     ['texts with cas', kv(), ['get', 'put', 'append', 'append', 'cas', 'delete'], ofKey],
     ['lists', register(), ['read', 'append'], fc.nat(4)],
     ['a queue', queue(), ['enqueue', 'dequeue'], fc.nat(9)],
-  ])('of %s get the verdict of the complete search', (_, model, names, input) => {
+  ])('of %s get the verdict of the complete search', async (_, model, names, input) => {
     const verdicts = new Set();
     const step = fc.record({
       f: fc.constantFrom(...names),
@@ -148,7 +148,7 @@ describe('histories', () => {
       if (verdict === 'ok') expect(checkAgainstModel(model, history).verdict).toBe('pass');
       else expect(() => checkAgainstModel(model, history)).toThrow('not linearizable');
     };
-    fc.assert(fc.property(fc.array(step, { minLength: 4, maxLength: 8 }), agrees), {
+    await fc.assert(fc.property(fc.array(step, { minLength: 4, maxLength: 8 }), agrees), {
       seed: 1,
       numRuns: 300,
     });

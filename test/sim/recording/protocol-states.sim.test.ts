@@ -30,7 +30,7 @@ function recorded(protocol, check, faults = []) {
   }).recording;
 }
 
-test('an updated copy equals a fresh one, and has the same differences', () => {
+test('an updated copy equals a fresh one, and has the same differences', async () => {
   const value = fc.anything({
     key: fc.constantFrom('a', 'b'),
     values: [fc.nat(2)],
@@ -40,7 +40,7 @@ test('an updated copy equals a fresh one, and has the same differences', () => {
     withSet: true,
     withTypedArray: true,
   });
-  for (const [one, other] of fc.sample(fc.tuple(value, value), { numRuns: 1500 })) {
+  for (const [one, other] of await fc.sample(fc.tuple(value, value), { numRuns: 1500 })) {
     const before = copyOf(one);
     expect(updatedCopy(before, one).copy).toBe(before);
     const { copy } = updatedCopy(before, other);

@@ -99,7 +99,7 @@ test('after a start, LevelDB finds the newest version in any arrangement of tabl
   });
   let healed = 0;
   const versions = fc.array(version, { minLength: 4, maxLength: 14 });
-  const property = fc.asyncProperty(versions, async (all) => {
+  const property = fc.property(versions, async (all) => {
     const rows = all.map((one, at) => ({
       ...one,
       ...row(one.key, at + 1, one.isDeleted ? null : `version ${at}`),

@@ -13,7 +13,7 @@ const listed = (records) => [...records].map(([name, bytes]) => [name, [...bytes
 
 async function filled(starts) {
   const [folder, model] = [temporaryFolder(), new Map()];
-  for (const batches of fc.sample(writes, { numRuns: starts })) {
+  for (const batches of await fc.sample(writes, { numRuns: starts })) {
     const { store, records } = await openRecords(folder, true);
     expect(listed(records)).toEqual(listed(model));
     await Promise.all(batches.map((changes) => store.write(changes)));

@@ -312,7 +312,7 @@ const REPLACING_THE_LOG = [...APPENDS, SEAL, ...APPENDS, SEAL, ...APPENDS, { kin
 
 testSeeds(
   'log',
-  fc.asyncProperty(OPERATIONS, fc.nat(), async (all, seed) => {
+  fc.property(OPERATIONS, fc.nat(), async (all, seed) => {
     const comparison = new Comparison(seed);
     const { real } = comparison;
     try {

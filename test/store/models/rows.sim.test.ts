@@ -335,7 +335,7 @@ const ANY = { ...ORDINARY, shrink: [3], reopen: [3], clear: [1] };
 
 testSeeds(
   'rows',
-  fc.asyncProperty(operations(100, ORDINARY), operations(30, ANY), async (early, late) => {
+  fc.property(operations(100, ORDINARY), operations(30, ANY), async (early, late) => {
     const work = vi.spyOn(SimulatedLevel.prototype, 'work');
     const comparison = new Comparison();
     const { real } = comparison;

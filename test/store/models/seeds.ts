@@ -5,11 +5,11 @@ import { test } from 'vitest';
 const COUNT = Number(process.env.STORE_SEEDS ?? 3);
 
 /** A failure is not shrunk, since it depends on the timing of LevelDB's own thread. */
-export function testSeeds(name: string, property: fc.IAsyncProperty<unknown[]>): void {
+export function testSeeds(name: string, property: fc.Property<unknown[]>): void {
   const first = fc.readConfigureGlobal().seed!;
   const seeds = Array.from({ length: COUNT }, (_, at) => first + at);
   test.each(seeds)(`${name}, seed %i`, (seed) =>
-    fc.assert(property, { seed, numRuns: 1, unbiased: true, endOnFailure: true }),
+    fc.assert(property, { seed, numRuns: 1, plugins: [fc.unbiased()], endOnFailure: true }),
   );
 }
 

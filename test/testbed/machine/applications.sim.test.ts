@@ -15,6 +15,7 @@ import { systemOf } from '../../../packages/testbed/src/config/define.ts';
 import { mayUseKey } from '../../../packages/testbed/src/machine/tables/uses-key.ts';
 import upgraded from '../../machine/box-office.ts';
 import { CHANGING, STRANDED, UPGRADE } from '../../machine/table-scenarios.ts';
+import { runDetails } from '../../tools/run-details.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 import { simulate } from '../../tools/struck.ts';
 
@@ -375,15 +376,19 @@ test('settled also waits for the effects that timers emit while the machine sett
   }
 });
 
-test('without a cluster, effects run and a model follows their results', () => {
-  const failureOf = (config) =>
-    fc.check(
-      fc.property(machineCommands(), (all) => void runCommands(config, all)),
-      { numRuns: 30, seed: 1, endOnFailure: true },
+test('without a cluster, effects run and a model follows their results', async () => {
+  const failureOf = async (config) =>
+    (
+      await runDetails(
+        fc.property(machineCommands(), (all) => void runCommands(config, all)),
+        { numRuns: 30, seed: 1, endOnFailure: true },
+      )
     ).errorInstance?.message;
-  expect(failureOf(boxOffice)).toBeUndefined();
-  expect(failureOf(tickets())).toBeUndefined();
-  expect(failureOf(tickets({ run: never }))).toMatch(/^The external system received the effect/);
+  expect(await failureOf(boxOffice)).toBeUndefined();
+  expect(await failureOf(tickets())).toBeUndefined();
+  expect(await failureOf(tickets({ run: never }))).toMatch(
+    /^The external system received the effect/,
+  );
 });
 
 test('a model that ignores the results of effects is contradicted', () => {

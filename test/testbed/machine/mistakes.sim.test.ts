@@ -17,6 +17,7 @@ import {
   seatTable,
 } from '../../machine/fixtures.ts';
 import { temporaryFolder } from '../../tools/members/embedded.ts';
+import { runDetails } from '../../tools/run-details.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 import { withoutFile } from '../without-file.ts';
 
@@ -485,16 +486,16 @@ test('the failure of a test says what `fuzz` says', () => {
   expect(run).toThrow(/^short, seed 1: .*\n {2}`free\(\)` returned 50; the model expects 4\d\n/);
 });
 
-test('fast-check shrinks a failure to its operations, and prints them', () => {
+test('fast-check shrinks a failure to its operations, and prints them', async () => {
   const machine = seatsWith({}, { invariants });
   const property = fc.property(machineCommands(), (all) => void runCommands(machine, all));
-  const details = fc.check(property);
-  expect(fc.defaultReportMessage(details)).toMatch(
+  const details = await runDetails(property);
+  await expect(fc.assert(property)).rejects.toThrow(
     /Counterexample: \[book\(\{"seat":\d+,"guest":("\w*")\}\), book\(\{"seat":\d+,"guest":\1\}\)\]/,
   );
   expect(details.errorInstance.message).toMatch(/broke the invariant "one seat a guest"/);
 
-  fc.assert(
+  await fc.assert(
     fc.property(machineCommands(), (all) => void runCommands(seatsWith(), all)),
     { numRuns: 20 },
   );

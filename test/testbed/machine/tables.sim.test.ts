@@ -24,6 +24,7 @@ import {
   ROTTEN_AND_READ,
   UPGRADE,
 } from '../../machine/table-scenarios.ts';
+import { runDetails } from '../../tools/run-details.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 import { simulate } from '../../tools/struck.ts';
 import { search } from '../search/searching.ts';
@@ -463,15 +464,15 @@ test('a timer that is a year away runs, and settled reads the tables', () => {
   expect(simulate({ machine, settled }, scenario, 1).sentence).toContain('some have ended');
 });
 
-test('without a cluster, the same checks and models apply', () => {
+test('without a cluster, the same checks and models apply', async () => {
   const passes = (config) =>
-    fc.check(
+    runDetails(
       fc.property(machineCommands(), (all) => void runCommands(config, all)),
       { numRuns: 15 },
     );
-  expect(passes(shop).errorInstance).toBeNull();
+  expect((await passes(shop)).errorInstance).toBeNull();
   const twoSeats = seatTable({}, { invariants: { 'one seat': ({ seats }) => seats.size < 2 } });
-  expect(passes(twoSeats).errorInstance.message).toMatch(/broke the invariant "one seat"/);
+  expect((await passes(twoSeats)).errorInstance.message).toMatch(/broke the invariant "one seat"/);
 });
 
 test.each([

@@ -170,8 +170,8 @@ import { testScenario } from 'seedraft/vitest';
 import { expect, test } from 'vitest';
 import config from './seedraft.config.ts';
 testScenario('tested/short.yaml', { config, seeds: 1 });
-const holds = (config) => !fc.check(fc.property(machineCommands(), (all) => void runCommands(config, all)), { seed: 1, numRuns: 300, endOnFailure: true }).failed;
-test('commands', () => expect([holds(config), holds(config.machine)]).toEqual([true, false]), 400_000);`,
+const holds = (config) => fc.assert(fc.property(machineCommands(), (all) => void runCommands(config, all)), { seed: 1, numRuns: 300, endOnFailure: true }).then(() => true, () => false);
+test('commands', async () => expect([await holds(config), await holds(config.machine)]).toEqual([true, false]), 400_000);`,
   });
   const { files } = await project.vitest('tested');
   expect(files['known.test.ts']).toEqual({ statuses: ['skipped', 'passed'], message: '' });

@@ -88,7 +88,7 @@ test('any calls end alike, and leave the same rows', async () => {
   const app = testMachine(machine);
   const seen = new Set();
   // Both keep their rows from one call to the next, so a failing call cannot be shrunk.
-  const agree = fc.asyncProperty(call, async ({ f, input, token }) => {
+  const agree = fc.property(call, async ({ f, input, token }) => {
     const real = await endOf(() => client.commands[f](input, token ? { token } : {}));
     expect(await endOf(() => (token ? app.as({ id: token }) : app).commands[f](input))).toEqual(
       real,

@@ -76,7 +76,7 @@ const anyCall = fc
   )
   .map(([f, id, by]) => (f === 'turn' ? { f, input: by, caller: { id } } : { f, input: id }));
 
-test('shrunk calls meet the same bug, with valid inputs and with callers who exist', () => {
+test('shrunk calls meet the same bug, with valid inputs and with callers who exist', async () => {
   let [before, after] = [0, 0];
   const calls = fc.array(anyCall, { maxLength: 25, size: 'max' });
   const property = fc.property(anyKind, anyKind, calls, (kind, otherKind, drawn) => {
@@ -97,6 +97,6 @@ test('shrunk calls meet the same bug, with valid inputs and with callers who exi
     before += valid.length;
     after += shrunk.length;
   });
-  fc.assert(property, { numRuns: 40 });
+  await fc.assert(property, { numRuns: 40 });
   expect(after).toBeLessThan(0.75 * before);
 });

@@ -16,6 +16,7 @@ import { NAMED_FAULTS } from '../../../sim/src/faults/index.ts';
 import { COMMON_KEYS, STEPS } from '../../../sim/src/scenario/fault-line.ts';
 import { keysOf } from '../../../sim/src/scenario/schema-walk.ts';
 import { TOP } from '../../docs/run-page.ts';
+import { runDetails } from '../../tools/run-details.ts';
 import { Project } from '../regression-tests/project.ts';
 
 const sample = (constraints: object, numRuns: number) =>
@@ -29,10 +30,10 @@ test('only an unknown option is refused', () => {
 
 const CAUSES = ['partition', 'drop', 'offset', 'drift', 'wall-clock-step', 'fsync', 'when'];
 
-test.each(CAUSES)('a failure that needs only %s shrinks to that', (cause) => {
+test.each(CAUSES)('a failure that needs only %s shrinks to that', async (cause) => {
   const has = (scenario, key) => JSON.stringify(scenario).includes(`"${key}"`);
   for (let seed = 1; seed <= 20; seed += 1) {
-    const { counterexample } = fc.check(
+    const { counterexample } = await runDetails(
       fc.property(scenarios(), (one) => !has(one, cause)),
       { seed },
     );
@@ -44,8 +45,8 @@ test.each([
   ['the key-value store', undefined],
   ['Multi-Paxos', paxos],
   ['two-phase commit', commit],
-])('%s passes its scenarios', (_, config) => {
-  for (const scenario of sample({ config, seconds: 2 }, 8))
+])('%s passes its scenarios', async (_, config) => {
+  for (const scenario of await sample({ config, seconds: 2 }, 8))
     expect(simulate(config, scenario, 1)).toMatchObject({ sentence: null, reason: null });
 });
 
@@ -90,7 +91,7 @@ test.each([
     ({ records, replies, isRead }) => (isRead ? { replies } : { persist: { records, replies } }),
   ],
   ['a value that is never stored', 'violation', ({ replies }) => ({ replies })],
-])('scenarios() and the swarm agree on a register with %s', (_, verdict, store) => {
+])('scenarios() and the swarm agree on a register with %s', async (_, verdict, store) => {
   const config = registerWith(store);
   const swarm = Array(60).fill({ name: 'swarm', swarm: 'all', search: 'time' });
   const verdictOf = (all) =>
@@ -98,7 +99,7 @@ test.each([
       ? 'violation'
       : 'pass';
   const runs = verdict === 'pass' ? 20 : 400;
-  expect(verdictOf(sample({ config, seconds: 2 }, runs))).toBe(verdict);
+  expect(verdictOf(await sample({ config, seconds: 2 }, runs))).toBe(verdict);
   expect(verdictOf(swarm.slice(0, runs))).toBe(verdict);
 });
 
@@ -125,25 +126,28 @@ const answering = (start, latency = 0) => ({
   },
 });
 
-test.each([0, 400])('runs are conclusive despite lost requests and answers after %i ms', (ms) => {
-  const config = answering(0, ms);
-  const verdicts = sample({ config, seconds: 2, maxFaults: 0 }, 100).map(
-    (scenario, seed) => simulate(config, scenario, seed).verdict,
-  );
-  expect(new Set(verdicts)).toEqual(new Set(['pass']));
-});
+test.each([0, 400])(
+  'runs are conclusive despite lost requests and answers after %i ms',
+  async (ms) => {
+    const config = answering(0, ms);
+    const verdicts = (await sample({ config, seconds: 2, maxFaults: 0 }, 100)).map(
+      (scenario, seed) => simulate(config, scenario, seed).verdict,
+    );
+    expect(new Set(verdicts)).toEqual(new Set(['pass']));
+  },
+);
 
 test.each([
   ['starts late', answering(2500), {}],
   ['answers slowly', answering(0, 2500), { timeout: '5s' }],
-])('if a protocol %s, the remedy for the inconclusive run works', (_, config, more) => {
-  const run = (seconds, workload) => {
-    const [scenario] = sample({ config, seconds, maxFaults: 0, skew: false }, 1);
+])('if a protocol %s, the remedy for the inconclusive run works', async (_, config, more) => {
+  const run = async (seconds, workload) => {
+    const [scenario] = await sample({ config, seconds, maxFaults: 0, skew: false }, 1);
     Object.assign(scenario.workload, workload);
     assertPass(simulate(config, scenario, 1));
   };
-  expect(() => run(2)).toThrow(/raise the option `seconds`.*`workload.timeout`/);
-  run(6, more);
+  await expect(run(2)).rejects.toThrow(/raise the option `seconds`.*`workload.timeout`/);
+  await run(6, more);
 });
 
 test('the hint about seconds is only for generated scenarios without a success', () => {
@@ -182,14 +186,17 @@ const model = defineModel({
 test.each([
   [true, [0, 0]],
   [false, [6, 40]],
-])('many scenarios make a machine restore a snapshot; it can: %s', (restores, [least, most]) => {
-  const config = { ...counter(restores), model };
-  const failures = sample({ config, seconds: 2 }, 40).filter(
-    (scenario, seed) => simulate(config, scenario, seed).verdict !== 'pass',
-  );
-  expect(failures.length).toBeGreaterThanOrEqual(least);
-  expect(failures.length).toBeLessThanOrEqual(most);
-});
+])(
+  'many scenarios make a machine restore a snapshot; it can: %s',
+  async (restores, [least, most]) => {
+    const config = { ...counter(restores), model };
+    const failures = (await sample({ config, seconds: 2 }, 40)).filter(
+      (scenario, seed) => simulate(config, scenario, seed).verdict !== 'pass',
+    );
+    expect(failures.length).toBeGreaterThanOrEqual(least);
+    expect(failures.length).toBeLessThanOrEqual(most);
+  },
+);
 
 test.each([
   [counter(true), 'model must be a model'],
@@ -206,14 +213,14 @@ test('a scenario without a name is refused with an example', () => {
     expect(() => simulate(undefined, scenario, 1)).toThrow("{ name: 'calm'");
 });
 
-test('a protocol gets nothing that it rules out', () => {
+test('a protocol gets nothing that it rules out', async () => {
   const protocol = { ...paxos.protocol, without: ['crash:torn', 'drop'], clockDriftBound: 0.001 };
-  const drawn = JSON.stringify(sample({ config: { protocol } }, 200));
+  const drawn = JSON.stringify(await sample({ config: { protocol } }, 200));
   expect(drawn).not.toMatch(/torn|"drop":"[1-9]|clock-|10000ppm/);
   expect(drawn).toMatch(/kept.*-1000ppm/);
   const fast = { ...protocol, without: ['disk', 'crash:persist-pending'] };
   expect(drawn).toMatch(/fsync.*disk-slow.*disk-stall.*persist-pending/);
-  expect(JSON.stringify(sample({ config: { protocol: fast } }, 200))).not.toMatch(
+  expect(JSON.stringify(await sample({ config: { protocol: fast } }, 200))).not.toMatch(
     /fsync|disk-|persist-pending/,
   );
   expect(() => scenarios({ config: paxos, maxVoters: 1 })).toThrow('give at least');

@@ -25,6 +25,7 @@ import { defineScenario, type RunResult, run, scenarioToPlan } from '#simulator'
 import { Counter } from '../../../examples/counter/counter.ts';
 import counter from '../../../examples/counter/seedraft.config.ts';
 import { LINKED } from '../../docs/run-page.ts';
+import { runDetails } from '../../tools/run-details.ts';
 
 const TOP = fileURLToPath(new URL('../../..', import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-testing-'));
@@ -187,8 +188,8 @@ describe('matchers', () => {
 });
 
 describe('arbitraries', () => {
-  test('every generated scenario can run', () => {
-    fc.assert(
+  test('every generated scenario can run', async () => {
+    await fc.assert(
       fc.property(scenarios({ seconds: 3 }), (scenario) => {
         defineScenario(scenario);
       }),
@@ -196,8 +197,8 @@ describe('arbitraries', () => {
     );
   });
 
-  test('generated scenarios pass on the built-in machine', () => {
-    fc.assert(
+  test('generated scenarios pass on the built-in machine', async () => {
+    await fc.assert(
       fc.property(scenarios({ seconds: 2, maxFaults: 3 }), fc.nat(99), (scenario, seed) => {
         expect(run(scenarioToPlan(defineScenario(scenario), String(seed)))).toPass();
       }),
@@ -205,9 +206,9 @@ describe('arbitraries', () => {
     );
   });
 
-  test('a correct machine follows its model', () => {
+  test('a correct machine follows its model', async () => {
     let asked = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(machineCommands(), (commands) => {
         asked += runCommands(counter, commands).length;
       }),
@@ -215,28 +216,28 @@ describe('arbitraries', () => {
     expect(asked).toBeGreaterThan(500);
   });
 
-  test('a wrong answer shrinks to the commands it needs', () => {
+  test('a wrong answer shrinks to the commands it needs', async () => {
     class Forgets extends Counter {
       override apply(command: unknown): number {
         const value = super.apply(command);
         return Math.min(value, 12);
       }
     }
-    const outcome = shrunk({ ...counter, machine: () => new Forgets() });
+    const outcome = await shrunk({ ...counter, machine: () => new Forgets() });
     expect(outcome).toMatch(/not linearizable/);
     expect(outcome.match(/process \d+ {2}add/g)!.length).toBeLessThanOrEqual(4);
   });
 
-  test('a snapshot that loses state is found', () => {
+  test('a snapshot that loses state is found', async () => {
     class Leaky extends Counter {
       override snapshot(): Iterator<unknown> {
         return [].values();
       }
     }
-    expect(shrunk({ ...counter, machine: () => new Leaky() })).toMatch(/not linearizable/);
+    expect(await shrunk({ ...counter, machine: () => new Leaky() })).toMatch(/not linearizable/);
   });
 
-  test('a machine that mutates its command is reported, with the original command', () => {
+  test('a machine that mutates its command is reported, with the original command', async () => {
     class Greedy extends Counter {
       override apply(command: unknown): number {
         const value = super.apply(command);
@@ -245,7 +246,7 @@ describe('arbitraries', () => {
       }
     }
     const machine = (): StateMachine => new Greedy();
-    expect(shrunk({ ...counter, machine })).toMatch(
+    expect(await shrunk({ ...counter, machine })).toMatch(
       /the machine changed the command of add: it was given \["add","k0",[1-9]\], and left \["add","k0",0\]/,
     );
     class Asked extends Counter {
@@ -254,26 +255,26 @@ describe('arbitraries', () => {
         return 0;
       }
     }
-    expect(shrunk({ ...counter, machine: () => new Asked() })).toMatch(
+    expect(await shrunk({ ...counter, machine: () => new Asked() })).toMatch(
       /the machine changed the query of read: it was given \["read","k0"\], and left \["read"\]/,
     );
   });
 
-  test('an answer that cannot be encoded is found', () => {
+  test('an answer that cannot be encoded is found', async () => {
     class Strange extends Counter {
       override apply(): number {
         return Number.NaN;
       }
     }
-    expect(shrunk({ ...counter, machine: () => new Strange() })).toMatch(
+    expect(await shrunk({ ...counter, machine: () => new Strange() })).toMatch(
       /the answer to add cannot be encoded: /,
     );
   });
 });
 
 /** Returns fast-check's final report of the shortest failing commands. */
-function shrunk(config: MachineConfig): string {
-  const details = fc.check(
+async function shrunk(config: MachineConfig): Promise<string> {
+  const details = await runDetails(
     fc.property(machineCommands(), (commands) => void runCommands(config, commands)),
     { seed: 1 },
   );
