@@ -36,7 +36,7 @@ const SHARED = {
   env: {
     // CI services ask for colours, and tests read the output of processes.
     NO_COLOR: '1',
-    // Node 20 parses these certificates at every start, which takes three times as long as the rest
+    // Node parses these certificates at every start, which takes three times as long as the rest
     // of it. Only the tools that reach a registry need them, and take them from the second
     // variable.
     NODE_EXTRA_CA_CERTS: '',

@@ -1,5 +1,5 @@
 # One member of a cluster: docker build -f deploy/Dockerfile -t seedraft:0.9.0 .
-FROM node:24-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /app
 COPY package.json package-lock.json .npmrc tsconfig.json ./
 COPY packages packages
@@ -13,7 +13,7 @@ RUN npm pkg set 'dependencies.@aws-sdk/client-s3=*' \
   && npm pkg delete 'devDependencies.@aws-sdk/client-s3' 'peerDependencies.@aws-sdk/client-s3' \
   && npm prune --omit=dev --ignore-scripts
 
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 WORKDIR /app
 ENV NODE_ENV=production
 COPY --from=build /app/package.json ./

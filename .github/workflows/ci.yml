@@ -11,7 +11,7 @@ jobs:
     # .ci/run installs Debian's packages as root. Tests create network namespaces, keep database
     # servers in /dev/shm, and need a first process that reaps the processes they orphan.
     container:
-      image: node:20.20-bookworm
+      image: node:26-bookworm
       options: --privileged --shm-size=4g --init
     steps:
       - uses: actions/checkout@v6
@@ -21,8 +21,6 @@ jobs:
         with: { init-shell: none }
       # The checkout belongs to the runner's user, and git refuses it to root otherwise.
       - run: git config --system safe.directory '*'
-      # The image has npm 10, and the lock file and `npm run packing` are kept with npm 11.
-      - run: npm install --global npm@11
       - run: .ci/run
   platforms:
     strategy:
@@ -34,7 +32,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npm ci
       - run: npm run soak -- platforms --on host
       # The hashes of these seeds were recorded on Linux.

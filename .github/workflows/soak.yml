@@ -8,8 +8,8 @@ permissions:
 jobs:
   list:
     runs-on: ubuntu-latest
-    # Node 24 runs the TypeScript of the table without an installation or a build.
-    container: node:24-bookworm
+    # Node runs the TypeScript of the table without an installation or a build.
+    container: node:26-bookworm
     outputs:
       campaigns: ${{ steps.list.outputs.campaigns }}
     steps:
@@ -29,7 +29,7 @@ jobs:
     timeout-minutes: 360
     # ci.yml explains the container and the first steps.
     container:
-      image: node:20.20-bookworm
+      image: node:26-bookworm
       options: --privileged --shm-size=4g --init
     steps:
       - uses: actions/checkout@v6
@@ -37,11 +37,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with: { init-shell: none }
       - run: git config --system safe.directory '*'
-      - run: npm install --global npm@11
       - run: .ci/setup
-      # The newest test tools do not run on Node 20.
-      - if: matrix.campaign == 'newest'
-        run: echo "$HOME/.cache/seedraft/node24/bin" >>"$GITHUB_PATH"
       - if: matrix.campaign == 'platforms'
         run: apt-get install -y --no-install-recommends wine wine64 binutils qemu-user mmdebstrap
       - if: matrix.campaign == 'faulty-store'

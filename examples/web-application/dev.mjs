@@ -45,15 +45,9 @@ function startMember(onLoad) {
   });
 }
 
-/** Node 20 joins a line without an assignment to the next name, so it parses only the values. */
 function variablesIn(file) {
   if (!statSync(file, { throwIfNoEntry: false })?.isFile()) return [];
-  const text = readFileSync(file, 'utf8').replace(/\r\n?/g, '\n');
-  const assignment =
-    /^[^\S\n]*(?:export\s+)?([\w.-]+)[^\S\n]*=[^\S\n]*("[^"]*"|'[^']*'|`[^`]*`|.*)(.*)/gm;
-  return [...text.matchAll(assignment)]
-    .filter(([, , , rest]) => /^\s*(#|$)/.test(rest))
-    .map(([, name, value]) => [name, parseEnv(`value=${value.trim()}\n`).value ?? '']);
+  return Object.entries(parseEnv(new TextDecoder().decode(readFileSync(file))));
 }
 
 /** The member reads these files alike. Vite's loader would expand `$name` in a secret. */

@@ -15,7 +15,7 @@ const BASELINE = '02d1d32a';
 
 type Side = 'before' | 'after';
 
-/** Node 20 would parse the host's extra certificates at each start. */
+/** Node would parse the host's extra certificates at each start. */
 const env = { ...process.env, NODE_EXTRA_CA_CERTS: '' };
 
 /** The fields are cutime and cstime of proc(5), in hundredths of a second. */

@@ -25,7 +25,7 @@ test.each([
 function page(title, listed) {
   const leaves = listed.flatMap(leavesOf);
   const options = leaves.flatMap((command) => command.options);
-  const shared = [...groupBy(options, describeOption)]
+  const shared = [...Map.groupBy(options, describeOption)]
     .filter(([, same]) => same.length >= MIN_SHARING)
     .map(([line]) => line);
 
@@ -37,7 +37,7 @@ function page(title, listed) {
       ...leavesOf(command).flatMap((leaf) => describeCommand(leaf, shared)),
     ]),
     '## Shared options',
-    ...[...groupBy(shared, (line) => commandsWith(line, listed))].flatMap(([names, lines]) => [
+    ...[...Map.groupBy(shared, (line) => commandsWith(line, listed))].flatMap(([names, lines]) => [
       `For ${names}:`,
       lines.join('\n'),
     ]),
@@ -79,13 +79,6 @@ function commandsWith(line, listed) {
 
 function leavesOf(command) {
   return command.commands.length === 0 ? [command] : command.commands.flatMap(leavesOf);
-}
-
-/** Map.groupBy, which Node 20 lacks. */
-function groupBy(items, keyOf) {
-  const groups = new Map();
-  for (const item of items) groups.set(keyOf(item), [...(groups.get(keyOf(item)) ?? []), item]);
-  return groups;
 }
 
 /** Keeps Markdown from reading `<name>` as a tag, or `*` as emphasis. */

@@ -1,58 +1,35 @@
-/**
- * Runs an example's programs as its README does: bundled, in a separate folder where `seedraft` is
- * installed.
- */
+/** Runs an example's programs as its README does, in a project where `seedraft` is installed. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { build } from 'esbuild';
 
 const TOP = fileURLToPath(new URL('../..', import.meta.url));
 
 export class ExamplePrograms {
   readonly folder = mkdtempSync(path.join(tmpdir(), 'seedraft-example-'));
-  readonly #example: string;
   readonly #processes = new Set<ChildProcess>();
   /** The output of all programs, in order of arrival. */
   readonly lines: string[] = [];
   readonly #listeners = new Set<() => void>();
 
-  private constructor(example: string) {
-    this.#example = path.join(TOP, 'examples', example);
-  }
-
-  /** `programs`: file names without `.ts`. `packages`: what is installed beside `seedraft`. */
-  static async of(
-    example: string,
-    programs: readonly string[],
-    packages: readonly string[] = [],
-  ): Promise<ExamplePrograms> {
-    const made = new ExamplePrograms(example);
-    const modules = path.join(made.folder, 'node_modules');
+  /** `packages`: what is installed beside `seedraft`. */
+  constructor(example: string, packages: readonly string[] = []) {
+    cpSync(path.join(TOP, 'examples', example), this.folder, { recursive: true });
+    writeFileSync(path.join(this.folder, 'package.json'), '{ "type": "module" }');
+    const modules = path.join(this.folder, 'node_modules');
     mkdirSync(modules);
     symlinkSync(TOP, path.join(modules, 'seedraft'));
     for (const name of packages) {
       symlinkSync(path.join(TOP, 'node_modules', name), path.join(modules, name));
     }
-    await build({
-      entryPoints: programs.map((name) => path.join(made.#example, `${name}.ts`)),
-      bundle: true,
-      packages: 'external',
-      platform: 'node',
-      format: 'esm',
-      outdir: path.join(made.folder, 'dist'),
-      outExtension: { '.js': '.mjs' },
-      logLevel: 'error',
-    });
-    return made;
   }
 
   start(program: string, ...words: readonly string[]): ChildProcess {
-    const child = spawn(process.execPath, [path.join('dist', `${program}.mjs`), ...words], {
+    const child = spawn(process.execPath, [`${program}.ts`, ...words], {
       cwd: this.folder,
       env: { ...process.env, NO_COLOR: '1' },
       stdio: ['ignore', 'pipe', 'pipe'],

@@ -11,7 +11,7 @@ let programs: ExamplePrograms | null = null;
 afterAll(() => programs?.stop());
 
 test('the program does what the guide says, step by step', async () => {
-  programs = await ExamplePrograms.of('raftify-steps', ['steps'], ['zod']);
+  programs = new ExamplePrograms('raftify-steps', ['zod']);
   const port = await freePorts(8);
   const [code, text] = await programs.run('steps', 'data', `${port}`);
   expect(code, text).toBe(0);

@@ -17,7 +17,7 @@ async function ask(method: string, url: string): Promise<[number, unknown]> {
 
 test('puts and gets through each member, in namespaces, and reports a node that is down', async () => {
   cluster = await ApiCluster.start('raftnode');
-  programs = await ExamplePrograms.of('raftnode-web-client', ['server']);
+  programs = new ExamplePrograms('raftnode-web-client');
   const nodes = [...cluster.members.map(({ api }) => api.address), '127.0.0.1:1'];
   for (const node of nodes) programs.start('server', node, '0');
   const sites = await Promise.all(

@@ -106,7 +106,7 @@ test('vnodes move as the ring changes, each owned by one at every index', async 
   follow('$uring', '', (change) => ledger.onRing(change));
   follow('default', 'vnode/', (change) => ledger.onVnode(change));
 
-  programs = await ExamplePrograms.of('ring-hand-off', ['member'], ['ws']);
+  programs = new ExamplePrograms('ring-hand-off', ['ws']);
   const a = programs.start('member', 'a', first, third);
   await world.until('a has all', () => ledger.isSettled('a') && ledger.hasWorked(20, 'a'));
   const b = programs.start('member', 'b', second, third);

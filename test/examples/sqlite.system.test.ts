@@ -1,9 +1,8 @@
 /** Proves that the example `sqlite` passes `fuzz` unless it is wrong, and survives real faults. */
 import { expect, test } from 'vitest';
-import { nodeWithSqlite } from '../soak/sqlite/stand-in.ts';
 import { smoke } from '../tools/smoke.ts';
 
-test.skipIf(nodeWithSqlite() === null)('sqlite', async () => {
+test('sqlite', async () => {
   const { mistakes, faults, large } = (await smoke('sqlite', '--json')).json();
   expect(mistakes).toEqual({ random: expect.stringMatching(/^S20 /) });
   expect(faults).toMatchObject({ kills: 1, databases: 4 });

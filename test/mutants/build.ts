@@ -53,7 +53,7 @@ export async function buildWith(
     bundle: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     conditions: ['@seedraft/source'],
     // CommonJS parts of dependencies (yaml, seedrandom) ask for `require`. The bundle may import
     // `createRequire` under its own name.

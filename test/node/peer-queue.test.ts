@@ -51,13 +51,13 @@ test('a heartbeat overtakes every chunk', () => {
   expect(queue.takeChunk()).toBeNull();
 });
 
-test('queued messages come out once and in order, within the queue limits', () => {
+test('queued messages come out once and in order, within the queue limits', async () => {
   const step = fc.oneof(
     fc.nat(300).map((length) => ({ put: chunk(length, length) })),
     fc.nat(9).map((round) => ({ put: beat(round) })),
     fc.constant({ put: null }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), (steps) => {
       const queue = new PeerQueue(1000, 8);
       const given: MemberMessage[] = [];

@@ -48,7 +48,7 @@ test('a query overtakes waiting commands of other connections, even if its own s
   expect(typesOf(queue.take(queue.dueAt, 100))).toEqual(['Command']);
 });
 
-test('each request leaves once, in the order of its connection, and only commands wait', () => {
+test('each request leaves once, in the order of its connection, and only commands wait', async () => {
   const connections = [OWN, OTHER, {}];
   const request = fc.record({
     type: fc.constantFrom('Command', 'Command', 'Command', 'Query', 'Query', 'Batch'),
@@ -56,7 +56,7 @@ test('each request leaves once, in the order of its connection, and only command
   });
   const turn = fc.tuple(fc.array(request, { maxLength: 4 }), fc.option(fc.nat(12)));
   const byConnection = (all) => all.toSorted((a, b) => a.request.from - b.request.from);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(turn), (turns) => {
       const queue = new RequestQueue();
       const [added, taken] = [[], []];

@@ -1,5 +1,4 @@
 /** Proves that code which is stopped while it prints leaves stdout and stderr working. */
-import { existsSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
 import { ROOT } from '../mutants/root.ts';
@@ -98,9 +97,7 @@ test('while a debugger can attach, there is no limit and output is not deferred'
   expect(stripVTControlCharacters(stdout)).toBe('true\nInfinity true\n1 false\n');
 });
 
-const tellsThreadsApart = process.threadCpuUsage || existsSync('/proc/thread-self/schedstat');
-
-test.runIf(tellsThreadsApart)('the CPU time leaves other threads out, and is in ms', async () => {
+test('the CPU time leaves other threads out, and is in ms', async () => {
   const { stdout } = await run(`
     import { pbkdf2, pbkdf2Sync } from 'node:crypto';
     import { promisify } from 'node:util';

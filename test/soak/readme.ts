@@ -14,8 +14,8 @@ import { Report } from './report.ts';
 
 const { values } = parseArgs({
   options: {
-    node: { type: 'string', default: '20,22,24' },
-    npm: { type: 'string', default: '10,11' },
+    node: { type: 'string', default: '26' },
+    npm: { type: 'string', default: '11' },
     json: { type: 'boolean', default: false },
   },
 });

@@ -14,7 +14,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { homedir, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { ROOT } from '../mutants/root.ts';
@@ -72,9 +72,8 @@ test('commands', async () => {
   expect(String(cause)).toContain('empty');
 }, 600_000);`;
 
-/** `bin` is the folder of the Node to use. */
-function check(project: string, bin: string): void {
-  const env = { ...process.env, PATH: `${bin}${path.delimiter}${process.env.PATH}`, NO_COLOR: '1' };
+function check(project: string): void {
+  const env = { ...process.env, NO_COLOR: '1' };
   const vitest = (words: string, code: number): string => {
     const command = `node node_modules/vitest/vitest.mjs ${words}`;
     const ran = spawnSync(command, { cwd: project, env, shell: true, encoding: 'utf8' });
@@ -106,29 +105,14 @@ const TOOLS = ['vitest', 'fast-check'];
 const oldest = (name: string): string =>
   `${name}@${`${/[\d.]+/.exec(peerDependencies[name]!)![0]}.0.0`.split('.', 3).join('.')}`;
 const newest = (name: string): string => `${name}@${peerDependencies[name]}`;
-/** `.ci/setup` installs these. */
-const nodeFolder = (version: number): string =>
-  path.join(
-    process.env.XDG_CACHE_HOME || path.join(homedir(), '.cache'),
-    `seedraft/node${version}/bin`,
-  );
-const HERE = path.dirname(process.execPath);
-
-/** Version 5 of both tools needs Node 22. */
-const MATRIX: readonly (readonly [bin: string, packages: readonly string[]])[] = [
-  [HERE, TOOLS.map(oldest)],
-  [nodeFolder(24), TOOLS.map(oldest)],
-  [HERE, TOOLS.map((name) => `${name}@4`)],
-  [nodeFolder(22), TOOLS.map(newest)],
-  [nodeFolder(24), TOOLS.map(newest)],
-];
+const MATRIX = [TOOLS.map(oldest), TOOLS.map((name) => `${name}@4`), TOOLS.map(newest)];
 
 const report = new Report('test-tools', values.json);
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-test-tools-'));
 const passed: string[] = [];
 const wrong: string[] = [];
 
-function attempt(bin: string, install: (project: string) => void): void {
+function attempt(install: (project: string) => void): void {
   const project = mkdtempSync(path.join(folder, 'project-'));
   writeFileSync(path.join(project, 'package.json'), '{ "private": true, "type": "module" }');
   install(project);
@@ -136,10 +120,10 @@ function attempt(bin: string, install: (project: string) => void): void {
     const manifest = readFileSync(path.join(project, 'node_modules', name, 'package.json'), 'utf8');
     return `${name} ${(JSON.parse(manifest) as { readonly version: string }).version}`;
   });
-  const name = `${versions.join(' and ')} on Node ${tool(project, path.join(bin, 'node'), '--version').trim()}`;
+  const name = versions.join(' and ');
   report.progress(name);
   try {
-    check(project, bin);
+    check(project);
     passed.push(name);
   } catch (error) {
     wrong.push(`${name}: ${(error as Error).message}`);
@@ -148,7 +132,7 @@ function attempt(bin: string, install: (project: string) => void): void {
 
 try {
   if (values.installed) {
-    attempt(HERE, (project) => {
+    attempt((project) => {
       // Vitest would transform a linked package, which takes longer than all the tests.
       const config = 'export default { test: { server: { deps: { external: [/dist/] } } } };';
       writeFileSync(path.join(project, 'vitest.config.mjs'), config);
@@ -164,11 +148,9 @@ try {
     const packed =
       process.env.PACKED_TARBALL ??
       tool(folder, 'npm', 'pack', '--silent', '--ignore-scripts', ROOT).trim();
-    for (const [bin, packages] of MATRIX) {
-      // npm prefers versions that fit the Node on which it runs.
-      const npm = ['env', `PATH=${bin}${path.delimiter}${process.env.PATH}`, 'npm'] as const;
+    for (const packages of MATRIX) {
       const words = ['install', '--no-audit', path.resolve(folder, packed), ...packages];
-      attempt(bin, (project) => tool(project, ...npm, ...words));
+      attempt((project) => tool(project, 'npm', ...words));
     }
   }
 } finally {

@@ -7,7 +7,7 @@ import { isUtf8 } from 'node:buffer';
 import {
   createServer,
   type IncomingHttpHeaders,
-  IncomingMessage,
+  type IncomingMessage,
   type Server,
   type ServerResponse,
 } from 'node:http';
@@ -106,24 +106,9 @@ const CHECK_EVERY_MS = 1000;
  */
 const LINGER_MS = 1000;
 
-/**
- * A request that is an upgrade only if it asks for WebSocket. Other offers, such as the `h2c` of
- * `curl --http2`, are ignored (RFC 9110, 7.8). Node 20 has no option for this; its server sets and
- * reads `upgrade` to decide.
- */
-class Request extends IncomingMessage {
-  /** Only declared, since the constructor of IncomingMessage already sets `upgrade`. */
-  declare private isUpgradeOffered: boolean;
-
-  get upgrade(): boolean {
-    if (!this.isUpgradeOffered) return false;
-    return this.method === 'CONNECT' || /\bwebsocket\b/i.test(this.headers.upgrade ?? '');
-  }
-
-  set upgrade(isOffered: boolean) {
-    this.isUpgradeOffered = isOffered;
-  }
-}
+/** Other offers than WebSocket, such as the `h2c` of `curl --http2`, are ignored (RFC 9110, 7.8). */
+const asksForWebSocket = ({ headers }: IncomingMessage): boolean =>
+  /\bwebsocket\b/i.test(headers.upgrade ?? '');
 
 export class HttpDialect implements Dialect {
   readonly #context: HttpContext;
@@ -145,7 +130,7 @@ export class HttpDialect implements Dialect {
     const longestBody = Math.min(Math.ceil(maxRequestBytes / MIN_BANDWIDTH), 2 ** 30);
     this.#server = createServer(
       {
-        IncomingMessage: Request,
+        shouldUpgradeCallback: asksForWebSocket,
         headersTimeout: HEADERS_TIMEOUT_MS,
         // This is only an upper bound: HttpBodies ends a request sooner if its body arrives too
         // slowly.

@@ -1,13 +1,16 @@
-/** Versions of Node that are known to damage data. `engines` in package.json excludes them too. */
+/** The oldest Node that members and clients run on. `engines` and the command name it too. */
 
-declare const process: { readonly versions?: { readonly node?: string } } | undefined;
+declare const process: { readonly versions?: Readonly<Record<string, string>> } | undefined;
 
-/** Returns the refusal for such a version, and null for any other, or in a browser. */
+export const OLDEST_NODE = 26;
+
+/** Returns the refusal for an older Node, and null for any other, or in a browser. */
 export function faultOfNode(): string | null {
-  const version = typeof process === 'undefined' ? undefined : process.versions?.node;
-  // This is nodejs/node#54543: optimised code writes Latin-1 where UTF-8 is asked for.
-  if (version !== '22.7.0') return null;
-  return `Node ${version} damages text with letters such as é and ü, so seedraft does not run on it. Install Node 22.8 or newer. If this Node has written data, see docs/upgrades.md#text-damaged-by-node-2270 in the package.`;
+  const { node, bun, deno } = (typeof process === 'undefined' ? null : process.versions) ?? {};
+  // Bun and Deno report a version of Node too, which says nothing about them.
+  if (node === undefined || bun !== undefined || deno !== undefined) return null;
+  if (Number.parseInt(node, 10) >= OLDEST_NODE) return null;
+  return `This is Node ${node}, and seedraft needs ${OLDEST_NODE} or newer. Install Node ${OLDEST_NODE}.`;
 }
 
 export function assertSoundNode(): void {

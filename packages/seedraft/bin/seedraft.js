@@ -13,9 +13,8 @@ function fail(message, code = 70) {
 // This comes before any import, since an old Node fails in those. Bun and Deno report a version of
 // Node too, which says nothing about them.
 const { node, bun, deno } = process.versions;
-const [major, minor] = node.split('.').map(Number);
-if (!bun && !deno && (major < 20 || (major === 20 && minor < 19))) {
-  const message = `this is Node ${node}, and seedraft needs 20.19 or newer. Install a newer Node, such as 24.`;
+if (!bun && !deno && Number.parseInt(node, 10) < 26) {
+  const message = `this is Node ${node}, and seedraft needs 26 or newer. Install Node 26.`;
   if (process.argv.includes('--json'))
     console.log(JSON.stringify({ error: message, exitCode: 64 }));
   fail(`error: ${message}`, 64);

@@ -160,6 +160,7 @@ async function buildAsIs(file: string, options: BuildOptions): Promise<string> {
       write: false,
       format: 'esm',
       platform: 'node',
+      // A definition's code is stored and compared, and members of 0.9.0 may run it on Node 20.
       target: 'node20',
       conditions: ['module', ...conditionsOfNode()],
       legalComments: 'none',

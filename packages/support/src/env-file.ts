@@ -12,7 +12,7 @@ export interface EnvFile {
   readonly invalid: readonly { readonly line: number; readonly text: string }[];
 }
 
-/** Node 20 joins a line without an assignment to the next name, so Node parses only the values. */
+/** Node skips an invalid line in silence, so Node parses only the values. */
 export function parseEnvFile(given: string): EnvFile {
   const text = given.replace(/\r\n?/g, '\n');
   const entries: [string, string, string][] = [];

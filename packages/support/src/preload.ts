@@ -6,14 +6,9 @@ import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { hasLoader, ownCode } from './own-code.ts';
 
-/** `require` would bypass the hooks of a loader, and warns in the first versions that have it. */
+/** `require` would bypass the hooks of a loader. */
 function canRequire(): boolean {
-  return (
-    (process.features as { readonly require_module?: boolean }).require_module === true &&
-    import.meta.url.endsWith('.js') &&
-    !/^(22\.12|23)\./.test(process.versions.node) &&
-    !hasLoader()
-  );
+  return process.features.require_module && import.meta.url.endsWith('.js') && !hasLoader();
 }
 
 /** No `import` may be under way, and the module must not await at its top level. */

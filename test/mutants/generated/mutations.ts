@@ -57,10 +57,11 @@ const EXCLUDED = ['StringLiteral', 'Regex'];
 /** An assertion never fails in correct code, so without it nothing changes. */
 const WITHOUT_ASSERTIONS = {
   shouldIgnore: ({ node }: { readonly node?: Called }) =>
-    node?.type === 'CallExpression' && node.callee?.name === 'assert' ? 'asserts' : undefined,
+    (node?.expression ?? node)?.callee?.name === 'assert' ? 'asserts' : undefined,
 };
+/** A call, or the statement that consists of it. */
 interface Called {
-  readonly type: string;
+  readonly expression?: Called;
   readonly callee?: { readonly name?: string };
 }
 
@@ -135,7 +136,9 @@ async function instrument(
       const at = starts[start.line]! + start.column;
       const find = text.slice(at, starts[end.line]! + end.column);
       const isExpression =
-        mutatorName !== 'BlockStatement' && !/^(case\b|default:|for\b)/.test(find);
+        mutatorName !== 'BlockStatement' &&
+        replacement !== ';' &&
+        !/^(case\b|default:|for\b)/.test(find);
       const replace = isExpression ? `(${replacement})` : replacement;
       const shown = [shorten(find), shorten(replacement)];
       return { id, shown, file, find, replace, at, location };

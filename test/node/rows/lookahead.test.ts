@@ -48,7 +48,7 @@ test('a state machine that throws for a command does not stop its member', () =>
   expect(looking(100, (command) => command.no.key)(3, 1)).toEqual([]);
 });
 
-test('the key-value store declares the rows that its commands read, and accepts any value as a command', () => {
+test('the key-value store declares the rows that its commands read, and accepts any value as a command', async () => {
   const store = new MachineOnRows();
   for (const key of 'abcd') store.apply(['put', 'n', key, 1], 1, 0);
   store.reopen();
@@ -72,5 +72,7 @@ test('the key-value store declares the rows that its commands read, and accepts 
 
   const name = fc.constantFrom('put', 'transact', 'getMany', 'flush', 'keys', 'watch');
   const any = fc.tuple(name, fc.array(fc.jsonValue())).map(([one, rest]) => [one, 'n', ...rest]);
-  fc.assert(fc.property(fc.oneof(any, fc.jsonValue()), (value) => Array.isArray(disk.keys(value))));
+  await fc.assert(
+    fc.property(fc.oneof(any, fc.jsonValue()), (value) => Array.isArray(disk.keys(value))),
+  );
 });

@@ -47,13 +47,13 @@ describe('a package of a larger repository', () => {
   };
 
   test('gets its workflow at the repository root, with the package manager and Node of the project', async () => {
-    const read = await inRepository({ 'pnpm-lock.yaml': '', '.nvmrc': 'v22.3.0\n' });
+    const read = await inRepository({ 'pnpm-lock.yaml': '', '.nvmrc': 'v28.3.0\n' });
     const { jobs } = parse(read('.github/workflows/seedraft-apps-shop.yml'));
     expect(jobs.fuzz.defaults.run).toEqual({ 'working-directory': 'apps/shop' });
     const [, enable, setup, install, ...rest] = jobs.fuzz.steps;
     expect([enable.run, setup.with]).toEqual([
       'corepack enable',
-      { 'node-version': 22, cache: 'pnpm' },
+      { 'node-version': 28, cache: 'pnpm' },
     ]);
     expect(install).toEqual({
       run: 'pnpm install --frozen-lockfile',
@@ -75,27 +75,13 @@ describe('a package of a larger repository', () => {
   });
 
   test.each([
-    [{ 'package.json': '{ "engines": { "node": ">=18" } }' }, 20],
-    [{ 'package.json': '{ "engines": { "node": "^18.18 || ^22.12" } }' }, 22],
-    [{ '.nvmrc': '# since 2024\nlts/iron\n' }, 20],
-    [{ '.node-version': '23.1.0' }, 24],
-    [{ '.nvmrc': '20', 'node_modules/vitest/package.json': '{ "version": "5.0.0" }' }, 22],
+    [{ 'package.json': '{ "engines": { "node": ">=18" } }' }, 26],
+    [{ 'package.json': '{ "engines": { "node": "^24.1 || ^28.2" } }' }, 28],
+    [{ '.nvmrc': '# since 2024\nlts/iron\n' }, 26],
+    [{ '.node-version': '27.1.0' }, 27],
   ])('with %j gets a Node on which seedraft and its tests run', async (files, node) => {
     const read = await inRepository(files);
     expect(read('.github/workflows/seedraft-apps-shop.yml')).toContain(`node-version: ${node} `);
-  });
-
-  test('is advised test tools that run on its Node', async () => {
-    const cwd = mkdtempSync(path.join(place, 'tools-'));
-    writeFileSync(path.join(cwd, '.nvmrc'), '20');
-    expect((await runInProcess({ cwd }, 'init')).stdout).toMatch(/vitest@4\s+fast-check@4/);
-  });
-
-  test('installs corepack in an image that lacks it', async () => {
-    const read = await inRepository({ '.gitlab-ci.yml': '', 'yarn.lock': '', '.nvmrc': '26' });
-    expect(parse(read('.gitlab/seedraft.yml')).seedraft.script[0]).toBe(
-      'npm install --global --force corepack && corepack enable',
-    );
   });
 
   test('keeps the lockfile of Yarn 1, which ignores --immutable', async () => {
@@ -109,7 +95,7 @@ describe('a package of a larger repository', () => {
     const config = '[remote "origin"]\n\turl = git@gitlab.com:me/shop.git\n';
     const own = await inRepository({ '.git/config': config, 'yarn.lock': '' });
     expect(parse(own('.gitlab-ci.yml')).seedraft.script).toEqual([
-      'corepack enable',
+      'npm install --global --force corepack && corepack enable',
       'yarn install --immutable',
       'cd "$CI_PROJECT_DIR/apps/shop"',
       'timeout -k 1m 10m yarn seedraft fuzz --for 2m || failed=$?',
@@ -119,7 +105,7 @@ describe('a package of a larger repository', () => {
     expect(parse(own('.gitlab-ci.yml')).seedraft.artifacts.when).toBe('always');
     const beside = await inRepository({ '.gitlab-ci.yml': 'test: {}\n' });
     expect(beside('.gitlab-ci.yml')).toBe('test: {}\n');
-    expect(parse(beside('.gitlab/seedraft.yml')).seedraft.image).toBe('node:24');
+    expect(parse(beside('.gitlab/seedraft.yml')).seedraft.image).toBe('node:26');
   });
 });
 

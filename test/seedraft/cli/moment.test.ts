@@ -60,8 +60,8 @@ test.each([
   expect(numberIsEntry(index)).toContain(`write ${time}`),
 );
 
-test('any digits in the shape of a time give a date or that message', () => {
-  fc.assert(
+test('any digits in the shape of a time give a date or that message', async () => {
+  await fc.assert(
     fc.property(fc.stringMatching(/^\d{4}-[01]\d-[0-3]\dT[0-2]\d:\d\d(Z|[+-]\d{4})?$/), (text) => {
       try {
         return parse(text).date > 0;

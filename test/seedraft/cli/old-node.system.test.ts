@@ -14,7 +14,7 @@ function runWith(versions) {
   return runProgram(process.execPath, ['--import', preload, BIN, '--version']);
 }
 
-test.each(['18.20.4', '20.18.3'])('Node %s is refused', async (node) => {
+test.each(['20.20.2', '25.9.0'])('Node %s is refused', async (node) => {
   expect(await runWith({ node })).toMatchObject({
     code: 64,
     stderr: expect.stringContaining(`this is Node ${node}, and seedraft needs ${oldest} or newer`),
@@ -22,7 +22,7 @@ test.each(['18.20.4', '20.18.3'])('Node %s is refused', async (node) => {
 });
 
 test.each([
-  { node: `${oldest}.0` },
+  { node: `${oldest}.0.0` },
   { node: '18.0.0', bun: '1.0.0' },
   { node: '18.0.0', deno: '2.0.0' },
 ])('%j is accepted', async (versions) => {

@@ -1,4 +1,4 @@
-/** Node for Linux on arm64 under qemu. It needs Debian's qemu-user and mmdebstrap. */
+/** Node for Linux on arm64 under qemu. It needs Debian's qemu-user and mmdebstrap, and micromamba. */
 import { spawn } from 'node:child_process';
 import { existsSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
@@ -8,7 +8,7 @@ import { ENVIRONMENT, type Platform, Started, tool } from './platform.ts';
 /** `folder` keeps the installation for later runs. */
 export function qemu(folder: string): Platform {
   const root = path.join(folder, 'root');
-  const node = path.join(root, 'usr/bin/node');
+  const node = path.join(root, 'opt/node/bin/node');
   if (!existsSync(node)) unpackNode(root);
   // A child of qemu runs on the host's processor.
   const esbuild = path.join(ROOT, 'node_modules/@esbuild/linux-x64/bin/esbuild');
@@ -20,16 +20,18 @@ export function qemu(folder: string): Platform {
   };
 }
 
-/** Debian 13 is the first with Node 20. Its packages come from the mirror of the host. */
+/** The C library is Debian's, from the mirror of the host. Node is conda-forge's. */
 function unpackNode(root: string): void {
   const [mirror] = tool('.', 'apt-get', 'indextargets', '--format', '$(REPO_URI)').split('\n');
   const source = `deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] ${mirror} trixie main`;
   const flags = [
     '--variant=extract',
     '--architectures=arm64',
-    '--include=nodejs',
+    '--include=libc6',
     '--skip=check/qemu',
   ];
   tool('.', 'mmdebstrap', ...flags, 'trixie', root, source);
   if (!existsSync(path.join(root, 'lib'))) symlinkSync('usr/lib', path.join(root, 'lib'));
+  const channel = ['--override-channels', '--channel=conda-forge', '--platform=linux-aarch64'];
+  tool(root, 'micromamba', 'create', '--yes', '--prefix=./opt/node', ...channel, 'nodejs=26');
 }

@@ -27,7 +27,7 @@ export function wine(folder: string): Platform {
       '--platform=win-64',
       '--no-deps',
     ];
-    tool(folder, 'micromamba', 'create', '--yes', '--prefix=./node', ...source, 'nodejs=22');
+    tool(folder, 'micromamba', 'create', '--yes', '--prefix=./node', ...source, 'nodejs=26');
     execFileSync('wine', ['winecfg', '-v', 'win10'], { env, stdio: 'ignore' });
     addProcessPrng(folder, path.join(prefix, 'drive_c/windows/system32'));
     // wine fails to connect a socket that has keep-alive.

@@ -5,7 +5,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } fr
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { ROOT } from '../../mutants/root.ts';
-import { nodeWithSqlite, STAND_IN } from './stand-in.ts';
+import { STAND_IN } from './stand-in.ts';
 
 export interface Program {
   readonly child: ChildProcess;
@@ -16,13 +16,11 @@ export interface Program {
 
 export class Project {
   readonly folder = mkdtempSync(path.join(tmpdir(), 'seedraft-sqlite-'));
-  readonly #node: string;
   readonly #running = new Set<Program>();
 
   /** `database` is the folder of an installed better-sqlite3, `stand-in`, or `npm`. */
   constructor(database: string) {
     const { folder } = this;
-    this.#node = database === 'stand-in' ? nodeWithSqlite()! : process.execPath;
     cpSync(path.join(ROOT, 'examples/sqlite'), folder, { recursive: true });
     writeFileSync(path.join(folder, 'package.json'), '{ "type": "module" }');
     const installed = path.join(folder, 'node_modules/better-sqlite3');
@@ -43,7 +41,7 @@ export class Project {
   /** Runs Node. With `maxFileBytes`, a write beyond that size fails as on a full disk. */
   start(args: readonly string[], env: NodeJS.ProcessEnv = {}, maxFileBytes?: number): Program {
     const limit = maxFileBytes === undefined ? '' : `ulimit -f ${maxFileBytes / 1024}; `;
-    const child = spawn('bash', ['-c', `${limit}exec "$@"`, 'bash', this.#node, ...args], {
+    const child = spawn('bash', ['-c', `${limit}exec "$@"`, 'bash', process.execPath, ...args], {
       cwd: this.folder,
       env: { ...process.env, NO_COLOR: '1', ...env },
       stdio: ['ignore', 'pipe', 'pipe'],

@@ -1,14 +1,4 @@
 /** better-sqlite3 takes minutes to compile, so the smoke run puts Node's own SQLite in its place. */
-import { existsSync } from 'node:fs';
-import { homedir } from 'node:os';
-
-/** This Node if it has `node:sqlite`, or else the one that .ci/setup installs, or else null. */
-export function nodeWithSqlite(): string | null {
-  if (Number.parseInt(process.versions.node, 10) >= 24) return process.execPath;
-  const node = `${process.env.XDG_CACHE_HOME || `${homedir()}/.cache`}/seedraft/node24/bin/node`;
-  return existsSync(node) ? node : null;
-}
-
 export const STAND_IN = `
 const { DatabaseSync } = require('node:sqlite');
 const CODES = { 275: 'SQLITE_CONSTRAINT_CHECK', 1555: 'SQLITE_CONSTRAINT_PRIMARYKEY' };

@@ -2,7 +2,6 @@
 
 import { type Command, CommanderError } from 'commander';
 import pc from 'picocolors';
-import { faultOfNode } from '#node-version';
 import { S3Failure } from '#server/s3/failure';
 import { environmentFailure } from '#support/environment-failure';
 import { sanitize } from '#support/escape';
@@ -18,7 +17,7 @@ export async function execute(words: readonly string[]): Promise<void> {
     // By default commander takes any word that begins with -V for its own flag, even the value of
     // another flag, and exits with success (its issue 636).
     commands.enablePositionalOptions(!asksForVersion(commands, words));
-    await commands.hook('preAction', refuseUnsafeNode).parseAsync(words, { from: 'user' });
+    await commands.parseAsync(words, { from: 'user' });
   } catch (error) {
     // Help and version also arrive as errors.
     const isHelp = error instanceof CommanderError && error.exitCode === 0;
@@ -30,12 +29,6 @@ export async function execute(words: readonly string[]): Promise<void> {
 function asksForVersion(command: Command, [word, ...rest]: readonly string[]): boolean {
   const named = command.commands.find((one) => one.name() === word);
   return named ? asksForVersion(named, rest) : word === '--version' || word === '-V';
-}
-
-/** Commands that only read are refused too, since the key that they ask for may be damaged. */
-function refuseUnsafeNode(): void {
-  const fault = faultOfNode();
-  if (fault !== null) throw new UsageError(fault);
 }
 
 /** Describes the error on stderr, and as an object on stdout if --json was given. */

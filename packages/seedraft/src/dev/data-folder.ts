@@ -177,7 +177,6 @@ export class DataFolder {
 
   async #copyOf(folder: string): Promise<string> {
     const copy = mkdtempSync(path.join(this.#root, 'unfinished-'));
-    // On Windows, `cpSync` of Node 22 garbles a path that is not ASCII, and ends the process.
     await cp(folder, copy, { recursive: true });
     return copy;
   }

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
+import { OLDEST_NODE } from '#node-version';
 import {
   type FoundManager,
   foldersUp,
@@ -21,8 +22,6 @@ export interface Layout {
   readonly lockfileFolder: string;
   /** The major version of Node for pipelines. */
   readonly node: string;
-  /** The packages for tests, in versions that run on that Node and on this one. */
-  readonly testTools: string;
   /** An unused path for a GitLab pipeline, or null if the project is not on GitLab. */
   readonly gitlab: string | null;
   /** From the working directory to seedraft's package, or null if the project does not have it. */
@@ -33,32 +32,18 @@ export interface Layout {
   readonly hasZod: boolean;
 }
 
-const DEFAULT_NODE = 24;
-const OLDEST_NODE = 20;
-const TEST_TOOLS = ['vitest', 'fast-check'];
-/** From version 5 on, both test tools need this Node. */
-const NODE_OF_NEW_TOOLS = 22;
-const LTS_NAMES: Readonly<Record<string, number>> = {
-  hydrogen: 18,
-  iron: 20,
-  jod: 22,
-  krypton: 24,
-};
-
 export function detectLayout(): Layout {
   const here = process.cwd();
   const top = foldersUp().find(isRepository) ?? here;
   const manager = packageManager();
   const up = path.relative(here, top);
-  const node = pipelineNode(top);
   return {
     isCommonJs: isCommonJs(),
     top: up === '' ? '' : `${posix(up)}/`,
     folder: posix(path.relative(top, here)) || '.',
     manager,
     lockfileFolder: posix(path.relative(top, manager.folder ?? here)) || '.',
-    node: String(node),
-    testTools: TEST_TOOLS.map((name) => (runsNewTools(node) ? name : `${name}@4`)).join(' '),
+    node: String(pipelineNode(top)),
     gitlab: gitlabFile(top),
     installation: folderOfPackage('seedraft'),
     ignoreFiles: ['.gitignore', 'runs/.gitignore'].filter(isTaken),
@@ -81,26 +66,9 @@ function textOf(file: string): string {
   return existsSync(file) ? readFileSync(file, 'utf8') : '';
 }
 
-/** Returns the lowest of the project's versions on which seedraft and its test tools run. */
+/** Returns the lowest of the project's versions on which seedraft runs. */
 function pipelineNode(top: string): number {
-  const oldest = TEST_TOOLS.some(isNewTool) ? NODE_OF_NEW_TOOLS : OLDEST_NODE;
-  const named = nodeVersions(top);
-  if (named.length === 0) return DEFAULT_NODE;
-  const node = named.find((one) => one >= oldest) ?? oldest;
-  // Vitest supports no odd version that has been succeeded.
-  return node + (node < 26 ? node % 2 : 0);
-}
-
-function isNewTool(name: string): boolean {
-  const folder = folderOfPackage(name);
-  const manifest = folder === null ? '' : textOf(path.join(folder, 'package.json'));
-  return Number(/"version":\s*"(\d+)/.exec(manifest)?.[1]) >= 5;
-}
-
-function runsNewTools(node: number): boolean {
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  const fitsHere = major === NODE_OF_NEW_TOOLS ? minor >= 12 : major === 24 || major >= 26;
-  return node >= NODE_OF_NEW_TOOLS && fitsHere;
+  return nodeVersions(top).find((one) => one >= OLDEST_NODE) ?? OLDEST_NODE;
 }
 
 /**
@@ -115,7 +83,7 @@ function nodeVersions(top: string): number[] {
       /"engines"[^}]*"node":\s*"([^"]*)"/.exec(textOf(path.join(folder, 'package.json'))) ?? [];
     const versions = (named.replace(/#.*/g, '').trim() || engines)
       .split('||')
-      .map((range) => Number(/\d+/.exec(range)?.[0] ?? LTS_NAMES[range.replace('lts/', '')]))
+      .map((range) => Number(/\d+/.exec(range)?.[0]))
       .filter(Number.isInteger);
     if (versions.length > 0) return versions.sort((one, other) => one - other);
   }

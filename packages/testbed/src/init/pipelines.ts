@@ -10,9 +10,8 @@ const FUZZ = 'seedraft fuzz --for 2m';
 const LIMITS = { install: 10, fuzz: 10, tests: 15, nightly: 70, upload: 15 };
 const { install, fuzz, tests, nightly, upload } = LIMITS;
 
-/** Node 25 and later come without corepack. The image's own Yarn is in its way, hence `--force`. */
-const enableCorepack = (node: string): string =>
-  `${Number(node) >= 25 ? 'npm install --global --force corepack && ' : ''}corepack enable`;
+/** Node comes without corepack. An image's own Yarn is in its way, hence `--force`. */
+const ENABLE_COREPACK = 'npm install --global --force corepack && corepack enable';
 
 export function githubWorkflow({ folder, lockfileFolder, manager, node }: Layout): string {
   const { name, runs, installs } = manager;
@@ -70,7 +69,7 @@ export function gitlabJob({ folder, lockfileFolder, manager, node }: Layout): st
   # GitLab uploads nothing after this limit, so each command has a shorter one.
   timeout: ${install + fuzz + tests + upload}m
   script:
-${name === 'npm' ? '' : `    - ${enableCorepack(node)}\n`}    - ${up(lockfileFolder)}${installs}
+${name === 'npm' ? '' : `    - ${ENABLE_COREPACK}\n`}    - ${up(lockfileFolder)}${installs}
     - cd "$CI_PROJECT_DIR/${folder === '.' ? '' : folder}"
     - timeout -k 1m ${fuzz}m ${runs} ${FUZZ} || failed=$?
     - timeout -k 1m ${tests}m ${runs} vitest run || failed=\${failed:-$?}

@@ -90,7 +90,7 @@ function initMachine(layout: Layout): number {
   const next: [string, string][] = [
     [commandLine('fuzz'), `finds the bug; fix it in ${machine}`],
     [commandLine('cluster', 'up', '--machine', machine), 'serves it with three members'],
-    [`${runs} vitest run`, `needs: ${adds} ${layout.testTools}`],
+    [`${runs} vitest run`, `needs: ${adds} vitest fast-check`],
   ];
   if (!layout.hasZod) next.unshift([`${name} add zod`, `${machine} imports it`]);
   report(all, next);
