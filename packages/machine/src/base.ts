@@ -1,18 +1,11 @@
 /** `defineBase`: gives handlers in other files their types, and lets them share guards. */
 import { isPromise } from '#codec';
 import type { Access } from './access.ts';
+import type { Effects, TimerContext } from './effect-spec.ts';
 import { Rejection } from './rejection.ts';
-import { isAsync } from './spec.ts';
-import type {
-  CallerOptions,
-  CommandContext,
-  Effects,
-  Handler,
-  OutputOf,
-  QueryContext,
-  Timer,
-  TimerContext,
-} from './types.ts';
+import { isAsync } from './spec-checks.ts';
+import type { Timer } from './timer-spec.ts';
+import type { CallerOptions, CommandContext, Handler, OutputOf, QueryContext } from './types.ts';
 
 /** A command or query that was made by a base. */
 export interface DefinedHandler<State, S, Context, Returned, Who, IsInternal> {

@@ -1,5 +1,6 @@
 /** `defineMachine`: one definition for members, clients and the simulator. */
 import { callsOf, type Transport } from './calls.ts';
+import type { Effects, TimerContext } from './effect-spec.ts';
 import { type KeyRejection, RejectedError, type TableRejection } from './rejection.ts';
 import { DefinedMachine } from './replayed/machine.ts';
 import { type Spec, specOf } from './spec.ts';
@@ -10,7 +11,6 @@ import type {
   CallerOptions,
   CommandContext,
   CommandOptions,
-  Effects,
   ErrorOf,
   Errors,
   Handlers,
@@ -19,7 +19,6 @@ import type {
   Methods,
   QueryContext,
   QueryOptions,
-  TimerContext,
 } from './types.ts';
 
 /** A method for each operation of a machine. They throw RejectedError if it is rejected. */

@@ -23,6 +23,7 @@ export {
   type MachineOf,
   type TableDefinition,
 } from './define.ts';
+export type { EffectContext, TimerContext } from './effect-spec.ts';
 export { hiddenErrorMessage } from './hidden-errors.ts';
 export { type Indexed, type LiveEnd, type LivePort, LiveQuery } from './live-query.ts';
 export {
@@ -114,9 +115,9 @@ export { TIME_IS_OVER } from './tables/transactions/limits.ts';
 export type { Range } from './tables/transactions/range.ts';
 export { decodeStored } from './tables/transactions/stored-row.ts';
 export { IndexNotBuilt } from './tables/transactions/table-rows.ts';
+export type { Timer } from './timer-spec.ts';
 export type {
   CommandContext,
-  EffectContext,
   HandlerContext,
   Input,
   MigrationContext,
@@ -124,8 +125,6 @@ export type {
   QueryContext,
   Rejections,
   Result,
-  Timer,
-  TimerContext,
 } from './types.ts';
 export { decodeState, decodeWritten, encodeState } from './values/cbor.ts';
 export { digestOfState } from './values/digest.ts';

@@ -3,7 +3,10 @@
 import type { Schema } from '#codec';
 import type { MachineInfo } from '#replica';
 import type { Access, Group } from './access.ts';
-import type { EffectContext, HandlerContext, Migration, Timer } from './types.ts';
+import { assertResultCommands, type EffectSpec, effectOf } from './effect-spec.ts';
+import { anyFunctionOf, fail, fieldsOf, functionOf, schemaOf } from './spec-checks.ts';
+import { type Timer, timerOf } from './timer-spec.ts';
+import type { HandlerContext, Migration } from './types.ts';
 
 export interface Operation {
   readonly isInternal: boolean;
@@ -12,15 +15,6 @@ export interface Operation {
   readonly run: (state: object, input: unknown, context: HandlerContext) => unknown;
   readonly examples: readonly unknown[] | undefined;
   readonly neverGrows: boolean;
-}
-
-export interface EffectSpec {
-  readonly input: Schema | undefined;
-  readonly run: (input: unknown, context: EffectContext) => unknown;
-  readonly onResult: string | undefined;
-  readonly timeout: number;
-  readonly concurrency: number;
-  readonly isIdempotent: boolean;
 }
 
 export interface CallerSpec {
@@ -52,10 +46,6 @@ export interface Spec {
   readonly restrictsVisitors: boolean;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
-
-const DEFAULT_EFFECT = { timeout: 30_000, concurrency: 16 };
-const MAX_EFFECT = { timeout: 86_400_000, concurrency: 1000 };
 const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
 
 /**
@@ -159,19 +149,8 @@ function validated(definition: unknown): Spec {
   return { ...spec, restrictsVisitors: spec.caller !== undefined || hasPublicOperations(spec) };
 }
 
-/** A client that could call the command of an effect could forge its result. */
 function assertInternal({ commands, queries, effects }: Omit<Spec, 'restrictsVisitors'>): void {
-  for (const [name, { onResult }] of effects) {
-    if (onResult === undefined) continue;
-    const command = commands.get(onResult);
-    if (command === undefined) fail(`effects.${name}.onResult must be the name of a command`);
-    if (!command.isInternal)
-      fail(
-        `commands.${onResult} takes the results of the effect ${name}, so no client may call it: add internal: true`,
-      );
-    if (command.input === undefined)
-      fail(`commands.${onResult} needs an input, such as z.object({ input: ..., result: ... })`);
-  }
+  assertResultCommands(effects, commands);
   for (const [name, { isInternal }] of queries)
     if (isInternal) fail(`queries.${name} cannot be internal: write access: 'server' instead`);
 }
@@ -203,24 +182,6 @@ function operationOf(path: string, value: unknown): Operation {
   };
 }
 
-function effectOf(path: string, value: unknown): EffectSpec {
-  const keys = ['input', 'run', 'onResult', 'timeout', 'concurrency', 'idempotent'];
-  const fields = fieldsOf(path, value, keys);
-  const limit = (key: keyof typeof MAX_EFFECT): number => {
-    const given = (fields[key] ?? DEFAULT_EFFECT[key]) as number;
-    if (Number.isInteger(given) && given >= 1 && given <= MAX_EFFECT[key]) return given;
-    return fail(`${path}.${key} must be an integer from 1 to ${MAX_EFFECT[key]}`);
-  };
-  return {
-    input: fields.input === undefined ? undefined : schemaOf(`${path}.input`, fields.input),
-    run: anyFunctionOf(`${path}.run`, fields.run),
-    onResult: fields.onResult as string | undefined,
-    timeout: limit('timeout'),
-    concurrency: limit('concurrency'),
-    isIdempotent: fields.idempotent === true,
-  };
-}
-
 function callerSpecOf(value: unknown): CallerSpec {
   const fields = fieldsOf('caller', value, ['schema', 'fromToken', 'examples']);
   return {
@@ -230,12 +191,6 @@ function callerSpecOf(value: unknown): CallerSpec {
   };
 }
 
-function schemaOf(path: string, value: unknown): Schema {
-  if (typeof (value as Schema | null)?.['~standard']?.validate === 'function')
-    return value as Schema;
-  return fail(`${path} must be a Standard Schema, such as z.object({ ... }) of zod`);
-}
-
 function examplesOf(path: string, value: unknown, noun: string): readonly unknown[] | undefined {
   if (value === undefined || (Array.isArray(value) && value.length > 0)) return value;
   return fail(`${path}.examples must be a list of at least one ${noun}`);
@@ -243,36 +198,4 @@ function examplesOf(path: string, value: unknown, noun: string): readonly unknow
 
 function fieldNameOf(path: string, value: unknown): string {
   return typeof value === 'string' ? value : fail(`${path} must be the name of a field or table`);
-}
-
-function timerOf(path: string, value: unknown): Timer<object> {
-  const { at, run } = fieldsOf(path, value, ['at', 'run']);
-  return { at: functionOf(`${path}.at`, at), run: functionOf(`${path}.run`, run) };
-}
-
-function anyFunctionOf<F>(path: string, value: unknown): F {
-  if (typeof value !== 'function') fail(`${path} must be a function`);
-  return value as F;
-}
-
-export const isAsync = (value: unknown): boolean =>
-  Object.prototype.toString.call(value) === '[object AsyncFunction]';
-
-function functionOf<F>(path: string, value: unknown): F {
-  if (isAsync(value)) fail(`${path} must be synchronous: remove async`);
-  return anyFunctionOf(path, value);
-}
-
-function fieldsOf(path: string, value: unknown, keys?: readonly string[]): Fields {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    fail(`${path} must be an object`);
-  }
-  const unknown = Object.keys(value).find((key) => keys?.includes(key) === false);
-  if (unknown !== undefined)
-    fail(`${path} has the unknown key ${unknown}; use ${keys!.join(', ')}`);
-  return value as Fields;
-}
-
-function fail(message: string): never {
-  throw new TypeError(message);
 }

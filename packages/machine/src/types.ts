@@ -3,9 +3,11 @@
 import type { Schema } from '#codec';
 import type { ReadMode } from '#replica';
 import type { Access } from './access.ts';
+import type { TimerContext } from './effect-spec.ts';
 import type { BuiltInRejection, RejectedError, Rejection } from './rejection.ts';
 import type { Key } from './tables/rows/keys.ts';
 import type { Table } from './tables/table.ts';
+import type { Timer } from './timer-spec.ts';
 
 export interface HandlerContext {
   /**
@@ -21,22 +23,12 @@ export interface QueryContext<Caller = never> extends HandlerContext {
   readonly caller: Caller | undefined;
 }
 
-/** What a timer gets. */
-export interface TimerContext<Effects = unknown> extends HandlerContext {
-  /** Emits an effect, which runs only if this transaction commits. */
-  readonly emit: {
-    readonly [Name in keyof Effects]: undefined extends InputOf<Effects[Name]>
-      ? (input?: InputOf<Effects[Name]>) => void
-      : (input: InputOf<Effects[Name]>) => void;
-  };
-}
-
 /** What a command gets. */
 export interface CommandContext<Caller = never, Effects = unknown>
   extends QueryContext<Caller>,
     TimerContext<Effects> {}
 
-type InputOf<S> = S extends Schema<infer Input, unknown> ? Input : undefined;
+export type InputOf<S> = S extends Schema<infer Input, unknown> ? Input : undefined;
 export type OutputOf<S> = S extends Schema<unknown, infer Output> ? Output : undefined;
 
 /** A command or a query. One without input may be given as its `run` function alone. */
@@ -64,34 +56,6 @@ export type Handlers<State, Schemas, Context = HandlerContext> = {
     | Handler<State, unknown, Context>['run'];
 };
 
-/** The context that an effect's `run` receives. */
-export interface EffectContext {
-  /** The same in every run of this effect. Pass it on, so that the other side can skip a repeat. */
-  readonly key: string;
-  /** Aborted at the timeout, and when the member stops. */
-  readonly signal: AbortSignal;
-}
-
-/** Work outside the cluster, which the leader does after a commit, at least once. */
-export interface Effect<S = unknown, Command = string> {
-  /** Any Standard Schema. Default: the effect takes no input. */
-  readonly input?: S;
-  /** If it throws, it is run again after a back-off. */
-  readonly run: (input: OutputOf<S>, context: EffectContext) => unknown;
-  /** The internal command that gets `{ input, result }`, exactly once. */
-  readonly onResult?: Command;
-  /** The timeout of one run, in milliseconds. Default 30,000. */
-  readonly timeout?: number;
-  /** The most runs at a time. Default 16. */
-  readonly concurrency?: number;
-  /** A second run does no harm, even though `run` does not use `key`. */
-  readonly idempotent?: boolean;
-}
-
-export type Effects<Schemas, Command> = {
-  readonly [Name in keyof Schemas]: Effect<Schemas[Name], Command>;
-};
-
 /** Who makes a request. */
 export interface CallerOptions<Caller> {
   /** A caller is an object whose `id` never changes. The simulator draws callers from this. */
@@ -103,17 +67,6 @@ export interface CallerOptions<Caller> {
   readonly fromToken: (token: string) => unknown;
   /** Callers for the simulator, in place of those that it draws. */
   readonly examples?: readonly NoInfer<Caller>[];
-}
-
-/** Acts at a time that follows from the state. */
-export interface Timer<State, Context = HandlerContext> {
-  /** When `run` is due, or undefined for never. Called after every command. */
-  readonly at: (state: State) => number | undefined;
-  /**
-   * Changes the state so that `at` moves on. With tables, `time` is the current one. Otherwise it
-   * is what `at` returned, unless that had passed by then.
-   */
-  readonly run: (state: State, context: Context) => void;
 }
 
 /** The context that each function in `migrate` receives. */

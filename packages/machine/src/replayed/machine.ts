@@ -19,7 +19,8 @@ import {
 import { Rejection, reject } from '../rejection.ts';
 import { assertReplayable, infoOf, type Spec } from '../spec.ts';
 import { describeStaysDue } from '../stays-due.ts';
-import type { HandlerContext, Timer } from '../types.ts';
+import type { Timer } from '../timer-spec.ts';
+import type { HandlerContext } from '../types.ts';
 import { answerToCheck, type Call, callOf } from '../validation.ts';
 import { digestOfState, unorderedDigest } from '../values/digest.ts';
 import { MeasuredSize } from './measured-size.ts';

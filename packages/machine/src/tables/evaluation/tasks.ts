@@ -1,6 +1,6 @@
 /** The transactions that no client asks for: timers, migrations and the catalog. */
 import type { Spec } from '../../spec.ts';
-import type { Timer } from '../../types.ts';
+import type { Timer } from '../../timer-spec.ts';
 import { decodeWritten } from '../../values/cbor.ts';
 import {
   type Catalog,
