@@ -3,7 +3,7 @@
  */
 
 import { isPromise } from '#codec';
-import { MemberStopped, type TransactionKind } from '#replica';
+import { HIGHEST_LEVEL, MemberStopped, type TransactionKind } from '#replica';
 import { markOwnError } from '../../hidden-errors.ts';
 import { type Answer, encodeAnswer } from '../../protocol.ts';
 import { Rejection } from '../../rejection.ts';
@@ -66,7 +66,7 @@ export interface Outcome extends Change {
 export type TaskContext = Pick<
   TransactionContext,
   'view' | 'maxBytes' | 'changedIndexes' | 'uncheckedIndexes'
->;
+> & { readonly level?: number | undefined };
 
 export const NO_CHANGE: Change = { writes: [], bytes: 0, growth: 0 };
 
@@ -141,7 +141,7 @@ export class Executor {
       const versions = `version ${declarations.version} met rows of version ${catalog.version}`;
       throw new MemberStopped('NEWER_MACHINE', `a handler of ${versions}: start the later version`);
     }
-    const { view, maxBytes, changedIndexes, uncheckedIndexes } = taskContext;
+    const { view, maxBytes, changedIndexes, uncheckedIndexes, level = HIGHEST_LEVEL } = taskContext;
     const context = {
       declarations,
       view,
@@ -152,6 +152,7 @@ export class Executor {
       changedIndexes,
       uncheckedIndexes,
       isLate,
+      level,
     };
     return this.around(task, () => this.#transact(task, new Transaction(context)));
   }

@@ -21,6 +21,8 @@ export interface Conditions {
   readonly seed: Seed;
   readonly maxBytes: number;
   readonly changedIndexes: ReadonlySet<string>;
+  /** The feature level. Default: the highest. */
+  readonly level?: number | undefined;
   /** This is called when the task uses the clock or randomness. */
   readonly onAmbient?: () => void;
   /**
@@ -117,8 +119,8 @@ export class Version {
   }
 
   run(task: Task, view: RowView, conditions: Conditions): Outcome {
-    const { seed, maxBytes, changedIndexes } = conditions;
-    const run = (): Outcome => this.executor.run(task, { view, maxBytes, changedIndexes });
+    const { seed, maxBytes, changedIndexes, level } = conditions;
+    const run = (): Outcome => this.executor.run(task, { view, maxBytes, changedIndexes, level });
     return this.around(task, seed, run, conditions);
   }
 
