@@ -319,6 +319,7 @@ export { EventQueue } from './time/queue.ts';
 export type { Draw } from './time/random.ts';
 export { expandSeed, Randomness, type Root, Stream, scale } from './time/random.ts';
 export { SUBSTITUTES } from './time/substitutes.ts';
+export { TEMPORAL_CLOCKS } from './time/temporal.ts';
 export { formatRatio, parseDuration, parseRatio } from './time/units.ts';
 export {
   type Difference,

@@ -1,8 +1,7 @@
 /**
  * Proves: programs reach nothing real and nothing of each other, and the process behaves as Node's.
- * CI runs this on every supported version of Node.
  */
-import { builtinModules, isBuiltin } from 'node:module';
+import { builtinModules } from 'node:module';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
@@ -22,8 +21,7 @@ async function expectLikeNode(text: string, options = {}): Promise<void> {
 }
 
 test('every name of every built-in module, and every global, is pure, simulated or refused', async () => {
-  const modules = [...builtinModules, 'node:test', 'node:test/reporters', 'node:sea', 'node:sqlite']
-    .filter(isBuiltin)
+  const modules = builtinModules
     .map((name) => name.replace(/^node:/, ''))
     .filter((name) => !(name in ALIASES));
   // Strings and numbers are constants, except in `process`.
@@ -108,10 +106,20 @@ describe('nothing real reaches a program:', () => {
     const lines = await linesOf(`import vm from 'node:vm';
       const times = [Date.now(), (0, eval)('Date.now()'), new File([], 'a').lastModified,
         new (new Date().constructor)().getTime(), vm.runInNewContext('Date.now()'),
-        (() => {}).constructor('return Date.now()')()];
+        (() => {}).constructor('return Date.now()')(), Temporal.Now.instant().epochMilliseconds,
+        vm.runInNewContext('Temporal.Now.zonedDateTimeISO().epochMilliseconds')];
       console.log(times.map((time) => new Date(time).toISOString().slice(0, 19)).join());
       console.log(new Intl.DateTimeFormat().format(), new Event('a').timeStamp < 5);`);
-    expect(lines).toEqual([Array(6).fill('2027-01-01T00:00:00').join(), '1/1/2027 true']);
+    expect(lines).toEqual([Array(8).fill('2027-01-01T00:00:00').join(), '1/1/2027 true']);
+  });
+
+  test("the calendar of Temporal, which follows the machine's clock and time zone", async () => {
+    const text = `setTimeout(() => console.log(Temporal.Now.timeZoneId(), ...[Temporal.Now.plainDateISO(),
+      Temporal.Now.plainDateISO('UTC'), Temporal.Now.plainTimeISO(), Temporal.Now.plainDateTimeISO()]
+      .map((one) => String(one).replace(/:\\d\\d(\\.\\d+)?$/, ''))), 90_000);`;
+    expect(await linesOf(text, { env: { TZ: 'America/New_York' } })).toEqual([
+      'America/New_York 2026-12-31 2027-01-01 19:01 2026-12-31T19:01',
+    ]);
   });
 
   test('environment, working directory and arguments', async () => {
@@ -184,7 +192,7 @@ describe('nothing real reaches a program:', () => {
       // Around the changes to and from daylight saving time.
       const days = fc.constantFrom([2, 14], [3, 4], [9, 3], [10, 7], [6, 1]);
       const local = fc.tuple(days, fc.nat(3), fc.constantFrom(0, 15, 45));
-      const samples = fc.sample(local, { numRuns: 40 }).map((parts) => parts.flat());
+      const samples = (await fc.sample(local, { numRuns: 40 })).map((parts) => parts.flat());
       const text = `for (const [month, day, hour, minute] of ${JSON.stringify(samples)}) {
           const date = new Date(2027, month, day, hour, minute);
           console.log(+date, date.toString().split('(')[0], date.getDay(), date.getTimezoneOffset(), date.toLocaleString());
@@ -193,7 +201,10 @@ describe('nothing real reaches a program:', () => {
           console.log(texts.map(Date.parse).join(), date.setHours(minute), date.setDate(0), date.getMonth());
         }
         console.log((1234.5).toLocaleString(), new Intl.NumberFormat('xx').format(0.5), new Date(NaN).getHours());
-        console.log(Intl.DateTimeFormat().resolvedOptions().timeZone, 'ä'.localeCompare('z'));`;
+        console.log(Intl.DateTimeFormat().resolvedOptions().timeZone, 'ä'.localeCompare('z'));
+        const instant = Temporal.Instant.fromEpochMilliseconds(0);
+        const zoned = instant.toZonedDateTimeISO(Temporal.Now.zonedDateTimeISO().timeZoneId);
+        console.log(zoned.offset, instant.toLocaleString(), zoned.toLocaleString(), zoned.toPlainDate().toLocaleString());`;
       await expectLikeNode(text, {
         env: { TZ, LANG: TZ === 'UTC' ? 'en_US.UTF-8' : 'sv_SE.UTF-8' },
       });
@@ -305,6 +316,34 @@ describe('as on Node,', () => {
       process.once('beforeExit', () => setTimeout(console.log, 1, 'again'));`,
   ])('a program ends: %#', (text) => expectLikeNode(text));
 
+  test('temporary files, blobs and instants come from the files of the machine', () =>
+    expectLikeNode(`import fs, { mkstempSync, openAsBlobSync } from 'node:fs'; import { promisify } from 'node:util';
+      const { path, fd } = mkstempSync('a-');
+      fs.writeSync(fd, 'text');
+      fs.utimesSync(path, 1, 2.5);
+      console.log(path.length, fs.fstatSync(fd).mode, await openAsBlobSync(path).text());
+      console.log(String(fs.statSync(path).mtimeInstant), String(fs.statSync(path, { bigint: true }).atimeInstant));
+      console.log(Object.keys(await promisify(fs.mkstemp)('b-')), Buffer.isBuffer(mkstempSync(Buffer.from('c')).path));
+      const { handle } = await fs.promises.mkstemp('d-');
+      console.log((await handle.write('abc')).bytesWritten, await handle.close());
+      await fs.promises.mkstemp('none/e-').catch((error) => console.log(error.message.slice(0, 50)));`));
+
+  test('bounded channels, added capture callbacks and synchronous UDP calls work', () =>
+    expectLikeNode(`import { boundedChannel, subscribe } from 'node:diagnostics_channel';
+      import dgram from 'node:dgram'; import net from 'node:net';
+      subscribe('tracing:job:end', (context) => console.log('end', context));
+      boundedChannel('job').run({ id: 1 }, () => console.log(net.getDefaultAutoSelectFamilyAttemptTimeout()));
+      process.on('uncaughtException', (thrown) => console.log('listener', thrown));
+      process.addUncaughtExceptionCaptureCallback((thrown) => thrown === 'captured');
+      const [one, other] = [dgram.createSocket('udp4'), dgram.createSocket('udp4')];
+      other.connectSync(one.bindSync({ address: '127.0.0.1' }).port, '127.0.0.1');
+      other.send('hello');
+      one.on('message', (bytes) => {
+        console.log(String(bytes));
+        one.close(); other.close();
+        for (const thrown of ['captured', 'other']) setImmediate(() => { throw thrown; });
+      });`));
+
   test('a library finds its caller, as pino does', () =>
     expectLikeNode(`import util from 'node:util';
       const callers = () => util.getCallSites?.(2).map((site) => [site.scriptName, site.lineNumber]);
@@ -339,7 +378,7 @@ describe('as on Node,', () => {
           ),
         ),
       }));
-      const programs = fc.sample(calls, { numRuns: 150 });
+      const programs = await fc.sample(calls, { numRuns: 150 });
       await expectLikeNode(`for (const program of [${programs.map((body) => `(set, clear, log, timers) => { ${body} }`).join()}]) {
         const order = [];
         await new Promise((done) => setImmediate(() => {

@@ -66,6 +66,12 @@ const LIKE_NODE: Record<string, Files> = {
     'package.json': '{ "name": "own" }',
     'sql/a.sql': 'select 1',
   },
+  'an entry whose imports await at their top level runs in a promise job': {
+    'main.mjs': `import './first.mjs'; import './waiting.mjs';`,
+    'first.mjs': `process.nextTick(() => console.log('tick'));
+      Promise.resolve().then(() => console.log('promise'));`,
+    'waiting.mjs': 'await 0;',
+  },
   'bindings are live, also through re-exports and cycles': {
     'main.mjs': `import d, { n, add, swap, pair } from './again.mjs';
       import * as all from './again.mjs';

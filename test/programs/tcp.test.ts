@@ -139,10 +139,17 @@ describe('a dead peer', () => {
   test('is reported when its machine is back', async () => {
     expect(await ended('dropped', 40)).toMatch(/^ECONNRESET after (4|5|6)\d s$/);
   });
-  test('is reported by keepalive ten seconds after its delay', async () => {
+  test.each([
+    [[true, 5000], 15],
+    [[true, 5000, 2000, 3], 11],
+    [[{ enable: true, initialDelay: 4000, interval: 3000, count: 1 }], 7],
+    [[{ enable: true, initialDelay: 4000 }], 14],
+  ])('is reported by the keepalive %j after %d s', async (keepAlive, seconds) => {
     const watcher = async (load: Load) => {
       await sleepOf(load)(1);
-      const socket = netOf(load).connect(7000, 'm1').setKeepAlive(true, 5000);
+      const socket = netOf(load)
+        .connect(7000, 'm1')
+        .setKeepAlive(...keepAlive);
       const error = await new Promise((resolve) => socket.on('error', resolve));
       const { uptime } = load('process') as NodeJS.Process;
       return `${(error as NodeJS.ErrnoException).code} after ${Math.round(uptime())} s`;
@@ -151,7 +158,7 @@ describe('a dead peer', () => {
       during: (world) =>
         world.defer(1_000_000, 15, 1, () => world.crash(world.member(1), 'dropped')),
     });
-    expect(results[1]).toBe('ETIMEDOUT after 15 s');
+    expect(results[1]).toBe(`ETIMEDOUT after ${seconds} s`);
   });
   test('times out after 15 minutes if its machine stays silent', async () => {
     expect(await ended('dropped', 0)).toMatch(/^ETIMEDOUT after 9\d\d s$/);

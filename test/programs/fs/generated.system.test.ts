@@ -127,7 +127,7 @@ test.runIf(process.platform === 'linux')('generated calls behave as on Node', as
     fc.constantFrom('sync', 'callback', 'promise'),
     fc.array(call, { minLength: 20, maxLength: 40 }),
   );
-  const samples = fc.sample(sequence, { numRuns: 200 });
+  const samples = await fc.sample(sequence, { numRuns: 200 });
   const files = { 'main.mjs': RUNNER, 'calls.json': JSON.stringify(samples) };
 
   const real = onNode(files);

@@ -39,7 +39,7 @@ const DUPLICATE_ACKS = 3;
 const SEGMENT_BYTES = 64 * 1024;
 /**
  * Interval of the probes on a silent connection once keepalive has begun, and the number of
- * unanswered ones before it fails. Node sets these; Linux would wait eleven minutes.
+ * unanswered ones before it fails. Node's defaults; Linux would wait eleven minutes.
  */
 const PROBE_EVERY_MS = 1000;
 const MAX_PROBES = 10;
@@ -117,6 +117,8 @@ export class Connection {
 
   #keepAlive: Timer | null = null;
   #keepAliveAfter = 0;
+  #probeEvery = PROBE_EVERY_MS;
+  #maxProbes = MAX_PROBES;
   #probes = 0;
 
   constructor(stack: TcpStack, id: number, peer: number, port: number, route: Route) {
@@ -253,8 +255,10 @@ export class Connection {
     this.#finish('ECONNRESET');
   }
 
-  keepAlive(after: number): void {
+  keepAlive(after: number, probeEvery = 0, maxProbes = 0): void {
     this.#keepAliveAfter = after;
+    this.#probeEvery = probeEvery > 0 ? probeEvery : PROBE_EVERY_MS;
+    this.#maxProbes = maxProbes > 0 ? maxProbes : MAX_PROBES;
     this.#keepAlive?.close();
     this.#resetKeepAlive();
   }
@@ -619,12 +623,12 @@ export class Connection {
         return;
       }
       this.#probes += 1;
-      if (this.#probes > MAX_PROBES) {
+      if (this.#probes > this.#maxProbes) {
         this.#finish('ETIMEDOUT');
         return;
       }
       this.#probe();
-      this.#waitForSilence(PROBE_EVERY_MS);
+      this.#waitForSilence(this.#probeEvery);
     }, ms);
   }
 }

@@ -111,7 +111,7 @@ export async function bundleProgram(
     platform: 'node',
     // Only modules of this format may await at their top level.
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     legalComments: 'none',
     logLevel: 'silent',
     sourcemap: 'inline',

@@ -134,7 +134,7 @@ function withEsbuild(
     loader,
     format,
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     sourcemap: 'external',
     sourcesContent: false,
     tsconfigRaw: { compilerOptions },

@@ -18,6 +18,8 @@ export interface ModuleRecord {
   load(): void;
   /** Connects imports with exports. All modules of the graph are loaded. */
   link(): void;
+  /** Whether it or a dependency awaits at its top level. All modules of the graph are loaded. */
+  awaits(seen: Set<ModuleRecord>): boolean;
   /** Returns a promise if it or a dependency awaits at its top level. */
   evaluate(): Promise<void> | undefined;
   /** Calls `set` with each value of an export. Returns false if there is no such export. */
@@ -44,6 +46,10 @@ export class ForeignRecord implements ModuleRecord {
 
   load(): void {}
   link(): void {}
+
+  awaits(): boolean {
+    return false;
+  }
 
   evaluate(): undefined {
     if (this.#subscribers === null) return;
@@ -209,6 +215,12 @@ export class EsRecord implements ModuleRecord {
         namespace[name] = value;
       });
     }
+  }
+
+  awaits(seen: Set<ModuleRecord>): boolean {
+    if (seen.has(this)) return false;
+    seen.add(this);
+    return this.#code.isAsync || this.#dependencies.values().some((one) => one.awaits(seen));
   }
 
   evaluate(): Promise<void> | undefined {

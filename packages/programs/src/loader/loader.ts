@@ -79,7 +79,12 @@ export class Loader implements CommonHost {
     const found = this.#resolveImport(urlOf(file), '/');
     if (this.#formatOf(found) === 'module') {
       this.#mainUrl = urlOf(found);
-      return await this.import(this.#mainUrl, '/');
+      const record = this.#recordOf(this.#mainUrl, '/');
+      record.load();
+      // Node evaluates an entry at once, unless one of its modules awaits at its top level.
+      if (record.awaits(new Set())) await undefined;
+      await this.#evaluate(record);
+      return record.namespace;
     }
     return this.Module._load(found, null, true);
   }

@@ -65,7 +65,7 @@ export function watchRealWork(
       if (isForeign) foreign.add(id);
       else onFound(`starts real work that no seed can repeat: ${type}${location}`);
     },
-    // An option of Node 24. Older versions always track promises, which is slower and not needed.
+    // Tracking promises is slower, and not needed.
     trackPromises: false,
   };
   const hook = createHook(watch).enable();

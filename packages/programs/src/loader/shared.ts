@@ -90,7 +90,7 @@ function bundleOwn(stdin: NonNullable<BuildOptions['stdin']>, external: readonly
       write: false,
       platform: 'node',
       format: 'cjs',
-      target: 'node20',
+      target: 'node26',
       external: ['classic-level', LUA, '@aws-sdk/client-s3', ...external],
       define: { 'import.meta.url': JSON.stringify(`file://${OWN_FOLDER}bundled.js`) },
       supported: { 'dynamic-import': false },

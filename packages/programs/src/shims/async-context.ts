@@ -86,7 +86,11 @@ export function asyncHooksOf(host: ThreadHost): object {
 /** Node's own HTTP code publishes on these. */
 const OF_NODE = /^http2?\./;
 const RealChannel = channels.Channel as unknown as new (name: symbol) => Channel;
-const TRACED = ['start', 'end', 'asyncStart', 'asyncEnd', 'error'];
+const BOUNDED = ['start', 'end'];
+const TRACED = [...BOUNDED, 'asyncStart', 'asyncEnd', 'error'];
+const { BoundedChannel: RealBoundedChannel } = channels as unknown as {
+  BoundedChannel: new (parts: unknown) => object;
+};
 
 export function diagnosticsChannelOf(host: ThreadHost): object {
   const known = new Map<string | symbol, Channel>();
@@ -111,15 +115,23 @@ export function diagnosticsChannelOf(host: ThreadHost): object {
     return own;
   };
 
-  const tracingChannel = (name: unknown): unknown => {
-    if (typeof name !== 'string') return channels.tracingChannel(name as never);
-    const parts = TRACED.map((event) => [event, channel(`tracing:${name}:${event}`)]);
-    return channels.tracingChannel(Object.fromEntries(parts));
-  };
+  /** Given a name, Node would take the channels from those of the whole process. */
+  const partsOf = (name: unknown, events: readonly string[]): unknown =>
+    typeof name === 'string'
+      ? Object.fromEntries(events.map((event) => [event, channel(`tracing:${name}:${event}`)]))
+      : name;
+
+  class BoundedChannel extends RealBoundedChannel {
+    constructor(name: unknown) {
+      super(partsOf(name, BOUNDED));
+    }
+  }
 
   return {
     channel,
-    tracingChannel,
+    BoundedChannel,
+    boundedChannel: (name: unknown) => new BoundedChannel(name),
+    tracingChannel: (name: unknown) => channels.tracingChannel(partsOf(name, TRACED) as never),
     hasSubscribers: (name: string) => known.get(name)?.hasSubscribers ?? false,
     subscribe: (name: string, listener: ChannelListener) => channel(name).subscribe(listener),
     unsubscribe: (name: string, listener: ChannelListener) => channel(name).unsubscribe(listener),

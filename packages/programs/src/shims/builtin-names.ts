@@ -11,7 +11,7 @@ export interface Names {
   readonly refused?: string;
 }
 
-const ASSERT = `Assert AssertionError CallTracker deepEqual deepStrictEqual doesNotMatch
+const ASSERT = `Assert AssertionError deepEqual deepStrictEqual doesNotMatch
   doesNotReject doesNotThrow equal fail ifError match notDeepEqual notDeepStrictEqual notEqual
   notStrictEqual ok partialDeepStrictEqual rejects strict strictEqual throws`;
 const PATH = `_makeLong basename dirname extname format isAbsolute join matchesGlob normalize parse
@@ -19,11 +19,10 @@ const PATH = `_makeLong basename dirname extname format isAbsolute join matchesG
 const UTIL: Names = {
   pure: `_errnoException _exceptionWithHostPort _extend aborted callbackify
     convertProcessSignalToExitCode diff format formatWithOptions getSystemErrorMap
-    inherits inspect isArray isBoolean isBuffer isDate
-    isDeepStrictEqual isError isFunction isNull isNullOrUndefined isNumber isObject isPrimitive
-    isRegExp isString isSymbol isUndefined MIMEParams MIMEType parseEnv promisify
-    stripVTControlCharacters TextDecoder TextEncoder toUSVString types`,
-  refused: `log setTraceSigInt transferableAbortController
+    inherits inspect isArray isDeepStrictEqual isPartialDeepStrictEqual markPromiseAsHandled
+    MIMEParams MIMEType parseEnv promisify stripVTControlCharacters TextDecoder TextEncoder
+    toUSVString types`,
+  refused: `debounce setTraceSigInt throttle transferableAbortController
     transferableAbortSignal`,
 };
 const INSPECTOR: Names = {
@@ -31,35 +30,30 @@ const INSPECTOR: Names = {
 };
 
 export const MODULES: Readonly<Record<string, Names>> = {
-  _http_agent: {},
+  _http_agent: { refused: 'hasPendingRead' },
   _http_client: {},
   _http_common: {
-    pure: `_checkInvalidHeaderChar _checkIsHttpToken chunkExpression continueExpression HTTPParser
-      isLenient methods prepareError`,
+    pure: `_checkInvalidHeaderChar _checkIsHttpToken calculateLenientFlags chunkExpression
+      continueExpression HTTPParser isLenient methods prepareError`,
     refused: 'freeParser parsers',
   },
-  _http_incoming: { pure: 'IncomingMessage readStart readStop' },
+  _http_incoming: { pure: 'asciiEqualIgnoreCase getRawHeader IncomingMessage readStart readStop' },
   _http_outgoing: {
-    pure: 'OutgoingMessage parseUniqueHeadersOption validateHeaderName validateHeaderValue',
+    pure: `isValidHeaderName isValidHeaderValue OutgoingMessage parseUniqueHeadersOption
+      validateHeaderName validateHeaderValue`,
   },
   _http_server: {
     pure: 'ServerResponse STATUS_CODES',
     refused: `_connectionListener httpServerPreClose Server setupConnectionsTracking
       storeHTTPOptions`,
   },
-  _stream_duplex: { pure: 'from fromWeb toWeb' },
-  _stream_passthrough: { pure: '' },
-  _stream_readable: { pure: '_fromList from fromWeb ReadableState toWeb wrap' },
-  _stream_transform: { pure: '' },
-  _stream_wrap: { refused: 'StreamWrap' },
-  _stream_writable: { pure: 'fromWeb toWeb WritableState' },
   _tls_common: { refused: 'createSecureContext SecureContext translatePeerCertificate' },
   _tls_wrap: { refused: 'connect createServer Server TLSSocket' },
   assert: { pure: ASSERT },
   'assert/strict': { pure: ASSERT },
   async_hooks: { pure: 'asyncWrapProviders executionAsyncResource' },
   buffer: {
-    pure: 'atob Blob btoa Buffer constants INSPECT_MAX_BYTES isAscii isUtf8 SlowBuffer transcode',
+    pure: 'atob Blob btoa Buffer constants INSPECT_MAX_BYTES isAscii isLatin1 isUtf8 transcode',
   },
   child_process: {
     refused: '_forkChild ChildProcess exec execFile execFileSync execSync fork spawn spawnSync',
@@ -68,14 +62,14 @@ export const MODULES: Readonly<Record<string, Names>> = {
   console: {},
   constants: { pure: '' },
   crypto: {
-    pure: `Certificate checkPrimeSync Cipher Cipheriv constants createCipher createCipheriv
-      createDecipher createDecipheriv createHash createHmac createPrivateKey createPublicKey
-      createSecretKey createVerify Decipher Decipheriv fips getCipherInfo getCiphers getCurves
-      getFips getHashes Hash hash hkdfSync Hmac KeyObject pbkdf2Sync privateDecrypt privateEncrypt
-      publicDecrypt scryptSync argon2Sync timingSafeEqual Verify X509Certificate`,
+    pure: `argon2Sync Certificate checkPrimeSync Cipheriv constants createCipheriv createDecipheriv
+      createHash createHmac createMac createPrivateKey createPublicKey createSecretKey createVerify
+      Decipheriv fips getCipherInfo getCiphers getCurves getFips getHashes getMacs Hash hash
+      hkdfSync Hmac KeyObject parsePKCS12 pbkdf2Sync privateDecrypt privateEncrypt publicDecrypt
+      scryptSync timingSafeEqual Verify X509Certificate`,
     refused: 'decapsulate encapsulate secureHeapUsed setEngine setFips',
   },
-  dgram: { refused: '_createSocketHandle' },
+  dgram: {},
   diagnostics_channel: { pure: 'Channel' },
   dns: { pure: '' },
   'dns/promises': { pure: '' },
@@ -85,11 +79,19 @@ export const MODULES: Readonly<Record<string, Names>> = {
       EventEmitterAsyncResource getEventListeners getMaxListeners init listenerCount on once
       setMaxListeners`,
   },
+  ffi: {
+    refused: `dlclose dlopen dlsym DynamicLibrary exportArrayBuffer exportArrayBufferView
+      exportBuffer exportString getCurrentEventLoop getFloat32 getFloat64 getInt16 getInt32 getInt64
+      getInt8 getRawPointer getUint16 getUint32 getUint64 getUint8 setFloat32 setFloat64 setInt16
+      setInt32 setInt64 setInt8 setUint16 setUint32 setUint64 setUint8 toArrayBuffer toBuffer
+      toString types`,
+  },
   fs: { pure: 'constants', refused: 'Utf8Stream' },
   'fs/promises': { pure: 'constants' },
   http: {
-    pure: `IncomingMessage maxHeaderSize METHODS OutgoingMessage ServerResponse STATUS_CODES
-      validateHeaderName validateHeaderValue`,
+    pure: `IncomingMessage isValidHeaderName isValidHeaderValue maxHeaderSize METHODS
+      OutgoingMessage ServerResponse STATUS_CODES validateHeaderName validateHeaderValue
+      websocketMask websocketUnmask`,
     refused: 'setGlobalProxyFromEnv',
   },
   http2: {
@@ -101,23 +103,26 @@ export const MODULES: Readonly<Record<string, Names>> = {
   'inspector/promises': INSPECTOR,
   module: {
     pure: 'builtinModules constants isBuiltin SourceMap',
-    refused: `_debug _initPaths _preloadModules _readPackage _resolveLookupPaths _stat
+    refused: `_initPaths _preloadModules _readPackage _resolveLookupPaths _stat
       findPackageJSON register registerHooks runMain stripTypeScriptTypes`,
   },
   net: {
     pure: 'BlockList isIP isIPv4 isIPv6 SocketAddress',
-    refused: '_createServerHandle _setSimultaneousAccepts',
+    refused: '_createServerHandle _TransferredBoundSocket BoundSocket',
   },
   os: { pure: '' },
   path: { pure: PATH },
   'path/posix': { pure: PATH },
   'path/win32': { pure: PATH },
-  perf_hooks: { pure: 'constants createHistogram', refused: 'timerify' },
+  perf_hooks: {
+    pure: 'constants createHistogram importHistogram',
+    refused: 'createSlidingWindowHistogram timerify',
+  },
   process: {
     pure: 'allowedNodeEnvironmentFlags config features release versions',
-    refused: `_debugEnd _debugProcess _fatalException _kill _linkedBinding _startProfilerIdleNotifier
-      _stopProfilerIdleNotifier _tickCallback assert execve finalization initgroups setegid
-      seteuid setgid setgroups setuid`,
+    refused: `_debugEnd _debugProcess _fatalException _kill _linkedBinding
+      _startProfilerIdleNotifier _stopProfilerIdleNotifier _tickCallback execve finalization
+      initgroups setegid seteuid setgid setgroups setuid`,
   },
   punycode: { pure: 'decode encode toASCII toUnicode ucs2' },
   querystring: { pure: 'decode encode escape parse stringify unescape unescapeBuffer' },
@@ -130,7 +135,7 @@ export const MODULES: Readonly<Record<string, Names>> = {
     refused: '_builtinLibs builtinModules isValidSyntax Recoverable REPLServer start writer',
   },
   sea: { refused: 'getAsset getAssetAsBlob getAssetKeys getRawAsset' },
-  sqlite: { refused: 'backup constants DatabaseSync Session StatementSync' },
+  sqlite: { refused: 'backup constants Database DatabaseSync Session Statement StatementSync' },
   stream: {
     pure: `_isArrayBufferView _isUint8Array _uint8ArrayToBuffer addAbortSignal compose destroy
       Duplex duplexPair finished getDefaultHighWaterMark isDestroyed isDisturbed isErrored
@@ -142,21 +147,22 @@ export const MODULES: Readonly<Record<string, Names>> = {
   'stream/web': {
     pure: `ByteLengthQueuingStrategy CountQueuingStrategy ReadableByteStreamController
       ReadableStream ReadableStreamBYOBReader ReadableStreamBYOBRequest
-      ReadableStreamDefaultController ReadableStreamDefaultReader TextDecoderStream
-      TextEncoderStream TransformStream TransformStreamDefaultController WritableStream
-      WritableStreamDefaultController WritableStreamDefaultWriter`,
+      ReadableStreamDefaultController ReadableStreamDefaultReader ReadableStreamTee
+      TextDecoderStream TextEncoderStream TransformStream TransformStreamDefaultController
+      WritableStream WritableStreamDefaultController WritableStreamDefaultWriter`,
   },
   string_decoder: { pure: 'StringDecoder' },
   test: {
-    refused: `after afterEach assert before beforeEach describe expectFailure it mock only run skip
-      snapshot suite test todo`,
+    refused: `after afterEach assert before beforeEach describe expectFailure getTestContext it mock
+      only run skip snapshot suite test todo`,
   },
   'test/reporters': { refused: 'dot junit lcov spec tap' },
-  timers: { refused: '_unrefActive active enroll unenroll' },
+  timers: {},
   'timers/promises': {},
   tls: {
-    pure: 'checkServerIdentity convertALPNProtocols getCiphers rootCertificates',
-    refused: 'createSecurePair getCACertificates setDefaultCACertificates',
+    pure: `checkServerIdentity convertALPNProtocols getCertificateCompressionAlgorithms getCiphers
+      rootCertificates`,
+    refused: 'getCACertificates setDefaultCACertificates',
   },
   trace_events: { refused: 'createTracing' },
   tty: { refused: 'ReadStream WriteStream' },
@@ -178,8 +184,8 @@ export const MODULES: Readonly<Record<string, Names>> = {
     pure: `DefaultDeserializer DefaultSerializer deserialize Deserializer
       isStringOneByteRepresentation serialize Serializer`,
     refused: `cachedDataVersionTag GCProfiler getCppHeapStatistics getHeapSnapshot promiseHooks
-      queryObjects setHeapSnapshotNearHeapLimit startCpuProfile stopCoverage takeCoverage
-      writeHeapSnapshot`,
+      queryObjects setHeapProfileNearHeapLimit setHeapSnapshotNearHeapLimit startCpuProfile
+      startHeapProfile stopCoverage takeCoverage writeHeapSnapshot`,
   },
   vm: {
     pure: 'compileFunction constants isContext runInContext runInThisContext',
@@ -190,8 +196,11 @@ export const MODULES: Readonly<Record<string, Names>> = {
     refused: 'moveMessagePortToContext postMessageToThread',
   },
   zlib: {
-    pure: `brotliCompressSync brotliDecompressSync codes constants crc32 deflateRawSync deflateSync
-      gunzipSync inflateRawSync inflateSync unzipSync zstdCompressSync zstdDecompressSync`,
+    pure: `brotliCompressSync brotliDecompressSync codes constants crc32 crc32c deflateRawSync
+      deflateSync gunzipSync inflateRawSync inflateSync unzipSync zstdCompressSync
+      zstdDecompressSync`,
+    refused: `createZipArchive createZipArchiveSync getMaxZipContentSize setMaxZipContentSize
+      ZipBuffer ZipEntry ZipFile zipFiles`,
   },
 };
 
@@ -209,13 +218,14 @@ export const GLOBALS: Names = {
     DisposableStack DOMException encodeURI encodeURIComponent Error escape eval EvalError Event
     EventTarget Float16Array Float32Array Float64Array Infinity Int16Array Int32Array Int8Array Intl
     isFinite isNaN Iterator JSON Map Math NaN Number Object parseFloat parseInt Promise Proxy
-    RangeError ReadableByteStreamController ReadableStream ReadableStreamBYOBReader
-    ReadableStreamBYOBRequest ReadableStreamDefaultController ReadableStreamDefaultReader
-    ReferenceError Reflect RegExp Set SharedArrayBuffer String structuredClone SubtleCrypto
-    SuppressedError Symbol SyntaxError TextDecoder TextDecoderStream TextEncoder TextEncoderStream
-    TransformStream TransformStreamDefaultController TypeError Uint16Array Uint32Array Uint8Array
-    Uint8ClampedArray undefined unescape URIError URL URLPattern URLSearchParams WeakMap WeakSet
-    WritableStream WritableStreamDefaultController WritableStreamDefaultWriter`,
+    QuotaExceededError RangeError ReadableByteStreamController ReadableStream
+    ReadableStreamBYOBReader ReadableStreamBYOBRequest ReadableStreamDefaultController
+    ReadableStreamDefaultReader ReferenceError Reflect RegExp Set SharedArrayBuffer String
+    structuredClone SubtleCrypto SuppressedError Symbol SyntaxError TextDecoder TextDecoderStream
+    TextEncoder TextEncoderStream TransformStream TransformStreamDefaultController TypeError
+    Uint16Array Uint32Array Uint8Array Uint8ClampedArray undefined unescape URIError URL URLPattern
+    URLSearchParams WeakMap WeakSet WritableStream WritableStreamDefaultController
+    WritableStreamDefaultWriter`,
 };
 
 export const namesIn = (list = ''): string[] => list.split(/\s+/).filter((name) => name !== '');

@@ -36,6 +36,7 @@ import {
   StrongRef,
   webAssembly,
 } from './realm/language.ts';
+import { temporalOf } from './realm/temporal.ts';
 import { SMALL_SHIMS } from './small-shims.ts';
 import type { ThreadHost } from './thread-host.ts';
 import { threadsOf } from './threads.ts';
@@ -122,6 +123,7 @@ const SIMULATED_GLOBALS: Readonly<Record<string, Global>> = {
   navigator: ({ globals }) => Object.create((globals.Navigator as () => void).prototype),
   process: (own) => own.module('process'),
   queueMicrotask: () => realQueueMicrotask,
+  Temporal: (_, host) => temporalOf(host),
   WeakRef: () => StrongRef,
   WebAssembly: () => webAssembly,
 };

@@ -217,6 +217,7 @@ function addExit(host: ThreadHost, own: SimulatedProcess): void {
     throw new Exit('the program has ended');
   };
   let capture: ((thrown: unknown) => void) | null = null;
+  const addedCaptures: ((thrown: unknown) => unknown)[] = [];
 
   Object.assign(own, {
     _exiting: false,
@@ -248,6 +249,10 @@ function addExit(host: ThreadHost, own: SimulatedProcess): void {
       return true;
     },
 
+    addUncaughtExceptionCaptureCallback: (callback: (thrown: unknown) => unknown): void => {
+      assertType('fn', callback, 'function');
+      addedCaptures.unshift(callback);
+    },
     hasUncaughtExceptionCaptureCallback: () => capture !== null,
     setUncaughtExceptionCaptureCallback: (callback: typeof capture): void => {
       if (callback !== null && typeof callback !== 'function') {
@@ -265,7 +270,10 @@ function addExit(host: ThreadHost, own: SimulatedProcess): void {
   own[CATCH] = (event, thrown, promise) => {
     if (event === 'unhandledRejection' && own.emit(event, thrown, promise)) return true;
     own.emit('uncaughtExceptionMonitor', thrown, event);
-    if (capture === null) return own.emit('uncaughtException', thrown, event);
+    if (capture === null) {
+      const isCaptured = addedCaptures.some((callback) => callback(thrown) === true);
+      return isCaptured || own.emit('uncaughtException', thrown, event);
+    }
     capture(thrown);
     return true;
   };

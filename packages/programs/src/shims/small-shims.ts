@@ -37,14 +37,12 @@ function pathOf(host: ThreadHost, real: typeof path): object {
   };
 }
 
-/** Wraps those of the named functions that this version of Node has. */
 function wrapped(
   module: object,
   names: readonly string[],
   wrap: (real: Callable) => unknown,
 ): Values {
-  const present = names.filter((name) => name in module);
-  return Object.fromEntries(present.map((name) => [name, wrap(Reflect.get(module, name))]));
+  return Object.fromEntries(names.map((name) => [name, wrap(Reflect.get(module, name))]));
 }
 
 function urlOf(host: ThreadHost): object {
@@ -106,8 +104,7 @@ function utilOf(host: ThreadHost): object {
     programFrames(typeof count === 'number' ? count : undefined);
 
   return {
-    ...('getCallSite' in util && { getCallSite: getCallSites }),
-    ...('getCallSites' in util && { getCallSites }),
+    getCallSites,
     ...wrapped(
       util,
       ['getSystemErrorName', 'getSystemErrorMessage'],
@@ -140,7 +137,7 @@ function vmOf(): object {
       }`,
       context,
     ) as Callable;
-    const names = ['Date', 'Intl', 'WeakRef', 'FinalizationRegistry'].filter(
+    const names = ['Date', 'Temporal', 'Intl', 'WeakRef', 'FinalizationRegistry'].filter(
       (name) => !(name in context),
     );
     prepare(
@@ -234,6 +231,9 @@ export const SMALL_SHIMS: Readonly<Record<string, (host: ThreadHost) => object>>
       isWorker: false,
       workers: {},
       settings: {},
+      SCHED_NONE: 1,
+      SCHED_RR: 2,
+      schedulingPolicy: 2,
     }),
   constants: () => ({
     ...OS_CONSTANTS.dlopen,
@@ -242,6 +242,7 @@ export const SMALL_SHIMS: Readonly<Record<string, (host: ThreadHost) => object>>
     ...FS_CONSTANTS,
   }),
   domain: () => ({ active: null, _stack: [] }),
+  ffi: () => ({ suffix: 'so' }),
   inspector: inspectorOf,
   'inspector/promises': inspectorOf,
   module: moduleOf,

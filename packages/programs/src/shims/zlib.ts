@@ -85,6 +85,8 @@ export function zlibOf(host: ThreadHost): object {
   const own: Record<string, unknown> = { gzipSync };
   for (const name of Object.keys(real)) {
     const { [`${name}Sync`]: sync, [`create${name}`]: create } = real;
+    // An archive would get the real date.
+    if (name === 'createZipArchive') continue;
     if (sync !== undefined) own[name] = withCallback(host, sync as Callable);
     if (create === undefined) continue;
     const type = streamClassOf(host, real[name] as Make);

@@ -256,6 +256,7 @@ export function cryptoOf(host: ThreadHost): object {
     subtle,
     getRandomValues,
     randomUUID,
+    randomUUIDv7,
     randomFillSync,
     generateKeySync,
     generateKeyPair,
@@ -274,9 +275,9 @@ export function cryptoOf(host: ThreadHost): object {
   }
   const all = real as unknown as Readonly<Record<string, Call | undefined>>;
   for (const name of ['hkdf', 'checkPrime', 'argon2']) {
-    if (name in all) own[name] = inPool(name === 'hkdf' ? 'light' : 'heavy', all[`${name}Sync`]!);
+    own[name] = inPool(name === 'hkdf' ? 'light' : 'heavy', all[`${name}Sync`]!);
   }
   for (const name of ['scrypt', 'pbkdf2'])
     own[name] = inPool('heavy', remembering(all[`${name}Sync`]!));
-  return 'randomUUIDv7' in all ? Object.assign(own, { randomUUIDv7 }) : own;
+  return own;
 }

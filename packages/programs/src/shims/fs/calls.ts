@@ -1,5 +1,4 @@
 /** The functions of `fs` that have a synchronous form and one with a callback. */
-import realFs from 'node:fs';
 import {
   appendFile,
   close,
@@ -38,6 +37,7 @@ import {
   link,
   mkdir,
   mkdtemp,
+  mkstemp,
   readdir,
   readlink,
   realpath,
@@ -71,6 +71,7 @@ const ALL: Readonly<Record<string, Call>> = {
   lutimes,
   mkdir,
   mkdtemp,
+  mkstemp,
   open,
   opendir,
   read,
@@ -93,7 +94,7 @@ const ALL: Readonly<Record<string, Call>> = {
   writev,
 };
 
-/** Those that this version of Node has, with the names of their synchronous forms. */
-export const CALLS: readonly (readonly [string, string, Call])[] = Object.entries(ALL)
-  .filter(([name]) => name in realFs)
-  .map(([name, call]) => [name, `${name}Sync`, call]);
+/** Each function, with its name and that of its synchronous form. */
+export const CALLS: readonly (readonly [string, string, Call])[] = Object.entries(ALL).map(
+  ([name, call]) => [name, `${name}Sync`, call],
+);

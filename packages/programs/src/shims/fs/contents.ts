@@ -261,7 +261,6 @@ export function* readFile(caller: Caller, file: unknown, given?: unknown): Steps
 }
 
 function* writeAll({ host, form }: Caller, fd: number, bytes: Uint8Array, options: Options): Steps {
-  if (bytes.length === 0 && form === 'callback') yield* writeBytes(host, fd, bytes);
   const size = host.files.descriptors.outputOf(fd) === null ? CHUNK_BYTES : bytes.length;
   for (let offset = 0; offset < bytes.length; offset += size) {
     if (form !== 'sync' && offset > 0) throwIfAborted(options);
@@ -309,6 +308,10 @@ const writing = (defaultFlag: string) =>
 
     yield* withFile(caller, file, options, function* writeTo(fd) {
       if (caller.form !== 'sync') throwIfAborted(options);
+      // Only here does Node write no bytes, which fails if the file is not open for writing.
+      const writesEmpty = caller.form === 'callback' && (flushes || typeof file === 'number');
+      if (writesEmpty && (source as Uint8Array).length === 0)
+        yield* writeBytes(caller.host, fd, source as Uint8Array);
       if (source instanceof Uint8Array) yield* writeAll(caller, fd, source, options);
       else yield* writeEach(caller, fd, source, options);
       if (flushes) yield* fsync(caller, fd);

@@ -28,8 +28,6 @@ import { changesOf, FSWatcher, StatWatcher, watchersOf } from './watchers.ts';
 type Module = Record<string, unknown>;
 type Method = (...args: unknown[]) => unknown;
 
-const { F_OK, R_OK, W_OK, X_OK } = realFs.constants;
-
 /** The functions that return a `Transfer`, and the names of its parts. */
 const TRANSFERS: Readonly<Record<string, readonly [string, string]>> = {
   read: ['bytesRead', 'buffer'],
@@ -98,19 +96,19 @@ function promisesOf(host: ThreadHost): Module {
     promises[name] = async (file: unknown, ...args: unknown[]) =>
       file instanceof FileHandle ? file[name](...args) : byPath(pathOf(file), ...args);
   }
-  if ('glob' in promises) {
-    promises.glob = async function* matches(...args: unknown[]) {
-      yield* (await promised(glob)(...args)) as unknown[];
-    };
-  }
-  if ('mkdtempDisposable' in realFs.promises) {
-    promises.mkdtempDisposable = async (...args: unknown[]) => {
-      const path = await promised(names.mkdtemp)(...args);
-      return disposable(host, path, promised(names.rm), Symbol.asyncDispose);
-    };
-  }
 
   return Object.assign(promises, {
+    async *glob(...args: unknown[]) {
+      yield* (await promised(glob)(...args)) as unknown[];
+    },
+    mkdtempDisposable: async (...args: unknown[]) => {
+      const path = await promised(names.mkdtemp)(...args);
+      return disposable(host, path, promised(names.rm), Symbol.asyncDispose);
+    },
+    mkstemp: async (...args: unknown[]) => {
+      const { path, fd } = (await promised(names.mkstemp)(...args)) as names.TemporaryFile;
+      return { path, handle: new FileHandle(caller, fd) };
+    },
     open: async (...args: unknown[]) =>
       new FileHandle(caller, (await promised(contents.open)(...args)) as number),
     realpath: promised(names.nativeRealpath),
@@ -186,26 +184,23 @@ export function fsOf(host: ThreadHost): object {
   const { close, mkdtempSync, rmSync } = fs;
   Object.assign(fs.realpath!, { native: callbackForm(callback, 'realpath', names.nativeRealpath) });
   Object.assign(fs.realpathSync!, { native: syncForm(sync, 'realpath', names.nativeRealpath) });
-  if ('mkdtempDisposableSync' in realFs) {
-    fs.mkdtempDisposableSync = (...args) =>
-      disposable(host, mkdtempSync!(...args), rmSync!, Symbol.dispose);
-  }
+  const openAsBlobSync = (path: unknown, { type = '' }: Options = {}): Blob => {
+    assertType('options.type', type, 'string');
+    const bytes = runSync(contents.readFile(sync, pathOf(path)));
+    return new Blob([bytes as Buffer<ArrayBuffer>], { type: type as string });
+  };
 
   return Object.assign(fs, existenceOf(host), streamsOf(fs), watchersOf(host), {
     close: (fd: unknown, done: unknown = throwIfFailed) => close!(fd, done),
-    openAsBlob: (path: unknown, { type = '' }: Options = {}) => {
-      assertType('options.type', type, 'string');
-      const bytes = runSync(contents.readFile(sync, pathOf(path)));
-      return Promise.resolve(new Blob([bytes as Buffer<ArrayBuffer>], { type: type as string }));
-    },
+    mkdtempDisposableSync: (...args: unknown[]) =>
+      disposable(host, mkdtempSync!(...args), rmSync!, Symbol.dispose),
+    openAsBlobSync,
+    openAsBlob: (path: unknown, options?: Options) =>
+      Promise.resolve(openAsBlobSync(path, options)),
     _toUnixTimestamp: secondsOf,
     promises: promisesOf(host),
     Dir,
     Dirent,
     Stats,
-    F_OK,
-    R_OK,
-    W_OK,
-    X_OK,
   });
 }

@@ -1,4 +1,4 @@
-/** `fs.glob` of Node 22 and later. Node's `matchesGlob` matches the single names. */
+/** `fs.glob`. Node's `matchesGlob` matches the single names. */
 import { posix } from 'node:path';
 import { assertType, invalidType } from '../../kernel/errors.ts';
 import { notSimulated } from '../../loader/refusal.ts';

@@ -7,6 +7,7 @@ import type { ThreadHost } from '../thread-host.ts';
 import {
   booleanOf,
   encoded,
+  flagsOf,
   MAX_INT32,
   MAX_UINT32,
   modeOf,
@@ -177,20 +178,41 @@ export function* mkdir(
   return first;
 }
 
-export function* mkdtemp(
+/** Calls `create` with random names until one is free, and returns that name. */
+function* temporary(
   { host }: Caller,
-  start: unknown,
-  given?: unknown,
+  [start, given]: readonly unknown[],
+  syscall: string,
+  create: (path: string) => void,
 ): Steps<string | Buffer> {
   const [options, prefix] = [optionsOf(given), pathOf(start, 'prefix')];
   yield 'write';
   for (;;) {
     const letters = Array.from({ length: 6 }, () => LETTERS[host.chance() % LETTERS.length]);
     const path = prefix + letters.join('');
-    const code = attempt(() => host.files.paths.mkdir(path, 0o700));
+    const code = attempt(() => create(path));
     if (code === null) return encoded(path, options);
-    if (code !== 'EEXIST') throw fileError(code, 'mkdtemp', `${prefix}XXXXXX`);
+    if (code !== 'EEXIST') throw fileError(code, syscall, `${prefix}XXXXXX`);
   }
+}
+
+export function mkdtemp(caller: Caller, ...args: unknown[]): Steps<string | Buffer> {
+  return temporary(caller, args, 'mkdtemp', (path) => caller.host.files.paths.mkdir(path, 0o700));
+}
+
+export interface TemporaryFile {
+  readonly path: string | Buffer;
+  readonly fd: number;
+}
+
+export function* mkstemp(caller: Caller, prefix: unknown, given?: unknown): Steps<TemporaryFile> {
+  const { host } = caller;
+  const args = [prefix, Buffer.isBuffer(prefix) ? 'buffer' : given];
+  let fd = -1;
+  const path = yield* temporary(caller, args, 'mkstemp', (name) => {
+    fd = host.files.descriptors.open(name, flagsOf('wx+'), 0o600, host);
+  });
+  return { path, fd };
 }
 
 // --- removing

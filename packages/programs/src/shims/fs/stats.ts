@@ -1,5 +1,4 @@
 /** File metadata for programs: `fs.Stats` and `fs.Dirent`. */
-import { versions } from 'node:process';
 import { FS_CONSTANTS } from '../../kernel/constants.ts';
 import type { Inode, Kind } from '../../kernel/files/inode.ts';
 import type { Options } from './arguments.ts';
@@ -7,8 +6,6 @@ import type { Options } from './arguments.ts';
 const { S_IFBLK, S_IFCHR, S_IFDIR, S_IFIFO, S_IFLNK, S_IFMT, S_IFREG, S_IFSOCK } = FS_CONSTANTS;
 const TYPES = { file: S_IFREG, folder: S_IFDIR, link: S_IFLNK, device: S_IFCHR, socket: S_IFSOCK };
 const TYPE = Symbol('type');
-
-export const NODE_MAJOR: number = Number.parseInt(versions.node, 10);
 
 abstract class FileType {
   abstract get [TYPE](): number;
@@ -49,7 +46,6 @@ export class Dirent extends FileType {
     this.name = name;
     this.parentPath = parentPath;
     this.#type = type;
-    if (NODE_MAJOR < 24) Object.assign(this, { path: parentPath });
   }
 
   get [TYPE](): number {
@@ -63,6 +59,8 @@ export function direntOf(name: string | Buffer, kind: Kind, parentPath: string):
 
 const FIELDS = 'dev mode nlink uid gid rdev blksize ino size blocks'.split(' ');
 const TIMES = ['atime', 'mtime', 'ctime', 'birthtime'] as const;
+
+const nanosOf = (millis: number): bigint => BigInt(Math.round(millis * 1000)) * 1000n;
 
 abstract class AnyStats extends FileType {
   [field: string]: unknown;
@@ -81,6 +79,16 @@ abstract class AnyStats extends FileType {
   }
 }
 
+for (const name of TIMES) {
+  Object.defineProperty(AnyStats.prototype, `${name}Instant`, {
+    get(this: AnyStats): Temporal.Instant {
+      const nanos = (this[`${name}Ns`] as bigint | undefined) ?? nanosOf(Number(this[`${name}Ms`]));
+      return new Temporal.Instant(nanos);
+    },
+    configurable: true,
+  });
+}
+
 export class Stats extends AnyStats {
   constructor(...values: number[]) {
     super(values, (value) => value);
@@ -91,7 +99,7 @@ export class BigIntStats extends AnyStats {
   constructor(...values: number[]) {
     super(values, (value) => BigInt(Math.floor(value)));
     for (const [at, name] of TIMES.entries()) {
-      this[`${name}Ns`] = BigInt(Math.round(values[FIELDS.length + at]! * 1000)) * 1000n;
+      this[`${name}Ns`] = nanosOf(values[FIELDS.length + at]!);
     }
   }
 }

@@ -80,7 +80,6 @@ export function httpOf(host: ThreadHost): object {
     setMaxIdleHTTPParsers: (max: unknown) => assertInteger('max', max, 1),
   };
   for (const name of ['WebSocket', 'CloseEvent', 'MessageEvent']) {
-    if (!(name in realHttp)) continue;
     Object.defineProperty(http, name, { get: () => host.globals[name], enumerable: true });
   }
   return http;

@@ -18,7 +18,7 @@ export interface Net {
 export const netIn = (host: ThreadHost): Net => host.builtin('net') as Net;
 
 export function netOf(host: ThreadHost): object {
-  const network: Network = { host, autoSelectFamily: true, attemptTimeout: 250 };
+  const network: Network = { host, autoSelectFamily: true, attemptTimeout: 500 };
   const Socket = legacyClass<BaseSocket>('Socket', { base: BaseSocket, init: initSocket });
   const Server = legacyClass<BaseServer>('Server', {
     base: BaseServer,

@@ -50,8 +50,6 @@ interface ServerHandle {
 /** The key under which the prototype has the thread's `net.Socket`. */
 export const SOCKET: unique symbol = Symbol('Socket');
 const LISTEN = 'tracing:net.server.listen';
-/** Before Node 21, `maxConnections = 0` meant no limit. */
-const IS_ZERO_A_LIMIT = Number.parseInt(process.versions.node, 10) >= 21;
 
 /** Only the prototype is used (legacy-class.ts). */
 export class Server extends realNet.Server {
@@ -222,7 +220,7 @@ function start(server: Server, handle: ServerHandle, key: string): void {
 function accept(server: Server, handle: TcpHandle): void {
   const { local, remote } = handle;
   const { maxConnections: max, highWaterMark } = server;
-  if ((max || (max === 0 && IS_ZERO_A_LIMIT)) && server._connections >= max) {
+  if (max != null && server._connections >= max) {
     if (local === null || remote === null) server.emit('drop');
     else {
       server.emit('drop', {

@@ -49,8 +49,8 @@ interface State {
   queued: number;
   /** The length of the write that waits for the connection. */
   early: number;
-  /** The delay in seconds, or null if keepalive is off. */
-  keepAlive: number | null;
+  /** Null if keepalive is off. The times are in seconds, and 0 stands for the default. */
+  keepAlive: readonly [delay: number, interval: number, count: number] | null;
   /** True from the peer's end on, unless the socket may be half-open. */
   isHungUp: boolean;
   readonly onread: OnRead | null;
@@ -319,11 +319,15 @@ export class Socket extends Duplex {
     return this;
   }
 
-  setKeepAlive(isOn?: boolean, initialDelay = 0): this {
+  setKeepAlive(given?: boolean | KeepAliveOptions, ...rest: (number | undefined)[]): this {
     const state = this[STATE];
-    const seconds = isOn ? Math.trunc(initialDelay / 1000) || 0 : null;
-    if (seconds === state.keepAlive) return this;
-    state.keepAlive = seconds;
+    const options: KeepAliveOptions =
+      typeof given === 'object' && given !== null
+        ? given
+        : { enable: given, initialDelay: rest[0], interval: rest[1], count: rest[2] };
+    const keepAlive = keepAliveOf(options);
+    if (String(keepAlive) === String(state.keepAlive)) return this;
+    state.keepAlive = keepAlive;
     if (!this.pending) applyKeepAlive(this);
     return this;
   }
@@ -350,8 +354,21 @@ function peerOf(socket: Socket): AddressInfo | null {
   return state?.peer ?? null;
 }
 
+interface KeepAliveOptions {
+  readonly enable?: boolean | undefined;
+  readonly initialDelay?: number | undefined;
+  readonly interval?: number | undefined;
+  readonly count?: number | undefined;
+}
+
+function keepAliveOf(options: KeepAliveOptions): State['keepAlive'] {
+  const { enable, initialDelay, interval, count = 0 } = options;
+  const secondsOf = (millis = 0): number => Math.trunc(millis / 1000) || 0;
+  return enable ? [secondsOf(initialDelay), secondsOf(interval), count] : null;
+}
+
 function applyKeepAlive({ _handle: handle, [STATE]: { keepAlive } }: Socket): void {
-  if (handle instanceof TcpHandle) handle.setKeepAlive(keepAlive !== null, keepAlive ?? 0);
+  if (handle instanceof TcpHandle) handle.setKeepAlive(keepAlive !== null, ...(keepAlive ?? []));
 }
 
 /** Makes the socket the reader of a handle. */
@@ -437,7 +454,7 @@ export function initSocket(socket: Socket, [given]: unknown[]): void {
     idle: null,
     queued: 0,
     early: 0,
-    keepAlive: keepAlive ? Math.trunc(keepAliveInitialDelay! / 1000) || 0 : null,
+    keepAlive: keepAliveOf({ enable: keepAlive, initialDelay: keepAliveInitialDelay }),
     isHungUp: false,
     onread: buffer && onread!,
     buffer,

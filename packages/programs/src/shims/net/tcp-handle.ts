@@ -104,10 +104,10 @@ export class TcpHandle extends Handle implements ConnectionOwner {
     this.#connection?.reset();
   }
 
-  setKeepAlive(isOn: boolean, seconds: number): void {
+  setKeepAlive(isOn: boolean, seconds = 0, interval = 0, count = 0): void {
     if (this.isPipe) return;
     const delay = seconds > 0 ? seconds * 1000 : DEFAULT_KEEPALIVE_MS;
-    this.#connection?.keepAlive(isOn ? delay : 0);
+    this.#connection?.keepAlive(isOn ? delay : 0, interval * 1000, count);
   }
 
   protected flow(isOn: boolean): void {

@@ -57,13 +57,16 @@ const METHODS: readonly (readonly [owner: object, names: string, at: number])[] 
   [String.prototype, 'toLocaleLowerCase toLocaleUpperCase', 0],
   [String.prototype, 'localeCompare', 1],
   [Date.prototype, 'toLocaleString toLocaleDateString toLocaleTimeString', 0],
+  ...Object.getOwnPropertyNames(Temporal)
+    .filter((name) => name !== 'Now')
+    .map((name) => [Reflect.get(Temporal, name).prototype as object, 'toLocaleString', 0] as const),
 ];
 const CLASSES = `Collator DateTimeFormat DisplayNames DurationFormat ListFormat NumberFormat
   PluralRules RelativeTimeFormat Segmenter`.split(/\s+/);
 
 export function installLocale(): void {
   for (const [owner, names, at] of METHODS) {
-    const isDate = owner === Date.prototype;
+    const isDate = owner === Date.prototype || owner === Temporal.Instant.prototype;
     for (const name of names.split(' ')) {
       wrapMethod(
         owner,
@@ -77,8 +80,7 @@ export function installLocale(): void {
   }
 
   for (const name of CLASSES) {
-    const original = (Intl as unknown as Record<string, Callable | undefined>)[name];
-    if (original === undefined) continue;
+    const original = (Intl as unknown as Record<string, Callable>)[name]!;
     const fill = (args: unknown[]): unknown[] => withDefaults(args, 0, name === 'DateTimeFormat');
     const value = new Proxy(original, {
       apply: (_, self, args) => Reflect.apply(original, self, fill(args)),

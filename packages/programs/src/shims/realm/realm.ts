@@ -96,9 +96,8 @@ let isInstalled = false;
 
 /** Outside of programs, everything that this replaces behaves as before. */
 function install(): void {
-  // Node 22 has raised this default on every platform but Windows.
-  if (process.platform === 'win32' && Number.parseInt(process.versions.node, 10) >= 22)
-    setDefaultHighWaterMark(false, 64 * 1024);
+  // Only Windows has a lower default.
+  if (process.platform === 'win32') setDefaultHighWaterMark(false, 64 * 1024);
   isInstalled = true;
   // The traps would otherwise be set and removed around each step, over the accessors.
   setTraps();
@@ -113,6 +112,7 @@ function install(): void {
   const real = globalThis as unknown as Record<string, unknown>;
   for (const name of namesIn(GLOBALS.pure)) watchShared(name, real[name]);
   watchShared('Date', SimulatedDate);
+  watchShared('Temporal', Temporal);
   watchShared('EventEmitter', EventEmitter);
 
   for (const name of REPLACED_GLOBALS) redirectGlobal(name);
