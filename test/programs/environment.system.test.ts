@@ -322,7 +322,7 @@ describe('as on Node,', () => {
       fs.writeSync(fd, 'text');
       fs.utimesSync(path, 1, 2.5);
       console.log(path.length, fs.fstatSync(fd).mode, await openAsBlobSync(path).text());
-      console.log(String(fs.statSync(path).mtimeInstant), String(fs.statSync(path, { bigint: true }).atimeInstant));
+      console.log(String(fs.statSync(path).mtimeInstant), String(fs.statSync(path, { bigint: true }).mtimeInstant));
       console.log(Object.keys(await promisify(fs.mkstemp)('b-')), Buffer.isBuffer(mkstempSync(Buffer.from('c')).path));
       const { handle } = await fs.promises.mkstemp('d-');
       console.log((await handle.write('abc')).bytesWritten, await handle.close());

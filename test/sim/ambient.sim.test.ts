@@ -13,10 +13,21 @@ import { counters } from './user-machines.ts';
 const during = (ask: () => unknown): RunResult =>
   run(plainPlan('ambient'), { own: counters(), observers: () => [{ onBoot: () => void ask() }] });
 
+const { publicKey } = nodeCrypto.generateKeyPairSync('x25519');
+
 const SOURCES: readonly (readonly [name: string, ask: () => unknown])[] = [
   ['Date.now', () => Date.now()],
   ['Date', () => new Date()],
   ['Date', () => Date()],
+  ['Temporal.Now.instant', () => Temporal.Now.instant()],
+  ['Temporal.Now.zonedDateTimeISO', () => Temporal.Now.zonedDateTimeISO('UTC')],
+  ['Temporal.Now.plainDateTimeISO', () => Temporal.Now.plainDateTimeISO()],
+  ['Temporal.Now.plainDateISO', () => Temporal.Now.plainDateISO()],
+  ['Temporal.Now.plainTimeISO', () => Temporal.Now.plainTimeISO()],
+  ['crypto.randomUUIDv7', () => nodeCrypto.randomUUIDv7()],
+  ['crypto.encapsulate', () => nodeCrypto.encapsulate(publicKey)],
+  ['process.threadCpuUsage', () => process.threadCpuUsage()],
+  ['process.availableMemory', () => process.availableMemory()],
   ['Math.random', () => Math.random()],
   ['performance.now', () => performance.now()],
   ['setTimeout', () => setTimeout(() => {}, 0)],

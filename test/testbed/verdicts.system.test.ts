@@ -25,6 +25,22 @@ test('run fails if no fault struck, and names what it did not test and what may 
   expect(text).toMatch(/note: untested.mjs:\d+ uses \*\*/);
 });
 
+test.each([
+  ['Date.now', 'Math.floor(Date.now() / 3e10)'],
+  ['Temporal.Now.plainDateISO', "Temporal.Now.plainDateISO('UTC').year"],
+])('a machine whose state takes %s from the time of loading is refused', async (name, year) => {
+  writeFileSync(
+    path.join(project.path, `${name}.mjs`),
+    `import { defineMachine } from 'seedraft';
+    const year = ${year};
+    export default defineMachine({ state: () => ({ year }), commands: { read: () => year } });`,
+  );
+  expect(await seedraft(`fuzz --seeds 1 --config ${name}.mjs`)).toEqual({
+    code: 64,
+    text: expect.stringContaining(`uses ${name}() while the file loads, so members would differ`),
+  });
+});
+
 test('--fail-on-untested fails run, fuzz and a merge, in every format', async () => {
   const strict = '--fail-on-untested --json';
   const results = [

@@ -1,8 +1,8 @@
 /**
  * Gives each plain value one canonical text, so that inputs, outputs and states can be compared as
- * strings. Plain values are null, undefined, booleans, numbers, bigints, strings, dates, typed
- * arrays, arrays, ElementSets, Sets and Maps (whose order does not count), and objects (keys in
- * code-unit order, undefined members left out). -0 is 0, as in JSON.
+ * strings. Plain values are null, undefined, booleans, numbers, bigints, strings, dates, values of
+ * Temporal, typed arrays, arrays, ElementSets, Sets and Maps (whose order does not count), and
+ * objects (keys in code-unit order, undefined members left out). -0 is 0, as in JSON.
  */
 
 /** An unordered list. It equals an ElementSet with the same elements, and never an array. */
@@ -50,7 +50,9 @@ function structure(value: object): string {
   if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`;
   // `instanceof` fails for values from another realm (`vm` context), which would make all Maps from
   // there compare equal.
-  switch (Object.prototype.toString.call(value)) {
+  const tag = Object.prototype.toString.call(value);
+  if (tag.startsWith('[object Temporal.')) return `${tag.slice(8, -1)}(${String(value)})`;
+  switch (tag) {
     case '[object Uint8Array]':
       return `bytes(${(value as Uint8Array).join(' ')})`;
     case '[object Date]':

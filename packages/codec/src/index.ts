@@ -33,6 +33,7 @@ export {
   isRecord,
   isSet,
   prototypeOf,
+  temporalClassOf,
 } from './realm.ts';
 export {
   type InvalidInput,

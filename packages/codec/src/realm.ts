@@ -28,6 +28,12 @@ export const isPromise = (value: unknown): value is Promise<unknown> =>
 export const isSet = (value: unknown): value is Set<unknown> =>
   value instanceof Set || isForeign(value, '[object Set]');
 
+/** The class of a value of `Temporal`, such as `Temporal.Instant`, and otherwise undefined. */
+export function temporalClassOf(value: object): string | undefined {
+  const tag = (value as { readonly [Symbol.toStringTag]?: unknown })[Symbol.toStringTag];
+  return typeof tag === 'string' && tag.startsWith('Temporal.') ? tag : undefined;
+}
+
 /** Caches the result of `prototypeOf` for each prototype from another realm. */
 const counterparts = new WeakMap<object, object>();
 

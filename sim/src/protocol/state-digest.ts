@@ -1,6 +1,6 @@
 /** Hashes the state that a member of a protocol reports. */
 
-import { type Digest, hash64, isMap, isSet, MAX_DEPTH, tryEncode } from '#codec';
+import { type Digest, hash64, isMap, isSet, MAX_DEPTH, temporalClassOf, tryEncode } from '#codec';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { runUserCode } from '../machine/system.ts';
 import { clipped, shown } from '../values/show.ts';
@@ -40,8 +40,10 @@ function tryEncodeState(
 function flattened(value: unknown, above: object[]): unknown {
   if (!isContainer(value)) return value;
   if (above.length > MAX_DEPTH || above.includes(value)) throw new TooDeep();
-  above.push(value);
   const isPlain = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
+  // It has no fields, so that all would be equal. The encoder refuses it.
+  if (!isPlain && temporalClassOf(value) !== undefined) return value;
+  above.push(value);
   const parts = !isPlain && (isMap(value) || isSet(value)) ? [...value] : value;
   const flat =
     Array.isArray(parts) && !parts.includes(undefined)

@@ -4,6 +4,7 @@
  */
 import { framesIn, packageAround } from '#frames';
 import { current, HOSTS, setHostTraps } from './host.ts';
+import { TEMPORAL_CLOCKS } from './temporal.ts';
 
 /** Thrown when a trapped function is called. */
 export class AmbientAccess extends Error {
@@ -37,15 +38,19 @@ const TIMERS = ['setTimeout', 'setInterval', 'setImmediate'];
 const TRAPPED: readonly (readonly [owner: string, names: readonly string[]])[] = [
   ['Date', ['now']],
   ['', ['Date', 'queueMicrotask', ...TIMERS]],
+  ['Temporal.Now', TEMPORAL_CLOCKS.map(([name]) => name)],
   ['Math', ['random']],
   ['performance', ['now']],
   ['crypto', ['getRandomValues', 'randomUUID']],
   ['process.hrtime', ['bigint']],
   ['process', ['hrtime', 'uptime', 'memoryUsage', 'cpuUsage', 'resourceUsage']],
+  ['process', ['threadCpuUsage', 'availableMemory']],
   [
     'node:crypto',
     [
       'randomUUID',
+      'randomUUIDv7',
+      'encapsulate',
       'randomBytes',
       'randomInt',
       'randomFill',

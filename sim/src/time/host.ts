@@ -140,6 +140,12 @@ const ofLocale =
     );
   };
 
+/** For a function of `Temporal.Now`, whose only argument is a time zone. */
+const inZone: Replacement = ({ given: [zone], host, use, call }) => {
+  if (zone === undefined) use('time zone');
+  return call(zone === undefined ? host.timeZone : zone);
+};
+
 const ofEngine: Replacement = ({ given, use, call }) => {
   use('engine');
   return call(...given);
@@ -160,7 +166,10 @@ const FIELDS = ['FullYear', 'Month', 'Date', 'Hours', 'Minutes', 'Seconds'];
 const APPROXIMATED =
   'acos acosh asin asinh atan atan2 atanh cbrt cos cosh exp expm1 hypot log log10 log1p log2 pow sin sinh tan tanh';
 const INTL =
-  'Collator DisplayNames ListFormat NumberFormat PluralRules RelativeTimeFormat Segmenter';
+  'Collator DisplayNames DurationFormat ListFormat NumberFormat PluralRules RelativeTimeFormat Segmenter';
+/** The classes of `Temporal` whose text does not depend on the time zone of the host. */
+const TEMPORAL =
+  'Duration PlainDate PlainDateTime PlainMonthDay PlainTime PlainYearMonth ZonedDateTime';
 
 type Trapped = readonly [owner: string, name: string, replacement: Replacement];
 const each = (owner: string, names: string, replacement: Replacement): Trapped[] =>
@@ -192,6 +201,12 @@ const TRAPPED: readonly Trapped[] = [
   ...each(DATES, 'toLocaleString toLocaleDateString toLocaleTimeString', ofLocale(0, true)),
   ['Date', 'parse', ({ given, host, use }) => parsed(String(given[0]), host, use)],
   ['', 'Date', newDate],
+  ['Temporal.Now', 'timeZoneId', ofZone((_, host) => host.timeZone)],
+  ...each('Temporal.Now', 'zonedDateTimeISO plainDateTimeISO plainDateISO plainTimeISO', inZone),
+  ['Temporal.Instant.prototype', 'toLocaleString', ofLocale(0, true)],
+  ...TEMPORAL.split(' ').map(
+    (name): Trapped => [`Temporal.${name}.prototype`, 'toLocaleString', ofLocale(0)],
+  ),
   ['String.prototype', 'localeCompare', ofLocale(1)],
   ...each('String.prototype', 'toLocaleLowerCase toLocaleUpperCase', ofLocale(0)),
   ['Number.prototype', 'toLocaleString', ofLocale(0)],

@@ -1,4 +1,5 @@
 /** What the trapped functions of ambient.ts return, given a simulated clock and random words. */
+import { TEMPORAL_CLOCKS } from './temporal.ts';
 
 type NodeBuffer = Uint8Array & { toString(encoding: 'hex'): string };
 
@@ -28,11 +29,13 @@ function filled<View extends ArrayBufferView | ArrayBuffer>(
   return view;
 }
 
-function uuid(source: Source): string {
+function uuid(source: Source, version: 4 | 7): string {
   const bytes = filled(source, newBuffer(16));
-  bytes[6] = (bytes[6]! & 0x0f) | 0x40;
+  bytes[6] = (bytes[6]! & 0x0f) | (version << 4);
   bytes[8] = (bytes[8]! & 0x3f) | 0x80;
-  return bytes.toString('hex').replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+  const time = version === 7 ? Math.floor(source.clocks().date).toString(16).padStart(12, '0') : '';
+  const digits = time + bytes.toString('hex').slice(time.length);
+  return digits.replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 }
 
 function randomInt(source: Source, first: number, second?: number): number {
@@ -53,13 +56,21 @@ function hrtime(source: Source, [seconds, nanoseconds] = [0, 0]): [number, numbe
 export const SUBSTITUTES = new Map<string, (source: Source, ...given: never[]) => unknown>([
   ['Date', ({ clocks }) => clocks().date],
   ['Date.now', ({ clocks }) => clocks().date],
+  ...TEMPORAL_CLOCKS.map(
+    ([name, read]) =>
+      [
+        `Temporal.Now.${name}`,
+        ({ clocks }: Source, zone: unknown = 'UTC') => read(clocks().date, zone),
+      ] as const,
+  ),
   ['performance.now', uptime],
   ['performance.timeOrigin', ({ clocks }) => clocks().date - clocks().uptime],
   ['process.uptime', (source) => uptime(source) / 1000],
   ['process.hrtime', hrtime],
   ['process.hrtime.bigint', (source) => BigInt(uptime(source)) * 1_000_000n],
   ['Math.random', fraction],
-  ['crypto.randomUUID', uuid],
+  ['crypto.randomUUID', (source) => uuid(source, 4)],
+  ['crypto.randomUUIDv7', (source) => uuid(source, 7)],
   ['crypto.getRandomValues', filled],
   ['crypto.randomFillSync', filled],
   ['crypto.randomBytes', (source, size: number) => filled(source, newBuffer(size))],

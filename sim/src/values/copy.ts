@@ -1,6 +1,6 @@
 /** Copies, encodes and freezes the values of users. */
 // biome-ignore-all lint/style/noRestrictedGlobals: states hold users' Dates; no clock is read.
-import { isDate, isMap, isRecord, isSet, tryEncode } from '#codec';
+import { isDate, isMap, isRecord, isSet, temporalClassOf, tryEncode } from '#codec';
 import { BREACHES } from '#replica';
 import { asTable, isTable, shown } from './show.ts';
 
@@ -10,14 +10,15 @@ export { isRecord };
 export const MAX_DEPTH = 12;
 
 /**
- * Returns a deep copy to be shown or compared. Instances of classes become plain objects, and
- * functions are dropped.
+ * Returns a deep copy to be shown or compared. Instances of classes become plain objects, values
+ * of `Temporal` become texts, and functions are dropped.
  */
 export function copyOf(value: unknown, above: readonly object[] = []): unknown {
   if (typeof value === 'function') return undefined;
   if (typeof value !== 'object' || value === null) return value;
   if (above.length >= MAX_DEPTH || above.includes(value)) return '…';
   if (isDate(value)) return new Date(value.getTime());
+  if (temporalClassOf(value) !== undefined) return String(value);
   if (ArrayBuffer.isView(value)) return Array.from(value as Uint8Array);
 
   const inner = [...above, value];

@@ -2,7 +2,7 @@
  * Copies a value that changes a little at a time. The copy shares its unchanged parts with the
  * previous one, so it allocates little, and a comparison of the two skips those parts.
  */
-import { isDate, isMap, isRecord, isSet } from '#codec';
+import { isDate, isMap, isRecord, isSet, temporalClassOf } from '#codec';
 import { isSame } from './compare.ts';
 import { copyOf, MAX_DEPTH } from './copy.ts';
 
@@ -74,6 +74,7 @@ export function updatedCopy(previous: unknown, value: unknown): { copy: unknown;
       return items === null ? known : new Set(items);
     }
     if (isDate(now)) return isSame(old, now) ? old : copyOf(now);
+    if (temporalClassOf(now) !== undefined) return copyOf(now);
     return updateFields(isRecord(old) ? old : {}, now as Record<string, unknown>);
   };
 

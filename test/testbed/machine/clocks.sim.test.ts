@@ -2,6 +2,7 @@
  * Proves that `Date` in a handler shows the member's own skewed clock, that the handler's `time`
  * does not, and that the checks accept both.
  */
+import { randomUUIDv7 } from 'node:crypto';
 import { defineMachine, parseScenario, simulate, table, testMachine } from 'seedraft';
 import { expect, test } from 'vitest';
 import { defineScenario, planOptionsOf, record, scenarioToPlan } from '#simulator';
@@ -42,6 +43,8 @@ test.each([
     () => Date.parse(new Date().toISOString()),
     scenarioWith(3, { every: '500ms', transfer: 'follower' }),
   ],
+  ['Temporal.Now', () => Temporal.Now.zonedDateTimeISO().epochMilliseconds, STEPPED],
+  ['a UUID v7', () => Number.parseInt(randomUUIDv7().replace('-', '').slice(0, 12), 16), STEPPED],
   ['performance.now', () => performance.now(), RESTARTED],
   ['hrtime', () => Number(process.hrtime.bigint()), RESTARTED],
 ])('%s goes back in a cluster and in the search, and time is the remedy', (_, clock, scenario) => {
@@ -51,6 +54,25 @@ test.each([
     );
     expect(found.details.join()).toMatch(/clock skew.*\{ time \}/);
   }
+});
+
+test('Temporal.Now shows the date of a handler, in UTC unless it is given a zone', () => {
+  const { Now } = Temporal;
+  const read = () => [
+    new Date().toISOString(),
+    Now.timeZoneId(),
+    ...[Now.plainDateTimeISO(), Now.plainDateISO('+13:00'), Now.plainTimeISO('+02:00')].map(String),
+    Now.instant().epochMilliseconds - Date.now(),
+  ];
+  const app = testMachine(defineMachine({ state: () => ({ rows: table() }), commands: { read } }));
+  expect(app.commands.read()).toEqual([
+    '2030-01-01T12:00:00.000Z',
+    'UTC',
+    '2030-01-01T12:00:00',
+    '2030-01-02',
+    '14:00:00',
+    0,
+  ]);
 });
 
 test('the printed test has the one skew that matters, and passes with time', () => {

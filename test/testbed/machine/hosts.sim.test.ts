@@ -121,6 +121,10 @@ describe('the time zone and the locale', () => {
     ['a coerced date', z.coerce.date(), (day) => day],
     ['a number as text', z.int(), (n) => (n * 1000).toLocaleString()],
     ['a comparison', names, (all) => [...all, 'a', 'A'].sort((a, b) => a.localeCompare(b))],
+    ['the zone of Temporal', z.int(), () => Temporal.Now.timeZoneId()],
+    ['an instant as text', z.date(), (day) => day.toTemporalInstant().toLocaleString('en')],
+    ['a plain date as text', z.int(), () => new Temporal.PlainDate(2030, 1, 2).toLocaleString()],
+    ['a duration as text', z.int(), () => new Intl.DurationFormat().format({ hours: 2 })],
     ['Intl', z.date(), (day) => new Intl.DateTimeFormat('en').format(day)],
   ])('are a finding if they change an outcome: %s', (_, input, compute) => {
     expect(alone(machineOf(input, store(compute)))).toThrow(

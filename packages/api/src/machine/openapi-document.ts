@@ -181,8 +181,12 @@ function override({ zodSchema, jsonSchema }: ZodNode): void {
   const { def } = zodSchema._zod;
   Object.assign(jsonSchema, FORMS[def.type]);
   if (!('default' in jsonSchema)) return;
-  if ('defaultValue' in def) jsonSchema.default = toJson(def.defaultValue);
-  else if (def.catchValue) jsonSchema.default = toJson(def.catchValue());
+  try {
+    if ('defaultValue' in def) jsonSchema.default = toJson(def.defaultValue);
+    else if (def.catchValue) jsonSchema.default = toJson(def.catchValue());
+  } catch {
+    // A default of `Temporal` has no form in our encoding, and keeps the text that zod gave it.
+  }
 }
 
 export function jsonSchemaOf(schema: Schema): Json {

@@ -3,12 +3,18 @@
  * JSON lacks is an object with one key that begins with `$`: `{"$date":
  * "2030-01-01T00:00:00.000Z"}`.
  */
-import { isBytes, isDate, isMap, isSet } from '#codec';
-import { MAX_BIGINT_BYTES, MAX_DEPTH, propertyStep, TYPED_ARRAYS } from './kinds.ts';
+import { isBytes, isDate, isMap, isSet, temporalClassOf } from '#codec';
+import {
+  MAX_BIGINT_BYTES,
+  MAX_DEPTH,
+  propertyStep,
+  TYPED_ARRAYS,
+  temporalAdvice,
+} from './kinds.ts';
 
 export type Json = null | boolean | number | string | readonly Json[] | { [key: string]: Json };
 
-/** The value must be storable. */
+/** The value must be storable. One of `Temporal`, which would become `{}`, throws TypeError. */
 export function toJson(value: unknown): Json {
   if (value === undefined) return { $undefined: true };
   if (typeof value === 'bigint') return { $bigint: String(value) };
@@ -25,6 +31,9 @@ export function toJson(value: unknown): Json {
     return { [`$${value.constructor.name}`]: Array.from(value as Int8Array, toJson) };
   }
 
+  const temporal = temporalClassOf(value);
+  if (temporal !== undefined)
+    throw new TypeError(`a value cannot be sent: ${temporalAdvice(temporal)}`);
   const record = mapValues(value, toJson);
   return tagOf(record) === null ? record : { $object: record };
 }

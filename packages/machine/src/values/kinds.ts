@@ -21,6 +21,8 @@ export const TYPED_ARRAYS = {
   BigInt64Array,
 } as const;
 
+export const temporalAdvice = (name: string): string => `it is a ${name}. Use its toString()`;
+
 export function propertyStep(key: string): string {
   return /^[A-Za-z_$][\w$]*$/.test(key) ? `.${key}` : `[${JSON.stringify(key)}]`;
 }

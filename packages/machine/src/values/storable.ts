@@ -3,13 +3,22 @@
  * their encoding. Any other would make a member that restored a snapshot differ from the rest.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { isBytes, isMap, isPromise, isSet, isWellFormed, prototypeOf } from '#codec';
+import {
+  isBytes,
+  isMap,
+  isPromise,
+  isSet,
+  isWellFormed,
+  prototypeOf,
+  temporalClassOf,
+} from '#codec';
 import {
   MAX_BIGINT_BYTES,
   MAX_DEPTH,
   MAX_IMPORT_DEPTH,
   propertyStep,
   TYPED_ARRAYS,
+  temporalAdvice,
 } from './kinds.ts';
 
 /** Leaves room for the levels that a state or a result puts around an input. */
@@ -259,6 +268,8 @@ function problemInDate(time: number): Problem | null {
 
 function describeForeign(value: object): string {
   if (Object.getPrototypeOf(value) === null) return 'it has no prototype. Use a Map, or {}';
+  const temporal = temporalClassOf(value);
+  if (temporal !== undefined) return temporalAdvice(temporal);
   // Libraries often ship minified names, but keep the tag.
   const tag = (value as { readonly [Symbol.toStringTag]?: unknown })[Symbol.toStringTag];
   const isTagged = typeof tag === 'string' && !ArrayBuffer.isView(value) && !(tag in globalThis);

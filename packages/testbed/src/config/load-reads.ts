@@ -23,6 +23,7 @@ import {
   scenarioToPlan,
   setHostTraps,
   snapshotOf,
+  TEMPORAL_CLOCKS,
   type UserSystem,
   WorkloadDraw,
 } from '#simulator';
@@ -91,12 +92,17 @@ async function elsewhere<T>(load: () => Promise<T>): Promise<T> {
     construct: (_, given) => Reflect.construct(RealDate, given.length > 0 ? given : [now()]),
     get: (_, key) => (key === 'now' ? now : Reflect.get(RealDate, key)),
   });
+  const { Now } = Reflect.get(globalThis, 'Temporal') as { Now: Record<string, unknown> };
+  const realClocks = Object.fromEntries(TEMPORAL_CLOCKS.map(([name]) => [name, Now[name]]));
+  // The traps of the host supply the time zone.
+  for (const [name, read] of TEMPORAL_CLOCKS) Now[name] = (zone: unknown) => read(now(), zone);
   os.hostname = () => `other-${hostname()}`;
   syncBuiltinESMExports();
   try {
     return await load();
   } finally {
     globalThis.Date = RealDate;
+    Object.assign(Now, realClocks);
     os.hostname = hostname;
     syncBuiltinESMExports();
   }
