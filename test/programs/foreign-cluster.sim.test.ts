@@ -17,7 +17,7 @@ function projectOf(files, config) {
   const root = writeProject({
     ...files,
     'package.json': '{}',
-    'seedraft.config.mjs': `import { register } from 'seedraft/check';
+    'seedraft.config.mjs': `import { kv, queue, register } from 'seedraft/check';
       import { program } from 'seedraft/programs';
       export default { ${config} };`,
   });
@@ -92,6 +92,48 @@ describe('after the faults', () => {
     const later = `iteration % 2 ? operation('write', 'v1', () => call('v1'))
       : operation('read', () => (process.uptime() < 0.8 ? call('') : Promise.reject()))`;
     expect((await simulate(store({ client: '', later }), { workload })).rule).toBe('READABLE');
+  });
+
+  /** A client without `afterwards`, whose `late` operations fail from 0.8 s on. */
+  const failingLate = (model, iterate) =>
+    projectOf(
+      {
+        'store.js': "require('http').createServer().listen(80);",
+        'client.mjs': `import { operation } from 'seedraft/programs';
+          const late = async (output) => (process.uptime() < 0.8 ? output() : Promise.reject());
+          const items = [];
+          export default ({ iteration }) => ${iterate};`,
+      },
+      `programs: { store: program('./store.js') }, client: './client.mjs', model: ${model}`,
+    );
+
+  test.each([
+    [
+      'queue()',
+      `iteration % 2 ? operation('enqueue', iteration, async () => void items.push(iteration))
+        : operation('dequeue', () => late(() => items.shift()))`,
+      'dequeue has worked before',
+    ],
+    [
+      'kv()',
+      `iteration % 2 ? operation('get', { key: 'x' }, async () => null)
+        : operation('get', { key: 'y' }, () => late(() => null))`,
+      'get has worked before',
+    ],
+  ])('with %s, successes of another kind excuse no failure', async (model, iterate, message) => {
+    const result = await simulate(failingLate(model, iterate), { workload });
+    expect([result.rule, JSON.stringify(result)]).toEqual([
+      'READABLE',
+      expect.stringContaining(message),
+    ]);
+  });
+
+  test('a read that fails once, and is never tried again, is no finding', async () => {
+    const iterate = `operation('get', { key: 'k' + iteration },
+      () => (iteration % 3 ? Promise.resolve(null) : late(() => null)))`;
+    const faults = [{ at: '300ms', crash: 'store-1' }];
+    const result = await simulate(failingLate('kv()', iterate), { workload, faults });
+    expect(result.verdict).toBe('pass');
   });
 
   test('if afterwards makes no operation, the clients read', async () => {

@@ -6,7 +6,6 @@
 import type { Model, Operation } from '#check';
 import type { Micros } from '#simulator';
 import {
-  acceptedByJson,
   checkAgainstModel,
   inconclusive,
   type Phase,
@@ -19,6 +18,7 @@ import {
 import type { SeenOperation } from '../define.ts';
 import { describeLosses } from './disk-advice.ts';
 import { awaitClients, type Workload } from './phases.ts';
+import { keyOf, ResumedTries } from './resumed-tries.ts';
 
 export const READABLE = 'READABLE';
 
@@ -32,9 +32,6 @@ const SUCCEEDS_WITHIN: Micros = 60_000_000;
 const RESUMED = { operations: 10, within: 2_000_000 } as const;
 
 const UNDECIDED = `${UNDECIDED_HISTORY}: the model could not judge the final operations of a run, so it may have missed a lost write. In the function afterwards, use only read operations that the model defines`;
-
-const keyOf = ({ name, input }: SeenOperation): string =>
-  JSON.stringify(acceptedByJson([name, input]));
 
 export class FinalOperations {
   readonly #parts: Workload;
@@ -133,7 +130,7 @@ export class FinalOperations {
 
   /**
    * Lets the clients resume their workload. Returns the operations that have kept failing: all of
-   * them, or the reads of a service that only accepts writes.
+   * them, or some while others succeed.
    */
   *#resume(model: Model): Phase<readonly SeenOperation[]> {
     const { world, seen, iterations } = this.#parts;
@@ -146,15 +143,10 @@ export class FinalOperations {
     const isMet = (): boolean => seen.successes >= successes + RESUMED.operations;
     yield { until: world.now + RESUMED.within, isMet };
 
-    const failingReads = (): readonly SeenOperation[] => {
-      const reads = operations
-        .slice(from)
-        .filter((one) => one.outcome !== 'open' && isRead(model, one));
-      return this.#successesIn(reads).length > 0 ? [] : reads;
-    };
-    if (failingReads().length > 0)
-      yield* awaitClients(this.#parts, until, () => failingReads().length === 0);
-    return failingReads();
+    const tries = new ResumedTries(seen, from, model, (one) => this.#hasWorked(one));
+    const isSettled = (): boolean => !tries.isAnyFailing(world.now / 1000);
+    if (!isSettled()) yield* awaitClients(this.#parts, until, isSettled);
+    return tries.keptFailing(world.now / 1000);
   }
 
   #successesIn(operations: readonly SeenOperation[]): SeenOperation[] {
@@ -185,21 +177,5 @@ export class FinalOperations {
     const losses = startups.map(({ host }) => describeLosses(host)).join('');
     const message = `${name} has worked before, but ${call} still fails ${SUCCEEDS_WITHIN / 1e6} s after every fault was over (${how}). ${remedy}.${losses}`;
     return Object.assign(new Violation(READABLE, message), { operation: name });
-  }
-}
-
-function isRead(model: Model, { name, input }: SeenOperation): boolean {
-  try {
-    return model.isReadOnly({
-      process: 0,
-      f: name,
-      input,
-      output: undefined,
-      invoked: 0,
-      returned: 1,
-    });
-  } catch {
-    // The check of the history reports an operation that the model does not define.
-    return false;
   }
 }
