@@ -45,6 +45,21 @@ test.each([
     },
     /changed while commands ran between its chunks/,
   ],
+  [
+    'throws in apply while a snapshot is between chunks',
+    {
+      *snapshot() {
+        this.isBusy = true;
+        yield* this.chunksOf([...this.counts]);
+        this.isBusy = false;
+      },
+      apply(...given) {
+        if (this.isBusy) throw new Error('the rows are locked');
+        return Counters.prototype.apply.apply(this, given);
+      },
+    },
+    /apply threw.*the rows are locked/,
+  ],
 ])('a class that %s breaks S22', (_, over, message) => {
   expect(() => check(over)).toThrow(message);
 });

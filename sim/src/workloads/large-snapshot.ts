@@ -67,8 +67,16 @@ function outcomeOf(system: UserSystem): Outcome {
   }
 }
 
-/** The workload or the class cannot handle this many keys, which says nothing about its snapshots. */
+/** The workload cannot handle this many keys, which says nothing about the class. */
 class UnfitWorkload extends Error {}
+
+function ofWorkload<T>(action: () => T): T {
+  try {
+    return action();
+  } catch {
+    throw new UnfitWorkload();
+  }
+}
 
 class GrowingDraw extends WorkloadDraw {
   /** Shared by all clients. While the state grows, nine of ten keys are new. */
@@ -167,17 +175,16 @@ class LargeSnapshot {
   #next(): Step {
     this.#position += 1;
     const position = this.#position;
-    try {
-      const { client, draw } = this.#client(position % CLIENTS);
-      draw.id = position;
-      const operation = client.next(draw);
-      const answer = execute(this.#original, operation, position);
-      const { f, input = operation.query ?? operation.command } = operation;
-      client.learn?.({ f, input }, operation.output ? operation.output(answer) : answer);
-      return { operation, position, answer };
-    } catch {
-      throw new UnfitWorkload();
-    }
+    const { client, draw } = ofWorkload(() => this.#client(position % CLIENTS));
+    draw.id = position;
+    const operation = ofWorkload(() => client.next(draw));
+    ofWorkload(() => encode(operation.query ?? operation.command));
+    const answer = execute(this.#original, operation, position);
+    const { f, input = operation.query ?? operation.command } = operation;
+    ofWorkload(() =>
+      client.learn?.({ f, input }, operation.output ? operation.output(answer) : answer),
+    );
+    return { operation, position, answer };
   }
 
   #client(number: number): { readonly client: UserClient; readonly draw: GrowingDraw } {
