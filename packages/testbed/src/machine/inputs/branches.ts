@@ -1,6 +1,7 @@
 /**
- * Finds a valid input for each branch of a schema: each optional key, and each option of a union.
- * Invalid inputs are drawn again, so a branch with a strict refinement would silently never be sent.
+ * Finds a valid input for each branch of a schema: each optional key, each option of a union, and
+ * the items of a list, record, set or map. Invalid inputs are drawn again, so a branch with a strict
+ * refinement would silently never be sent.
  */
 
 /** Identifies a branch. The generator of a schema creates one object for each. */
@@ -36,7 +37,7 @@ export class BranchSearch {
   readonly #found = new Map<Branch, Found>();
   /** The branches that the current attempt must take. */
   #wanted: readonly Branch[] = [];
-  /** Whether the attempt leaves out all other optional keys, which could make it invalid. */
+  /** Whether the attempt leaves out all other optional keys and items, which could make it invalid. */
   #isMinimal = false;
   #taken = new Set<Found>();
   #path = '';
@@ -47,6 +48,15 @@ export class BranchSearch {
     this.#note(branch, `.${name}`);
     const isWanted = this.#wanted.includes(branch) && !this.#chain.includes(branch);
     return isWanted || (isDrawn && !this.#isMinimal);
+  }
+
+  /** Decides how many items a list has beyond its least length. `drawn` is the random choice. */
+  furtherItems(branch: Branch, drawn: number): number {
+    this.#note(branch, ITEM_LABEL);
+    const isWanted = this.#wanted.includes(branch) && !this.#chain.includes(branch);
+    // A refinement of the whole list may need several items.
+    if (!this.#isMinimal) return isWanted ? Math.max(1, drawn) : drawn;
+    return isWanted ? 1 : 0;
   }
 
   /** Picks an option of a union. `drawn` is the random choice. */
@@ -119,4 +129,5 @@ export class BranchSearch {
   }
 }
 
+export const ITEM_LABEL = '[]';
 export const optionLabel = (at: number): string => ` (option ${at + 1})`;

@@ -5,7 +5,7 @@
 
 import { shown } from '#simulator';
 import { INHERITED } from '../checks/built-ins.ts';
-import { type Branch, optionLabel } from './branches.ts';
+import { type Branch, ITEM_LABEL, optionLabel } from './branches.ts';
 import type { Dice, Domain } from './dice.ts';
 import {
   MAX_LENGTH,
@@ -169,26 +169,40 @@ const isNever = (node: Node): boolean => node === false || (node !== true && 'no
 export function listOf(
   at: (position: number) => Generate,
   { minItems = 0, maxItems = Infinity }: Pick<JsonSchema, 'minItems' | 'maxItems'>,
+  hasItems = true,
 ): (dice: Dice, depth: number) => unknown[] {
   const longest = maxItems <= 100 ? maxItems : minItems + 5;
   const lengths = [1, 2, 0, 3].map((more) => minItems + more).concat(longest, minItems);
+  // If no item is valid, only lists of the least length are sent. So a further item is a branch.
+  const further: Branch | null = minItems < maxItems && hasItems ? {} : null;
   return (dice, depth) => {
     if (minItems > MAX_LENGTH) throw new DeadEnd();
     const drawn = (): number => {
       if (depth < SHALLOW) return dice.length(lengths, minItems);
       return minItems < maxItems && dice.fillsDeepPart() ? minItems + 1 + dice.below(3) : minItems;
     };
-    const length = Math.min(dice.dive > 0 ? Math.max(1, minItems) : drawn(), maxItems);
+    const { branches } = dice;
+    let length = Math.min(dice.dive > 0 ? Math.max(1, minItems) : drawn(), maxItems);
+    if (branches !== null && further !== null)
+      length = minItems + branches.furtherItems(further, length - minItems);
     // The items of a long list stay small.
     const inner = depth + (length > 5 ? SHALLOW : 1);
-    return Array.from({ length }, (_, position) => at(position)(dice, inner));
+    return Array.from({ length }, (_, position) => {
+      const item = (): unknown => at(position)(dice, inner);
+      const isFurther = branches !== null && further !== null && position >= minItems;
+      return isFurther ? branches.within(ITEM_LABEL, further, item) : item();
+    });
   };
 }
 
 function arrayOf(node: JsonSchema, lazy: (node: Node) => Generate): Generate {
   const { prefixItems = [], items = true, uniqueItems } = node;
   const { minItems = prefixItems.length, maxItems = items ? Infinity : prefixItems.length } = node;
-  const list = listOf((position) => lazy(prefixItems[position] ?? items), { minItems, maxItems });
+  const list = listOf(
+    (position) => lazy(prefixItems[position] ?? items),
+    { minItems, maxItems },
+    !isNever(prefixItems[minItems] ?? items),
+  );
   if (uniqueItems !== true) return list;
   return (dice, depth) => [
     ...new Map(list(dice, depth).map((one) => [shown(one, Infinity), one])).values(),
@@ -201,8 +215,14 @@ function objectOf(node: JsonSchema, lazy: (node: Node) => Generate): Generate {
 
   const [pattern, value = others] = Object.entries(node.patternProperties ?? {})[0] ?? [];
   const key = lazy(merged({ type: 'string', ...(pattern && { pattern }) }, propertyNames ?? true));
-  const entry: Generate = (dice, depth) => [key(dice, depth), lazy(value ?? true)(dice, depth)];
+  const entry: Generate = (dice, depth) => {
+    const name = key(dice, depth);
+    // zod skips this key with its value, so the entry would count as valid whatever it holds.
+    const isSkipped = dice.branches !== null && name === '__proto__';
+    return [isSkipped ? 'a' : name, lazy(value ?? true)(dice, depth)];
+  };
   const isRecord = names.length === 0 && Boolean(value);
+  const entries = listOf(() => entry, {}, !isNever(value ?? true));
   const optional = new Map<string, Branch>(
     names
       .filter((name) => !required.includes(name) && !isNever(properties[name]!))
@@ -210,7 +230,7 @@ function objectOf(node: JsonSchema, lazy: (node: Node) => Generate): Generate {
   );
 
   return (dice, depth) => {
-    if (isRecord) return Object.fromEntries(listOf(() => entry, {})(dice, depth) as [string, 0][]);
+    if (isRecord) return Object.fromEntries(entries(dice, depth) as [string, 0][]);
     const { branches } = dice;
     const present = names.filter((name) => {
       if (required.includes(name) || dice.dive > 0) return true;
@@ -219,7 +239,7 @@ function objectOf(node: JsonSchema, lazy: (node: Node) => Generate): Generate {
       const branch = optional.get(name);
       return branch !== undefined && branches.hasKey(branch, name, isDrawn);
     });
-    const entries = present.map((name) => {
+    const fields = present.map((name) => {
       dice.field = name;
       const generate = (): unknown => lazy(properties[name] ?? others ?? true)(dice, depth + 1);
       return [
@@ -227,7 +247,7 @@ function objectOf(node: JsonSchema, lazy: (node: Node) => Generate): Generate {
         branches === null ? generate() : branches.within(`.${name}`, optional.get(name), generate),
       ];
     });
-    return Object.fromEntries(entries);
+    return Object.fromEntries(fields);
   };
 }
 

@@ -102,23 +102,27 @@ function richGenerator(definition: Definition): Generate | null {
     }
     case 'set': {
       const element = lazily(valueType!);
-      return (dice, depth) => new Set(listOf(() => element, sizes)(dice, depth));
+      const elements = listOf(() => element, sizes);
+      return (dice, depth) => new Set(elements(dice, depth));
     }
     case 'map': {
       const parts = [lazily(keyType!), lazily(valueType!)];
       const entry: Generate = (dice, depth) => parts.map((part) => part(dice, depth));
-      return (dice, depth) => new Map(listOf(() => entry, sizes)(dice, depth) as [0, 0][]);
+      const entries = listOf(() => entry, sizes);
+      return (dice, depth) => new Map(entries(dice, depth) as [0, 0][]);
     }
     default:
       return null;
   }
 }
 
+/** One generator for each schema, or a recursive set would have new branches at every depth. */
+const ofItems = new WeakMap<ZodSchema, Generate>();
+
 /** The generator is built on first use, since a schema may be recursive. */
 function lazily(schema: ZodSchema): Generate {
-  let generate: Generate | undefined;
   return (dice, depth) => {
-    generate ??= zodGenerator(schema);
-    return generate(dice, depth);
+    if (!ofItems.has(schema)) ofItems.set(schema, zodGenerator(schema));
+    return ofItems.get(schema)!(dice, depth);
   };
 }
