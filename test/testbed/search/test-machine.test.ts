@@ -191,17 +191,38 @@ test.each([
   expect(action).toThrow(message);
 });
 
-test('replay skips a step that a fix has made impossible, with a note', () => {
+test('replay skips a last step that a fix has made impossible, with a note', () => {
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   testMachine(blog()).replay((app) => {
-    app.effects('charge')[0]?.resolve(true);
     app.as(app.commands.signUp('anna')).commands.subscribe();
     app.effects('charge')[0]?.resolve(true);
-    app.commands.signUp('ANNA');
+    app.effects('charge')[0]?.resolve(true);
   });
   expect(warn.mock.calls.flat()).toEqual([
     'note: a step of the regression test was skipped, since that effect charge is not waiting',
+  ]);
+});
+
+test('replay fails if an earlier step finds no effect, and its remedy passes', () => {
+  const app = testMachine(blog());
+  const calls = (app) => [app.effects('charge')[0]?.resolve(true), app.commands.signUp('anna')];
+  const assertion = "assert.equal(app.effects('charge').length, 0);";
+  expect(() => app.replay(calls)).toThrow(assertion);
+  app.replay((app) => new Function('assert', 'app', assertion)(assert, app));
+});
+
+test('replay passes with a note if the last call is rejected, also after an assertion about the time', () => {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  testMachine(blog()).replay((app) => {
+    const began = app.time;
+    app.advance(5);
+    assert.equal(app.time, began + 5);
+    app.commands.signUp('anna');
+    app.commands.signUp('ANNA');
+  });
+  expect(warn.mock.calls.flat()).toEqual([
     expect.stringContaining('note: the regression test ended with a rejection: signUp'),
   ]);
 });

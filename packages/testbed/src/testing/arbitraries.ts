@@ -101,7 +101,6 @@ export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<S
           ? fc.constant([])
           : fc.array(fc.oneof(...kinds), { maxLength: maxFaults }),
       clocks: skew ? fc.array(skewedClock(tested), { maxLength: MAX_VOTERS }) : fc.constant([]),
-      // A new field would change what a seed draws, so it exists only for a machine.
       ...(hasMachine && { snapshot: fc.option(frequentSnapshots, { nil: undefined }) }),
     })
     .map(({ voters, network, disk, clients, rate, keys, faults, clocks, snapshot }) => {

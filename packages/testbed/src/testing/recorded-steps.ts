@@ -1,13 +1,19 @@
 /**
  * Tells whether the step that ended a test's function with an exception was its last one. The
- * function runs a second time for that. Its steps then only return their recorded results, and the
- * step that threw returns undefined.
+ * function runs a second time for that. Its steps and its reads of properties then only return
+ * their recorded results, and the step that threw returns undefined.
  */
 export class RecordedSteps {
   isRepeating = false;
   /** For each step, a function that returns or throws what the step did. */
   readonly #outcomes: (() => unknown)[] = [];
   #repeated = 0;
+  /** The values of the properties that were read, such as `time`, in their order. */
+  readonly #reads: unknown[] = [];
+
+  get count(): number {
+    return this.#outcomes.length;
+  }
 
   take<T>(step: () => T): T {
     if (this.isRepeating) {
@@ -35,11 +41,18 @@ export class RecordedSteps {
       get: (_, key) => {
         if (Object.hasOwn(replaced, key)) return Reflect.get(replaced, key);
         const value: unknown = Reflect.get(target, key);
-        if (typeof value !== 'function' || !Object.hasOwn(target, key)) return value;
+        if (!Object.hasOwn(target, key)) return value;
+        if (typeof value !== 'function') return this.#read(value);
         return (...given: unknown[]) => this.take(() => value.apply(target, given));
       },
       set: (_, key, value) => this.take(() => Reflect.set(target, key, value)),
     });
+  }
+
+  #read(current: unknown): unknown {
+    if (this.isRepeating) return this.#reads.length > 0 ? this.#reads.shift() : current;
+    this.#reads.push(current);
+    return current;
   }
 
   endsWithLastStep(test: () => unknown): boolean {

@@ -18,12 +18,22 @@ interface ReplayedApp extends Calls {
   effects(name: string): readonly object[];
 }
 
+/** A step that has asked for an effect that was not waiting. */
+interface SkippedStep {
+  readonly name: string;
+  /** How many effects of that name were waiting. */
+  readonly waiting: number;
+  /** How many steps had been taken by then. */
+  readonly position: number;
+}
+
 /** The replay's time limit in ms, since no test runner can interrupt a handler that hangs. */
 const TIMEOUT = 120_000;
 
 /**
- * `running` returns the version of the definition that will handle the next call. A fix may reject
- * the last call. If it rejects an earlier one, the replay fails, since the rest was not tested.
+ * `running` returns the version of the definition that will handle the next call. A fix may make
+ * the last step impossible. If it rejects an earlier call, or an earlier step finds no effect, the
+ * replay fails, since the rest was not tested.
  */
 export function replayCalls<App extends ReplayedApp>(
   app: App,
@@ -54,16 +64,15 @@ export function replayCalls<App extends ReplayedApp>(
     commands: checked(all, 'commands', caller),
     queries: checked(all, 'queries', caller),
   });
-  // Warn if the effect is missing, since `effects(name)[0]?.resolve()` would silently do nothing.
+  // If the effect is missing, `effects(name)[0]?.resolve()` silently does nothing.
+  const skipped: SkippedStep[] = [];
   const effects = (name: string): readonly unknown[] =>
     new Proxy(
       steps.take(() => app.effects(name).map((effect) => steps.of(effect))),
       {
         get(waiting, key) {
           if (/^\d+$/.test(String(key)) && !(key in waiting) && !steps.isRepeating)
-            console.warn(
-              `note: a step of the regression test was skipped, since that effect ${name} is not waiting`,
-            );
+            skipped.push({ name, waiting: waiting.length, position: steps.count });
           return Reflect.get(waiting, key);
         },
       },
@@ -87,6 +96,7 @@ export function replayCalls<App extends ReplayedApp>(
   const limit = { subject: app, timeout: TIMEOUT, lookAfter: TIMEOUT };
   const ended = withTestLimit(limit, () => rejectionOf(calls));
   if ('problem' in ended) throw new SimulationFailure(ended.problem);
+  if (skipped[0] !== undefined) reportSkipped(skipped[0], steps.count);
   const rejection = ended.value;
   if (rejection === null) return;
   const call = callTexts.get(rejection);
@@ -101,6 +111,23 @@ export function replayCalls<App extends ReplayedApp>(
       'If that rejection is your fix, replace the call and all later ones with this line, and import assert from node:assert:',
       `  assert.throws(() => ${call}, { code: ${quoted(rejection.code)} });`,
       'Otherwise, change the calls so that this one succeeds again.',
+    ].join('\n'),
+  );
+}
+
+function reportSkipped({ name, waiting, position }: SkippedStep, stepCount: number): void {
+  if (position === stepCount) {
+    console.warn(
+      `note: a step of the regression test was skipped, since that effect ${name} is not waiting`,
+    );
+    return;
+  }
+  throw new SimulationFailure(
+    [
+      `the regression test skipped a step before its last one, so it has not tested the bug: that effect ${name} is not waiting`,
+      'If that is your fix, replace the step and all later ones with this line, and import assert from node:assert:',
+      `  assert.equal(app.effects(${quoted(name)}).length, ${waiting});`,
+      'Otherwise, change the calls so that the effect is waiting again.',
     ].join('\n'),
   );
 }

@@ -84,7 +84,8 @@ export interface TestMachine<State = Any, Commands = Any, Queries = Any>
   upgrade(): void;
   /**
    * Replays the calls of a saved failure. Fixed code may reject the last call. Throws if it rejects
-   * an earlier one, if an operation no longer exists, or if the shape of an input has changed.
+   * an earlier one, if an earlier step finds no waiting effect, if an operation no longer exists, or
+   * if the shape of an input has changed.
    */
   replay(calls: (app: TestMachine) => unknown): void;
 }
