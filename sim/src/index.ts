@@ -312,7 +312,7 @@ export { Clock } from './time/clock.ts';
 export { type DatedTimers, type FarDeadlines, TIMER_HORIZON } from './time/deadlines.ts';
 export { formatDuration } from './time/format-duration.ts';
 export { current, HOSTS, type Host, type HostUse, onHost, setHostTraps } from './time/host.ts';
-export { isIdPackage } from './time/id-libraries.ts';
+export { isIdPackage, noteHooked } from './time/id-libraries.ts';
 export type { LatencyKnobs } from './time/latency.ts';
 export { sampleLatency } from './time/latency.ts';
 export { EventQueue } from './time/queue.ts';

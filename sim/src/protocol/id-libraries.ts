@@ -35,8 +35,6 @@ export class ProtocolIds {
     const result = withSubstitutes(substitutes, action);
     const cause = escapeOf(substitutes);
     if (cause === null) return result;
-    throw new UserMistake(
-      `the protocol has called ${cause}, so the run could not be repeated. Load the config with await loadConfig('seedraft.config.ts') instead of importing it`,
-    );
+    throw new UserMistake(`the protocol has called ${cause}`);
   }
 }

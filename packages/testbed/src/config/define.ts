@@ -159,7 +159,7 @@ function plainSystemOf(config: Config): NonNullable<RunOptions['own']> {
       "a config with programs must be loaded from its file: const config = await loadConfig('seedraft.config.ts');",
     );
   }
-  if ('protocol' in config) hookLoadedIdLibraries();
+  if ('protocol' in config) hookLoadedIdLibraries(Object(config.protocol));
   return 'protocol' in config ? config.protocol : machineSystemOf(config);
 }
 

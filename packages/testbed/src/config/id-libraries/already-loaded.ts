@@ -4,22 +4,27 @@
  * is called by the condition of a breakpoint, which is always false and never stops the program.
  */
 import { readFileSync } from 'node:fs';
-import type { Debugger } from 'node:inspector';
+import type { Debugger, Session } from 'node:inspector';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { framesIn, packageAround } from '#frames';
-import { isIdPackage, withAmbient } from '#simulator';
+import { isIdPackage, noteHooked, withAmbient } from '#simulator';
 import { forwardCopiesOfCrypto } from './copied-crypto.ts';
 import { HOOKS, hookCallsIn } from './hook-calls.ts';
 import { connectedSession } from './inspector.ts';
 
-let isDone = false;
+/** The protocols and definitions for which the scripts were listed. */
+const knownSystems = new WeakSet<object>();
+const hookedScripts = new Set<string>();
+let hasForwardedCrypto = false;
 
-export function hookLoadedIdLibraries(): void {
-  if (isDone || !process.features.inspector) return;
-  isDone = true;
+/** `system` is a protocol or a definition. A new one may have loaded further libraries. */
+export function hookLoadedIdLibraries(system: object): void {
+  if (knownSystems.has(system) || !process.features.inspector) return;
+  knownSystems.add(system);
   withAmbient(() => {
-    forwardCopiesOfCrypto();
+    if (!hasForwardedCrypto) forwardCopiesOfCrypto();
+    hasForwardedCrypto = true;
     // Listing the scripts takes about 0.1 s, which other projects should not pay.
     if (projectFolders().some(dependsOnIdLibrary)) setBreakpoints();
   });
@@ -49,7 +54,8 @@ function setBreakpoints(): void {
   const session = connectedSession();
   const scripts: Debugger.ScriptParsedEventDataType[] = [];
   session.on('Debugger.scriptParsed', ({ params }) => {
-    if (isIdPackage(packageAround(params.url))) scripts.push(params);
+    if (isIdPackage(packageAround(params.url)) && !hookedScripts.has(params.scriptId))
+      scripts.push(params);
   });
   session.post('Debugger.enable');
   session.removeAllListeners();
@@ -58,7 +64,29 @@ function setBreakpoints(): void {
     return;
   }
 
-  // A library may hold one of these in a constant, where no trap can replace it.
+  if (hookedScripts.size === 0) watchStoredFunctions(session);
+  for (const { scriptId, url } of scripts) {
+    hookedScripts.add(scriptId);
+    noteHooked(packageAround(url)!);
+    session.post('Debugger.getScriptSource', { scriptId }, (error, result) => {
+      const source = error === null ? result.scriptSource : '';
+      for (const { body, code } of hookCallsIn(`${url} ${scriptId}`, source)) {
+        // A condition is slow. Without it, the simulator recognizes the library by the stack.
+        if (code === '') continue;
+        const lines = source.slice(0, body.start).split('\n');
+        const location = {
+          scriptId,
+          lineNumber: lines.length - 1,
+          columnNumber: lines.at(-1)!.length,
+        };
+        session.post('Debugger.setBreakpoint', { location, condition: `${code}, false` }, () => {});
+      }
+    });
+  }
+}
+
+/** A library may hold one of these in a constant, where no trap can replace it. */
+function watchStoredFunctions(session: Session): void {
   for (const name of ['randomUUID', 'randomBytes', 'randomFillSync']) {
     const expression = `((one) => (one.name === 'trap' ? Object.getPrototypeOf(one) : one))(process.getBuiltinModule('node:crypto').${name})`;
     session.post('Runtime.evaluate', { expression }, (_, found) => {
@@ -68,23 +96,6 @@ function setBreakpoints(): void {
         { objectId: found?.result.objectId, condition },
         () => {},
       );
-    });
-  }
-
-  for (const { scriptId, url } of scripts) {
-    session.post('Debugger.getScriptSource', { scriptId }, (error, result) => {
-      const source = error === null ? result.scriptSource : '';
-      for (const { body, code, hasState } of hookCallsIn(`${url} ${scriptId}`, source)) {
-        // A condition is slow. Without it, the simulator recognizes the library by the stack.
-        if (!hasState) continue;
-        const lines = source.slice(0, body.start).split('\n');
-        const location = {
-          scriptId,
-          lineNumber: lines.length - 1,
-          columnNumber: lines.at(-1)!.length,
-        };
-        session.post('Debugger.setBreakpoint', { location, condition: `${code}, false` }, () => {});
-      }
     });
   }
 }

@@ -2,17 +2,17 @@
  * Finds the state in a file of a library for ids, and writes the calls of the simulator's hooks
  * (sim/src/time/id-libraries.ts) with which its functions must begin.
  */
-import type { AnyNode, Function as FunctionNode } from 'acorn';
+import type { AnyNode, CallExpression, Function as FunctionNode } from 'acorn';
+import { packageAround } from '#frames';
 import { ID_HOOKS } from '#simulator/results';
 import { childrenOf, parsedFile } from '../../function-source.ts';
 
 export interface HookCall {
   /** The body of the function. */
   readonly body: FunctionNode['body'];
-  /** An expression, which does nothing outside of the simulator. */
+  /** An expression, which does nothing outside of the simulator. Empty for a function without state. */
   readonly code: string;
-  /** If false, the call only tells the simulator that the library is running. */
-  readonly hasState: boolean;
+  readonly isAsync: boolean;
 }
 
 /** A function, or the whole file. */
@@ -26,35 +26,111 @@ interface Scope {
 }
 
 export const HOOKS = `globalThis[Symbol.for('${ID_HOOKS}')]`;
+/** Matches the name of a function that probably returns random values. */
+const DRAWS = /rand|rng|uuid|nanoid/i;
 const RANDOM_FUNCTION = /^(randomUUID|randomBytes|randomFillSync|getRandomValues)$/;
 
 const isFunction = (node: AnyNode): node is AnyNode & FunctionNode => 'params' in node;
 
 /** `file` must differ between the files of a process. */
 export function hookCallsIn(file: string, source: string): HookCall[] {
-  // A counter is all that tells ids apart if they have no random part, so it must not be reset.
-  const program = /random|rng|uuid/i.test(source) ? parsedFile(source) : null;
+  const program = parsedFile(source);
   if (program === null) return [];
   const textOf = ({ start, end }: AnyNode): string => source.slice(start, end);
+  const scopes = scopesIn(program, null);
+  if (packageAround(file) === 'bson') return hookCallsInBson(file, scopes[0]!);
+  const random = partsOfRandomIds(scopes, textOf);
 
-  return scopesIn(program, null).flatMap((scope) => {
+  return scopes.flatMap((scope) => {
     if (!isFunction(scope.node)) return [];
     // Each function that a factory returns has its own variables. A debugger may not see its name.
     const self = scope.outer && returns(scope.outer, scope.node) && scope.node.id?.name;
     const instance = self ? `typeof ${self} === 'function' ? ${self} : undefined` : '';
     const calls = [
       ...Array.from(
-        resetsIn(scope, textOf),
+        random.has(scope) ? resetsIn(scope, textOf) : [],
         ([name, reset]) =>
           `reset(${JSON.stringify(`${file} ${name}`)}, () => { ${reset} }, ${instance})`,
       ),
+      ...(!random.has(scope) && hasCounter(scope) ? ['noteCounter()'] : []),
       ...storedFunctionsIn(scope, textOf),
     ];
-    const hasState = calls.length > 0;
-    const code = (hasState ? calls : ['enter()']).map((call) => `${HOOKS}?.${call}`).join(', ');
-    return [{ body: scope.node.body, code, hasState }];
+    const code = calls.map((call) => `${HOOKS}?.${call}`).join(', ');
+    return [{ body: scope.node.body, code, isAsync: scope.node.async }];
   });
 }
+
+/**
+ * An ObjectId has a counter, and random bytes that bson draws for the first id of a process. bson
+ * counts just before it needs those bytes, so that is the moment to reset both.
+ */
+function hookCallsInBson(file: string, { nodes, variables }: Scope): HookCall[] {
+  const bytes = variables.has('PROCESS_UNIQUE') ? 'PROCESS_UNIQUE' : 'ObjectId.PROCESS_UNIQUE';
+  const reset = `${HOOKS}?.reset(${JSON.stringify(file)}, () => { ObjectId.index = 0; ${bytes} = null })`;
+  const members = nodes.flatMap((one) =>
+    one.type === 'ClassDeclaration' && /^(ObjectId|UUID)$/.test(one.id?.name ?? '')
+      ? one.body.body
+      : [],
+  );
+  return members.flatMap((member) => {
+    if (member.type !== 'MethodDefinition') return [];
+    const isCounting = member.key.type === 'Identifier' && member.key.name === 'getInc';
+    return [{ body: member.value.body, code: isCounting ? reset : '', isAsync: false }];
+  });
+}
+
+/**
+ * The functions that take part in a call which draws random values anew. Only their variables may be
+ * reset: if the random part of an id was drawn at load time, a counter is all that tells ids apart.
+ */
+function partsOfRandomIds(scopes: readonly Scope[], textOf: (node: AnyNode) => string): Set<Scope> {
+  const functions = scopes.filter((scope) => !isModule(scope));
+  const nameOf = ({ node, outer }: Scope): string | undefined =>
+    [...outer!.variables].find(([, initial]) => initial === node)?.[0] ??
+    (node as FunctionNode).id?.name;
+  const callsIn = ({ nodes }: Scope): CallExpression[] =>
+    nodes.filter((one) => one.type === 'CallExpression');
+  // cuid2 exports `lazy(init)`: the function that `lazy` returns calls `init` under another name.
+  const wrappedBy = ({ node, outer }: Scope): AnyNode[] => {
+    const factory = !isModule(outer!) && returns(outer!, node) && nameOf(outer!);
+    const calls = factory ? scopes.flatMap(callsIn) : [];
+    return calls
+      .flatMap(({ callee, arguments: given }) => (textOf(callee) === factory ? given : []))
+      .filter(({ type }) => type === 'Identifier');
+  };
+  const calleesOf = (scope: Scope): string[] =>
+    [...callsIn(scope).map(({ callee }) => callee), ...wrappedBy(scope)].map(textOf);
+  const byName = new Map(functions.map((scope) => [nameOf(scope), scope]));
+  // A reset draws if its initial value does. The name of the variable says nothing.
+  const initialValuesOf = (scope: Scope): string[] =>
+    Array.from(resetsIn(scope, textOf), ([name, reset]) => reset.replaceAll(name, ''));
+  const drawing = new Set(
+    functions.filter((scope) =>
+      [...calleesOf(scope), ...initialValuesOf(scope)].some((text) => DRAWS.test(text)),
+    ),
+  );
+
+  return new Set(
+    functions.flatMap((caller) => {
+      const reached = new Set([caller]);
+      for (const scope of reached) {
+        for (const name of calleesOf(scope)) reached.add(byName.get(name) ?? caller);
+      }
+      return [...reached].some((scope) => drawing.has(scope)) ? [...reached] : [];
+    }),
+  );
+}
+
+/** Whether the function counts in a variable that outlives its calls. */
+const hasCounter = (scope: Scope): boolean =>
+  scope.nodes.some((one) => {
+    const isAddition = one.type === 'AssignmentExpression' && one.operator === '+=';
+    const target = one.type === 'UpdateExpression' ? one.argument : isAddition ? one.left : null;
+    if (target?.type !== 'Identifier') return false;
+    const owner = lastingScopeOf(target.name, scope);
+    // A counter that was given to a factory is reset by the factory's caller.
+    return owner !== null && owner.variables.get(target.name) !== 'given';
+  });
 
 function scopesIn(node: AnyNode, outer: Scope | null): Scope[] {
   const within = (one: AnyNode): AnyNode[] =>

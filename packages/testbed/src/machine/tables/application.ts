@@ -47,7 +47,7 @@ export class TableApplication {
   constructor(config: DefinitionConfig) {
     const [spec, earlier] = [config.machine.spec, config.before?.spec];
     assertValid(config, spec, earlier);
-    hookLoadedIdLibraries();
+    hookLoadedIdLibraries(spec);
     this.config = config;
     this.spec = spec;
     this.earlier = earlier;
