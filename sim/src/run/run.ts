@@ -26,7 +26,7 @@ import { knobClassesOf } from '../scenario/knob-classes.ts';
 import { StepsSystem } from '../steps/system.ts';
 import { setRunTraps, withoutAmbient } from '../time/ambient.ts';
 import { seconds } from '../time/clock.ts';
-import { knownEntryOf } from '../violations/identity.ts';
+import { type KnownFinding, knownEntryOf } from '../violations/identity.ts';
 import { isUsersSystem } from '../workloads/built-in.ts';
 import { runBareSeries } from './bare-series.ts';
 import { stopInDebugger } from './breakpoint.ts';
@@ -39,6 +39,8 @@ export interface RunOptions extends PlayOptions {
    * others.
    */
   readonly own?: UserSystem | Protocol | SimulatedPrograms | undefined;
+  /** @internal The observers forget what they have seen whenever they are created again. */
+  readonly observersRestart?: boolean;
 }
 
 type RunKind =
@@ -56,15 +58,47 @@ export function run(plan: Plan, options: RunOptions = {}): RunResult {
   if (!isOpen || chosen.kind === 'without cluster' || chosen.kind === 'programs')
     return runAs(chosen, plan, options);
 
-  // A new finding is reported even if a known one comes first. Otherwise the run ends at the known
-  // one, so that the user can work on it. Observers must see one run, so a trial decides which.
-  const passing = passingKnown(own, sought.known);
-  const { identity, verdict } = runAs(chosen, plan, { own: passing });
-  const isNew =
-    identity === undefined
-      ? verdict !== 'pass'
-      : knownEntryOf(sought.known, identity) === undefined;
-  return runAs(chosen, plan, isNew ? { ...options, own: passing, sought: undefined } : options);
+  return runPastKnown(chosen, plan, options, sought.known);
+}
+
+/**
+ * A new finding is reported even if a known one comes first. Otherwise the run ends at the known
+ * one, so that the user can work on it. A trial that goes on after known findings decides which.
+ */
+function runPastKnown(
+  chosen: RunKind,
+  plan: Plan,
+  options: RunOptions,
+  known: readonly KnownFinding[],
+): RunResult {
+  const isKnown = ({ identity }: RunResult): boolean => knownEntryOf(known, identity) !== undefined;
+  const { onLog, breakAt } = options.debugging ?? {};
+
+  // Most runs meet no known finding, and need no trial. Observers and a debugger must see one run,
+  // so they have to wait for the trial.
+  const isObserved = (options.observers ?? options.earlyObservers) !== undefined;
+  const mayRepeat = breakAt === undefined && (!isObserved || options.observersRestart === true);
+  let logged = 0;
+  const counting = (line: string): void => {
+    logged += 1;
+    onLog?.(line);
+  };
+  const first = mayRepeat
+    ? runAs(chosen, plan, { ...options, debugging: { onLog: onLog && counting } })
+    : null;
+  if (first !== null && !isKnown(first) && first.known === undefined) return first;
+
+  const passing = passingKnown(options.own, known);
+  const trial = runAs(chosen, plan, { own: passing });
+  if (trial.verdict === 'pass' || isKnown(trial)) return first ?? runAs(chosen, plan, options);
+
+  // This run begins like the first one, whose lines have been logged.
+  const further = (line: string): void => {
+    logged -= 1;
+    if (logged < 0) onLog?.(line);
+  };
+  const debugging = { onLog: onLog && further, breakAt };
+  return runAs(chosen, plan, { ...options, own: passing, sought: undefined, debugging });
 }
 
 function runAs(chosen: RunKind, plan: Plan, options: RunOptions): RunResult {

@@ -12,7 +12,7 @@ import {
 } from 'seedraft';
 import { defineModel } from 'seedraft/check';
 import { runCommands } from 'seedraft/fast-check';
-import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { defineScenario, scenarioToPlan } from '#simulator';
 import { exercisedBy } from '../../../packages/testbed/src/campaign/exercised.ts';
 import { runInProcess } from '../../tools/in-process.ts';
@@ -241,6 +241,51 @@ test('what lies behind a known exception in every run counts as not tested', () 
   expect(scenarioTests(scenario, { config, seeds: 1, failOnUntested: true }).at(-1).run).toThrow(
     /snapshot at 990ms never struck: a known finding.*\n.*the rule settled/,
   );
+});
+
+test('a campaign whose runs all end at a known finding has not tested their end', () => {
+  const config = counter(true, ['exception'], ['exception']);
+  expect(scenarioTests(SHORT, { config, seeds: 1, failOnUntested: true }).at(-1).run).toThrow(
+    "'check end of a run'",
+  );
+});
+
+/** A protocol that logs each step, and whose rules `old` and `new` break at the given ms. */
+function ticking(breaks: Record<string, number>, onBoot = () => {}) {
+  const rules = Object.entries(breaks).map(([name, at]) => ({
+    name,
+    definition: 'None.',
+    watch: () => ({ check: ({ now }) => now < at * 1000 || 'late' }),
+  }));
+  function member() {
+    onBoot();
+    const step = ({ at }) => {
+      console.log('tick');
+      return { deadline: at + 100 };
+    };
+    return { step, state: () => null };
+  }
+  const protocol = { name: 'ticking', members: 1, messages: ['None'], member, rules };
+  return { protocol, known: [{ rule: 'old', reason: 'later' }] };
+}
+
+test('a run is repeated only if it meets a known finding, and logs each line once', () => {
+  const log = vi.spyOn(console, 'log').mockImplementation(() => {});
+  onTestFinished(() => log.mockRestore());
+  const scenario = { name: 'calm', workload: { for: '1s' } };
+  const play = (config) => {
+    log.mockClear();
+    const { rule } = simulate(config, scenario, 1);
+    return { rule, lines: log.mock.calls.flat() };
+  };
+
+  const onBoot = vi.fn();
+  expect(play(ticking({ old: Infinity }, onBoot)).rule).toBe(null);
+  expect(onBoot).toHaveBeenCalledOnce();
+
+  const alone = play(ticking({ new: 600 }));
+  expect([alone.rule, alone.lines.length > 4]).toEqual(['new', true]);
+  expect(play(ticking({ old: 300, new: 600 }))).toEqual(alone);
 });
 
 test("a protocol's history meets its rule and its model after a known rule", () => {

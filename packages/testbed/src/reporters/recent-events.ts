@@ -23,6 +23,7 @@ export function runWithStory(
   /** Oldest first. */
   const story: string[] = [];
   const observers = (world: WorldView): readonly Observer[] => {
+    story.length = 0;
     const add = (message: string): void => {
       story.push(`t=${(world.now / 1e6).toFixed(3)} s  ${message}`);
       if (story.length > MAX_LINES) story.shift();
@@ -55,5 +56,8 @@ export function runWithStory(
     ];
   };
   const record = { choices: true, history: true, ...asked };
-  return { result: run(plan, { own, observers, record, debugging }), story };
+  return {
+    result: run(plan, { own, observers, observersRestart: true, record, debugging }),
+    story,
+  };
 }
