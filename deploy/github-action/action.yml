@@ -1,16 +1,25 @@
 name: seedraft fuzz
 description: Fuzz a replicated state machine under a seeded, simulated world; failures come with the line that replays them.
 
-# In a project that has seedraft among its devDependencies, after `actions/setup-node` and `npm ci`:
+# In a project that has seedraft among its devDependencies. Both jobs also need `runs-on`, and begin
+# with `actions/checkout`, `actions/setup-node` and `npm ci`:
 #
-#   strategy:
-#     matrix: { shard: [1/4, 2/4, 3/4, 4/4] }
-#   steps:
-#     - uses: OWNER/seedraft/deploy/github-action@v1
-#       with: { seeds: 4000, shard: '${{ matrix.shard }}' }
+#   jobs:
+#     fuzz:
+#       strategy:
+#         matrix: { shard: [1/4, 2/4, 3/4, 4/4] }
+#       steps:
+#         - uses: OWNER/seedraft/deploy/github-action@v1
+#           with: { seeds: 4000, shard: '${{ matrix.shard }}' }
+#     merge:
+#       needs: fuzz
+#       steps:
+#         - uses: actions/download-artifact@v8
+#           with: { pattern: seedraft-fuzz-*, path: shards }
+#         - run: npx seedraft corpus merge shards/*/results.ndjson --seeds 4000
 #
-# The command itself writes the annotations and the step summary. To combine the shards, download
-# the artifacts in a later job and run `npx seedraft corpus merge */results.ndjson --seeds 4000`.
+# Shards need the job `merge`, since only it fails for what no shard has tested. The command itself
+# writes the annotations and the step summary.
 inputs:
   scenarios:
     description: Files, folders or names of scenarios, separated by spaces or lines (default, those of seedraft.config.ts, or all shipped ones)
@@ -22,7 +31,7 @@ inputs:
     description: Begin nothing after this much time, such as 10m; empty, 45s without `seeds` and no limit with them
     default: ""
   shard:
-    description: The part of the seeds that this job works on, such as 2/4
+    description: The part of the seeds that this job works on, such as 2/4; a later job must run `corpus merge`
     default: ""
   root:
     description: Another family of seeds; `random` draws one and prints it
