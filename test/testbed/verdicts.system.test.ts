@@ -82,6 +82,10 @@ test('the printed waiver works in a scenario', async () => {
   writeFileSync(path.join(project.path, 'early.yaml'), scenario + waiver);
   const { code, text } = await seedraft(line);
   expect([code, text.match(/^waived: /gm).length]).toEqual([0, 2]);
+
+  writeFileSync(path.join(project.path, 'early.yaml'), scenario + waiver.replace('leader', 'n1'));
+  for (const command of [line, 'fuzz early.yaml --seeds 1 --workers 1 --config untested.mjs'])
+    expect((await seedraft(command)).text).toContain('note: the waiver "fault crash of n1 at 1ms"');
 });
 
 test('a test fails if its only fault never struck, unless that is waived', async () => {
@@ -90,10 +94,25 @@ test('a test fails if its only fault never struck, unless that is waived', async
     await loadConfig(path.join(project.path, 'waived.mjs')),
   ];
   const lastTest = (config) => scenarioTests('early', { config, seeds: 1 }).at(-1).run;
-  expect(() => assertPass(simulate(untested, 'early', 1))).toThrow("'fault crash at 1ms'");
-  expect(lastTest(untested)).toThrow("'fault crash at 1ms'");
+  expect(() => assertPass(simulate(untested, 'early', 1))).toThrow(
+    "'fault crash of leader at 1ms'",
+  );
+  expect(lastTest(untested)).toThrow("'fault crash of leader at 1ms'");
   assertPass(simulate(waived, 'early', 1));
   lastTest(waived)();
+});
+
+test('the last test of a large swarm fails for a message that no run has sent, as fuzz does', () => {
+  const protocol = {
+    name: 'silent',
+    members: 1,
+    messages: ['Hello'],
+    member: () => ({ step() {}, state: () => null }),
+    rules: [{ name: 'any', definition: 'It holds.', watch: () => ({ check: () => true }) }],
+  };
+  const swarm = { name: 'timed', swarm: 'all', search: 'time' };
+  const lastTest = (seeds) => scenarioTests(swarm, { config: { protocol }, seeds }).at(-1).run;
+  expect(lastTest(64)).toThrow("'message Hello'");
 });
 
 test('a pass without --seeds names a run to replay, by a line that works', async () => {

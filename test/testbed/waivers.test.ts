@@ -3,7 +3,11 @@ import { expect, test } from 'vitest';
 import { CampaignTally } from '../../packages/testbed/src/campaign/tally.ts';
 import { FAILS_WITHOUT_FAULTS } from '../../packages/testbed/src/campaign/untested.ts';
 import { campaignVerdict } from '../../packages/testbed/src/campaign/verdict.ts';
-import { FULL_SEEDS, strictnessOf } from '../../packages/testbed/src/campaign/waivers.ts';
+import {
+  FULL_SEEDS,
+  strictnessOf,
+  unusedWaiverNotes,
+} from '../../packages/testbed/src/campaign/waivers.ts';
 import { validateWaivers } from '../../packages/testbed/src/config/known.ts';
 import { unitResult } from './unit-results.ts';
 
@@ -61,6 +65,25 @@ test('a scenario waives its own faults, and a command only together with all oth
     );
   expect(waivedWith({ name: 'b' })).toEqual(['why', undefined, undefined]);
   expect(waivedWith({ name: 'b', waive })).toEqual(['why', 'why', 'why']);
+});
+
+test('the waiver of a fault leaves out a fault of the same time with another target', () => {
+  const writtenFaults = ['n1', 'n2'].map((target, id) => ({ ...fault('a', 1, 0), id, target }));
+  const waive = { 'fault crash of n1 at 1s': 'why' };
+  const { untested } = verdictOf(tallyOf({ writtenFaults }), { waive });
+  expect(untested.map(({ waived }) => waived)).toEqual(['why', undefined]);
+});
+
+test('a waiver that names nothing gets a note after a full campaign, or if a part fails', () => {
+  const notesOf = (strictness, waive) => {
+    const standard = { strictness, waive, scenarios: [{ name: 'a' }] };
+    return unusedWaiverNotes(verdictOf(tallyOf(REDEEM), standard), standard);
+  };
+  const [used, misspelt] = [{ 'command redeem': 'why' }, { 'command redem': 'why' }];
+  const note = [expect.stringContaining('the waiver "command redem" names nothing')];
+  expect(notesOf('full', { ...used, ...misspelt })).toEqual(note);
+  expect(notesOf('strict', misspelt)).toEqual(note);
+  expect([notesOf('full', used), notesOf('short', misspelt)]).toEqual([[], []]);
 });
 
 test('a shipped scenario among others neither fails nor stands in for the faults of the user', () => {

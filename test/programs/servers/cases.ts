@@ -115,7 +115,9 @@ export const CASES: readonly Case[] = [
       swarm,
       workload: { for: '3s', clients: 2, rate: 20 },
       faults: failover,
-      waive: { 'fault failover at 600ms': 'a fault of the swarm can leave it without a target' },
+      waive: {
+        'fault failover of db-1 at 600ms': 'a fault of the swarm can leave it without a target',
+      },
     },
   },
   {

@@ -1,3 +1,3 @@
 import config from './untested.mjs';
 
-export default { ...config, waive: { 'fault crash at 1ms': 'nobody leads yet' } };
+export default { ...config, waive: { 'fault crash of leader at 1ms': 'nobody leads yet' } };

@@ -11,7 +11,8 @@ import {
   type PartCount,
   untestedOf,
 } from './untested.ts';
-import { judgeParts, type Standard, strictnessOf } from './waivers.ts';
+import { verdictExit } from './verdict.ts';
+import { judgeParts, type Standard, strictnessOf, unusedWaiverNotes } from './waivers.ts';
 
 /** A search by steps does not draw its faults from the swarm. */
 export const drawsFaults = ({ swarm, search }: Scenario): boolean =>
@@ -36,7 +37,7 @@ export function exercisedBy(
   const isKnown = knownEntryOf(known, result.identity) !== undefined;
   const endedEarly = (result.verdict !== 'pass' && !isKnown) || plan.expect !== 'pass';
   const isCutShort = isKnown && result.simulatedMicros < plan.duration;
-  const writtenFaults = written.flatMap(({ id, fault, at }): FaultCount[] => {
+  const writtenFaults = written.flatMap(({ id, fault, at, parameters }): FaultCount[] => {
     const reason = missedFaults.find((one) => one.id === id)?.reason;
     const isAhead = reason === 'not due' || reason === 'waiting';
     if (endedEarly && isAhead) return [];
@@ -48,6 +49,7 @@ export function exercisedBy(
         id,
         fault,
         at,
+        ...(typeof parameters.target === 'string' && { target: parameters.target }),
         struck: 1 - missed,
         missed,
         notDue,
@@ -121,5 +123,9 @@ export function withUntested(
   const exercised = { ...counts, parts: parts.filter(isJudged) };
   const strictness = result.verdict === 'pass' ? strictnessOf(1, [scenario], options) : 'none';
   const standard: Standard = { strictness, waive: options.waive, scenarios: [scenario] };
-  return { ...result, untested: judgeParts(untestedOf(exercised), exercised, standard) };
+  const judged = { ...result, untested: judgeParts(untestedOf(exercised), exercised, standard) };
+  const notes = unusedWaiverNotes({ ...judged, exit: verdictExit(judged) }, standard);
+  return notes.length > 0
+    ? { ...judged, warnings: [...(result.warnings ?? []), ...notes] }
+    : judged;
 }

@@ -12,6 +12,8 @@ import { sumOfTried, type Tried } from './tried.ts';
 /** A fault that is written in a scenario, with the runs in which it struck and those it missed. */
 export interface FaultCount extends Pick<MissedFault, 'id' | 'fault' | 'at'> {
   readonly scenario: string;
+  /** As it is written, such as `leader`. Absent if the fault has no single target. */
+  readonly target?: string;
   readonly struck: number;
   readonly missed: number;
   /** Of the missed ones: the runs that ended before its time. */
@@ -38,7 +40,7 @@ export interface Exercised {
 export interface Untested {
   readonly kind: Gap['kind'] | PartCount['kind'] | HandlerCount['kind'];
   readonly name: string;
-  /** The key that waives it, such as `command redeem` or `fault crash at 1s`. */
+  /** The key that waives it, such as `command redeem` or `fault crash of leader at 1s`. */
   readonly item: string;
   /** For example `the command redeem was never accepted (482 rejected): UNKNOWN`. */
   readonly sentence: string;
@@ -181,7 +183,7 @@ export function untestedOf(
 }
 
 function untestedFault(count: FaultCount, namesScenario: boolean): Untested {
-  const { scenario, fault, at, missed, notDue } = count;
+  const { scenario, fault, target, at, missed, notDue } = count;
   const where = namesScenario ? ` in ${scenario}` : '';
   const why =
     notDue === missed ? 'the workload ended before' : 'it had no target, or its moment never came';
@@ -189,7 +191,7 @@ function untestedFault(count: FaultCount, namesScenario: boolean): Untested {
   return {
     kind: 'fault',
     name: fault,
-    item: `fault ${fault} at ${formatDuration(at)}`,
+    item: `fault ${fault}${target === undefined ? '' : ` of ${target}`} at ${formatDuration(at)}`,
     sentence,
     scenario,
   };

@@ -3,6 +3,7 @@
  * the waivers of the config and the scenarios.
  */
 import type { Scenario, Waivers } from '#simulator';
+import { EXIT } from '#support/exit-codes';
 import { type Exercised, MOST_OPERATIONS, type Untested } from './untested.ts';
 
 export const FULL_SEEDS = 64;
@@ -90,6 +91,25 @@ function waiverOf(
     .filter(({ name }) => scenario === undefined || name === scenario)
     .map((one) => one.waive?.[item]);
   return waive?.[item] ?? (reasons.includes(undefined) ? undefined : reasons[0]);
+}
+
+/**
+ * Names the waivers that have waived nothing. Such a waiver is misspelt if a part fails, and after a
+ * full campaign it would only hide a later gap. A few runs say nothing about it.
+ */
+export function unusedWaiverNotes(
+  { exit, untested }: { readonly exit: number; readonly untested: readonly Untested[] },
+  { strictness, waive, scenarios }: Standard,
+): string[] {
+  if (exit !== EXIT.vacuity && !(exit === EXIT.pass && strictness === 'full')) return [];
+  const all = [waive, ...scenarios.filter((one) => !one.isOneOfShipped).map((one) => one.waive)];
+  const items = new Set(all.flatMap((waivers) => Object.keys(waivers ?? {})));
+  return [...items]
+    .filter((item) => !untested.some((part) => part.item === item))
+    .map(
+      (item) =>
+        `the waiver "${item}" names nothing that these runs left untested. Correct its name, or remove it if no other scenario needs it`,
+    );
 }
 
 export const failing = (parts: readonly Untested[]): Untested[] =>

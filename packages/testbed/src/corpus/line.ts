@@ -132,6 +132,7 @@ const exercised = {
       z.strictObject({
         ...each(['scenario', 'fault'] as const, z.string()),
         ...each(['id', 'at', 'struck', 'missed', 'notDue'] as const, count),
+        target: z.string().exactOptional(),
         isAfterKnown: z.literal(true).exactOptional(),
       }),
     )

@@ -11,7 +11,7 @@ import { CampaignTally, type TallyRecord } from '../campaign/tally.ts';
 import type { UnitResult } from '../campaign/unit.ts';
 import { checkVacuity } from '../campaign/vacuity.ts';
 import { campaignVerdict } from '../campaign/verdict.ts';
-import { fullSeedsOf, strictnessOf } from '../campaign/waivers.ts';
+import { fullSeedsOf, strictnessOf, unusedWaiverNotes } from '../campaign/waivers.ts';
 import { runCommand } from '../reporters/campaign-progress.ts';
 import type { CampaignReport } from '../reporters/campaign-report.ts';
 import { type Publication, type PublishFlags, publicationOf } from '../reporters/publication.ts';
@@ -75,6 +75,7 @@ function reportOf(ended: Ended): CampaignReport {
   };
   const units = failures.map(({ unit }) => unit);
   const verdict = campaignVerdict(result, units, vacuity, standard, deciding);
+  tally.warn(unusedWaiverNotes(verdict, standard));
   const overview = isOpenEnded &&
     verdict.exit === EXIT.pass &&
     example && {

@@ -3,7 +3,7 @@
 export { listFailure } from '../campaign/failure-detail.ts';
 export { checkVacuity } from '../campaign/vacuity.ts';
 export { type CampaignVerdict, campaignVerdict } from '../campaign/verdict.ts';
-export { strictnessOf } from '../campaign/waivers.ts';
+export { strictnessOf, unusedWaiverNotes } from '../campaign/waivers.ts';
 export {
   type CampaignLine,
   campaignLine,

@@ -5,6 +5,7 @@
 
 import {
   type FindingIdentity,
+  isFullyRandom,
   knownEntryOf,
   passingKnown,
   planOptionsOf,
@@ -27,8 +28,9 @@ import { CampaignTally } from '../campaign/tally.ts';
 import { endsSeed, withKnown } from '../campaign/tolerated.ts';
 import { isFinding, type UnitResult } from '../campaign/unit.ts';
 import { withSearch } from '../campaign/untested.ts';
+import { checkVacuity, expectedFrom } from '../campaign/vacuity.ts';
 import { type CampaignVerdict, campaignVerdict } from '../campaign/verdict.ts';
-import { failing, type Standard, strictnessOf } from '../campaign/waivers.ts';
+import { failing, type Standard, strictnessOf, unusedWaiverNotes } from '../campaign/waivers.ts';
 import { type Config, configOf, systemOf } from '../config/define.ts';
 import { warningsOf } from '../config/load.ts';
 import { type Limited, withTestLimit } from '../endless/in-test.ts';
@@ -166,6 +168,7 @@ export function scenarioRuns(
     const scenarios = judgedScenarios([source], config);
     const strictness = strictnessOf(new Set(chosen).size, scenarios, { failOnUntested });
     const standard = { strictness, waive: config?.waive, scenarios };
+    const judge = (): Judged => judged([...results.values()], parsed, config, standard);
     const runs = [...new Set(chosen)].map((seed): SeedRun => {
       const execute: SeedRun['execute'] = (again) => {
         const own = wanted
@@ -193,8 +196,7 @@ export function scenarioRuns(
           warnings: [...warningsOf(config), ...(result.warnings ?? []), ...known],
         };
         results.set(seed, withKnown(withSearch(counted, searched), result, config?.known));
-        if (results.size === runs.length && wanted === undefined)
-          warnOf(file, [...results.values()], standard);
+        if (results.size === runs.length && wanted === undefined) warnOf(file, judge());
 
         const details = (): FailureDetails => {
           const diagnosis = recordFailure(plan, result, own)?.header.diagnosis;
@@ -207,7 +209,7 @@ export function scenarioRuns(
     });
     const assertTested = (): void => {
       for (const { seed, execute } of runs) if (!results.has(seed)) execute();
-      const { exit, message, untested } = verdictOf([...results.values()], standard);
+      const { exit, message, untested } = judge();
       if (exit !== EXIT.vacuity && exit !== EXIT.inconclusive) return;
       const lines = [...failing(untested).map(untestedText), ...waiverLines(untested)];
       throw new SimulationFailure(
@@ -259,19 +261,28 @@ function runSeed(
   return { plan: withFound(plan, result), result, story, searched };
 }
 
-/** A seed that failed has a failing test of its own, so only the exit codes 13 and 14 matter. */
-function verdictOf(results: readonly UnitResult[], standard: Standard): CampaignVerdict {
-  const tally = new CampaignTally();
-  for (const result of results) tally.take(result);
-  const noGaps = { runs: 0, isEnforced: false, gaps: [] };
-  return campaignVerdict({ tally, interrupted: false }, tally.failures, noGaps, standard);
+interface Judged extends CampaignVerdict {
+  readonly warnings: readonly string[];
 }
 
-function warnOf(file: string, results: readonly UnitResult[], standard: Standard): void {
-  const warnings = [...new Set(results.flatMap((result) => result.warnings ?? []))];
-  const tolerated = verdictOf(results, standard).untested.filter(
-    ({ fails, waived }) => !fails && !waived,
-  );
+/** A seed that failed has a failing test of its own, so only the exit codes 13 and 14 matter. */
+function judged(
+  results: readonly UnitResult[],
+  scenario: Scenario,
+  config: Config | undefined,
+  standard: Standard,
+): Judged {
+  const tally = new CampaignTally();
+  for (const result of results) tally.take(result);
+  const expected = expectedFrom(systemOf(config));
+  const vacuity = checkVacuity(Number(isFullyRandom(scenario)), 1, tally, expected);
+  const verdict = campaignVerdict({ tally, interrupted: false }, tally.failures, vacuity, standard);
+  const warnings = new Set(results.flatMap((result) => result.warnings ?? []));
+  return { ...verdict, warnings: [...warnings, ...unusedWaiverNotes(verdict, standard)] };
+}
+
+function warnOf(file: string, { untested, warnings }: Judged): void {
+  const tolerated = untested.filter(({ fails, waived }) => !fails && !waived);
   const lines = [...tolerated.map(untestedText), ...caveatLines({ warnings })];
   for (const line of lines) console.warn(`${sanitizeLine(file)}: ${line}`);
 }

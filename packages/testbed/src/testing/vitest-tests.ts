@@ -25,9 +25,8 @@ const TIMEOUT = 60_000;
 
 /**
  * Declares one vitest test for each seed. `scenario` is a file, a folder, the name of a shipped
- * scenario, or an object. The suite fails if a seed fails, or if its seeds leave a handler or a written fault
- * untested. Each scenario is judged alone.
- * Throws UsageError, with line and column, if the scenario is not valid.
+ * scenario, or an object. The suite fails where `fuzz` of that one scenario would fail with the
+ * same seeds. Throws UsageError, with line and column, if the scenario is not valid.
  *
  * @example
  * ```ts

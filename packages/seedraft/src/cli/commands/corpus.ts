@@ -22,6 +22,7 @@ import {
   publicationOf,
   type SeedsLine,
   strictnessOf,
+  unusedWaiverNotes,
 } from '#testbed/exports/fuzzing';
 import type { CliCommand } from '../command.ts';
 import { note } from '../output.ts';
@@ -123,11 +124,13 @@ function reportOf(
   const free = campaign.scenarios.filter(({ leavesAllToTheSeed }) => leavesAllToTheSeed).length;
   const vacuity = checkVacuity(free, campaign.scenarios.length, tally, campaign.expected);
   const result = { tally, interrupted: false, wallSeconds, workers: 1 };
-  const verdict = campaignVerdict(result, tally.failures, vacuity, {
+  const standard = {
     strictness: strictnessOf(tally.units / campaign.scenarios.length, campaign.judged ?? [], flags),
     waive: campaign.waive,
     scenarios: campaign.judged ?? [],
-  });
+  };
+  const verdict = campaignVerdict(result, tally.failures, vacuity, standard);
+  tally.warn(unusedWaiverNotes(verdict, standard));
 
   return {
     result,
