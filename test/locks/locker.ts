@@ -9,10 +9,9 @@ const ENDPOINTS = ['store-1:7001', 'store-2:7001', 'store-3:7001'];
 const SAMPLE_INTERVAL = 25;
 
 const pick = <T>(all: readonly T[]): T => all[Math.floor(Math.random() * all.length)]!;
-const isCalm = process.env.SCENARIO === 'crashes';
 
 async function take(client: Client): Promise<Lock | undefined> {
-  const request: Request = { timeout: pick([0, 1200, 60_000, 60_000, 60_000]), isCalm };
+  const request: Request = { timeout: pick([0, 1200, 60_000, 60_000, 60_000]) };
   let lock: Lock | undefined;
   await operation('lock', request, async (): Promise<Wait> => {
     try {
@@ -40,7 +39,7 @@ async function hold(lock: Lock): Promise<void> {
       return result?.status === 'incremented' ? Number(result.value) : null;
     });
   }
-  if (lock.signal.aborted) await operation('lost', { token, isCalm }, async () => {});
+  if (lock.signal.aborted) await operation('lost', { token }, async () => {});
   clearInterval(sampling);
   await lock.release().catch(() => {});
 }

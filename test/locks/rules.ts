@@ -6,11 +6,11 @@ export const TTL = 1000;
 /** In ms: more than the round trips of a handover take, and more than a locker stays down. */
 const HANDOVER = 250;
 const MAX_DRIFT = 0.02;
+/** In ms. Until then, crashes of lockers are the only faults. */
+export const CALM_UNTIL = 7000;
 
 export interface Request {
   readonly timeout: number;
-  /** Whether crashes of lockers are the only faults. */
-  readonly isCalm: boolean;
 }
 
 export interface Wait {
@@ -31,6 +31,8 @@ const completed = ({ operations }: Seen, name: string): Recorded[] =>
 
 const granted = (seen: Seen): Recorded[] =>
   completed(seen, 'lock').filter(({ output }) => output.token !== undefined);
+
+const isCalm = ({ ended }: Recorded): boolean => ended < CALM_UNTIL;
 
 /** Returns a message if a token is lower than the one before it, or equal at another process. */
 function checkTokens(inOrder: readonly Recorded[]): true | string {
@@ -67,12 +69,12 @@ export const always: ServiceRules = {
   },
 
   'a holder that reaches the cluster keeps its lock': (seen) => {
-    const lost = completed(seen, 'lost').find(({ input }) => input.isCalm);
+    const lost = completed(seen, 'lost').find(isCalm);
     return lost === undefined || `${lost.client} lost the lock with token ${lost.input.token}`;
   },
 
   'waiters are served in the order of their arrival': (seen) => {
-    const waits = granted(seen).filter(({ input }) => input.isCalm);
+    const waits = granted(seen).filter(isCalm);
     for (const first of waits) {
       const overtaking = waits.find(
         ({ began, ended }) => began > first.began + HANDOVER && ended < first.ended,
@@ -84,11 +86,11 @@ export const always: ServiceRules = {
 
   'a free lock is handed over at once, or a ttl after a crash': (seen) => {
     const [starts, samples] = [completed(seen, 'start'), completed(seen, 'held')];
-    for (const { client, input, began, ended } of granted(seen)) {
+    for (const { client, began, ended } of granted(seen).filter(isCalm)) {
       const latest = (all: Recorded[]): number =>
         all.findLast((one) => one.began < ended)?.began ?? 0;
       const idle = ended - Math.max(began, latest(samples), latest(starts) + TTL);
-      if (input.isCalm && idle > HANDOVER) return `${client} waited ${idle} ms for a free lock`;
+      if (idle > HANDOVER) return `${client} waited ${idle} ms for a free lock`;
     }
     return true;
   },
@@ -106,5 +108,7 @@ export const sometimes: ServiceRules = {
   'a holder crashes': (seen) => completed(seen, 'held').some((one) => isAbandoned(seen, one)),
   'a waiter crashes': (seen) =>
     seen.operations.some((one) => one.name === 'lock' && isAbandoned(seen, one)),
+  'a waiter gets the lock before the outages': (seen) =>
+    granted(seen).some((one) => isCalm(one) && one.ended - one.began > HANDOVER),
   'a lock is lost': (seen) => completed(seen, 'lost').length > 0,
 };

@@ -9,7 +9,14 @@ import type { ProgramsConfig } from 'seedraft/programs';
 import members from '#chaos/members/config';
 import { bundleProgram, drive, MEMBER, Program, ProgramsSystem } from '#programs';
 import { impossibleFaults, machinesOf } from '#programs/config';
-import { defineScenario, Run, type RunResult, scenarioToPlan } from '#simulator';
+import {
+  Run,
+  type RunResult,
+  readScenario,
+  ScenarioError,
+  type ScenarioInput,
+  scenarioToPlan,
+} from '#simulator';
 import { bundleMember } from '#testbed/programs/member-bundle';
 import { applyMutant, type Planted, patchesOf } from './mutant.ts';
 import { ROOT } from './root.ts';
@@ -21,9 +28,8 @@ export interface MembersRun {
   readonly system: ProgramsSystem;
 }
 
-type Scenario = Parameters<typeof defineScenario>[0];
 export type RunMembers = (
-  scenario: Scenario,
+  scenario: ScenarioInput,
   seed: number,
   config?: ProgramsConfig,
 ) => Promise<MembersRun>;
@@ -31,7 +37,7 @@ export type RunMembers = (
 /**
  * Bundles the members and returns a function that runs them. Only one run may be active at a time,
  * because programs replace the globals of the process. `ownClient` is a source file that stands for
- * `members.client` in a config. With it, the members are plain ones, without tables and backups.
+ * `members.client` in a config: a client, or a program without exports. With it, the members are plain ones, without tables and backups.
  */
 export async function membersWith(bug: Planted | null, ownClient?: string): Promise<RunMembers> {
   const sourceOf = (name: string): string => path.join(ROOT, SOURCE, `${name}.ts`);
@@ -40,7 +46,7 @@ export async function membersWith(bug: Planted | null, ownClient?: string): Prom
     ? undefined
     : { preload: sourceOf('preload'), s3: sourceOf('s3-client') };
   const plugins = [sourceWith(bug)];
-  const contents = `import * as client from ${JSON.stringify(client)}; SEEDRAFT.began(client);`;
+  const contents = `import * as client from ${JSON.stringify(client)}; if ('default' in client) SEEDRAFT.began(client);`;
   const stdin = { contents, resolveDir: path.dirname(client) };
   const texts = {
     [MEMBER]: await bundleMember(
@@ -66,7 +72,9 @@ export async function membersWith(bug: Planted | null, ownClient?: string): Prom
       rules: Object.keys({ ...always, ...eventually }),
       sometimes: Object.keys(sometimes),
     };
-    const plan = scenarioToPlan(defineScenario(scenario), `${seed}`, {
+    const read = readScenario(scenario, described.machines);
+    if (!read.ok) throw new ScenarioError(scenario.name, read.problems);
+    const plan = scenarioToPlan(read.scenario, `${seed}`, {
       programs: described as never,
     });
     const system = new ProgramsSystem(plan, { config, programs }, {});
