@@ -4,6 +4,7 @@
  */
 import crypto, { randomBytes } from 'node:crypto';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import dns from 'node:dns';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
@@ -466,4 +467,26 @@ test('a stalled answer to the creation of an upload gets no extra time', async (
   inject(['silence in the answer'], 'create');
   await bucket.with({ silence: 50_000 }).write('large', {}, source(LARGE));
   expect([proxy.struck.length, hasGivenUp]).toEqual([1, true]);
+});
+
+test('requests share one lookup of a slow name, and go on once it ends', async () => {
+  const answers: (() => void)[] = [];
+  const lookup = vi.spyOn(dns, 'lookup').mockImplementation((_, __, done) => {
+    answers.push(() => done(null, [{ address: '127.0.0.1', family: 4 }]));
+  });
+  onTestFinished(() => lookup.mockRestore());
+  const named = await S3Bucket.open('backups', server.endpoint.replace('127.0.0.1', 'store.test'));
+  onTestFinished(() => named.close());
+  store('key');
+
+  // The lookups end when a request has given up on them.
+  let pending: number | undefined;
+  const onError = () => {
+    pending ??= answers.length;
+    for (const answer of answers.splice(0)) answer();
+  };
+  subscribe('http.client.request.error', onError);
+  onTestFinished(() => void unsubscribe('http.client.request.error', onError));
+  const found = await Promise.all([1, 2, 3].map(() => named.metadata('key')));
+  expect([found, pending]).toMatchObject([Array(3).fill({ of: 'test' }), 1]);
 });

@@ -1,5 +1,5 @@
 /**
- * Resolves host names for every connection that a member, a client or a protocol dials.
+ * Resolves host names for every connection that a member, a client or a protocol dials, and for S3.
  *
  * A lookup cannot be cancelled, and libuv runs only two at a time in a process. If each dial began
  * its own, the abandoned lookups of one dead member would queue up before those of all other names,

@@ -28,7 +28,7 @@ export class S3Failure extends Error {
 }
 
 const BROKEN_CONNECTION =
-  /^(ECONN|ENOTFOUND|EAI_AGAIN|EHOST|ENET|EPIPE|ETIMEDOUT|EADDRNOTAVAIL|HPE_|TimeoutError|.*BAD_RECORD_MAC)/;
+  /^(ECONN|ENOTFOUND|EAI_AGAIN|DNS_TIMEOUT|EHOST|ENET|EPIPE|ETIMEDOUT|EADDRNOTAVAIL|HPE_|TimeoutError|.*BAD_RECORD_MAC)/;
 const BAD_TLS = /^(.*CERT|UNABLE_TO_VERIFY|ERR_TLS|ERR_SSL|EPROTO$)/;
 const DENIED =
   /^(AccessDenied|InvalidAccessKeyId|SignatureDoesNotMatch|ExpiredToken|InvalidToken|AllAccessDisabled|Forbidden|AccountProblem|RequestTimeTooSkewed|ObjectLocked|RetentionPolicy|403)/;

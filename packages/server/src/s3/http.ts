@@ -5,6 +5,7 @@
 import http, { type ClientRequest, type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { Readable } from 'node:stream';
+import { lookupWhile } from '#client/resolver';
 import { DIAL_OPTIONS } from '#wire';
 import { GarbledAnswer, rootOf } from './answer.ts';
 
@@ -113,14 +114,16 @@ export class HttpHandler {
       .join('&');
     // Set `Expect` here, since SDK versions differ in when they add it. It is never signed.
     const { Expect: _, ...headers } = request.headers;
-    return open({
+    const outgoing: ClientRequest = open({
       agent: this.#agents.get(protocol),
       host: hostname.replace(/^\[(.*)\]$/, '$1'),
+      lookup: lookupWhile(() => !outgoing.destroyed),
       port,
       method,
       path: search === '' ? path : `${path}?${search}`,
       headers: bodyBytes < LARGE_BODY_BYTES ? headers : { ...headers, expect: '100-continue' },
     });
+    return outgoing;
   }
 }
 
