@@ -164,10 +164,9 @@ export class KvMachine implements StateMachine {
     const most = mostBytesOf(commands, { sizeOf: ANY_STATE.sizeOf, scanBytes });
     if (most <= room) return most;
     const sizeOf = (namespace: string, key: string): number => {
+      if (table instanceof DiskTable) return table.fullSizeOf(namespace, key);
       const entry = table.get(namespace, key);
-      if (entry === undefined) return 0;
-      if (entry.pages !== null) return entry.pages.length;
-      return table instanceof DiskTable ? table.bytesOf(namespace, [key]) : entry.bytes.length;
+      return entry?.pages?.length ?? entry?.bytes.length ?? 0;
     };
     return mostBytesOf(commands, { sizeOf, scanBytes });
   }

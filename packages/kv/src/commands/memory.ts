@@ -124,6 +124,15 @@ class Estimate {
           VNODES_BYTES + NAME_COPIES * Math.min(ring.size, MAX_RING_NODES * MAX_KEY_LENGTH);
         break;
       }
+      case 'put':
+      case 'cas': {
+        // Later steps may append to this value. The command's own bytes cover a short one.
+        const size = 3 * lengthOf(name === 'put' ? operand : step[4]);
+        if (size <= KIB) break;
+        const value = this.#keyOf(namespace, key);
+        value.size = Math.max(value.size, size);
+        break;
+      }
       case 'append': {
         // The draft of a transaction keeps the value of each step until the last has succeeded.
         if (!isInTransaction && !isOnDisk) break;

@@ -249,6 +249,19 @@ export class DiskTable implements Table {
     return this.#setLast(namespace, key, metadata, entry.bytes);
   }
 
+  /**
+   * The bytes of a key's value, or of its sketch with all pages; 0 if the key is absent. Unlike
+   * `get`, this never writes a row, so it may be called while ranges are being loaded.
+   */
+  fullSizeOf(name: string, key: string): number {
+    const number = this.#namespaces.get(name)?.number ?? this.#savedNamespace(name)?.[0];
+    const value = number === undefined ? undefined : this.#rows.get(entryRow({ number }, key));
+    if (value === undefined) return 0;
+    const { pages, size, bytes } = decodeEntry(value);
+    // A legacy layout has the bytes in place of their size.
+    return pages?.length ?? Math.max(size, bytes.length);
+  }
+
   /** The row that `get` would read; none if memory has the answer, or lacks the namespace. */
   rowsOfKey(name: string, key: string): readonly string[] {
     const namespace = this.#namespaces.get(name);
@@ -495,10 +508,15 @@ export class DiskTable implements Table {
   #namespace(name: string): Namespace | undefined {
     const known = this.#namespaces.get(name);
     if (known !== undefined) return known;
-    const saved = this.#rows.get(namespaceRow(name));
+    const saved = this.#savedNamespace(name);
     if (saved === undefined) return undefined;
-    const [number, count, hi, lo, size] = decodeOrThrow(saved) as SavedNamespace;
+    const [number, count, hi, lo, size] = saved;
     return this.#remember({ name, number, ...seedOf(name), count, hi, lo, size, isSaved: true });
+  }
+
+  #savedNamespace(name: string): SavedNamespace | undefined {
+    const row = this.#rows.get(namespaceRow(name));
+    return row && (decodeOrThrow(row) as SavedNamespace);
   }
 
   #create(name: string): Namespace {
@@ -565,7 +583,7 @@ function legacyRow({ number }: Namespace, key: string): string {
   return `s${number}f${textPart(key)}`;
 }
 
-function entryRow({ number }: Namespace, key: string): string {
+function entryRow({ number }: Pick<Namespace, 'number'>, key: string): string {
   return `s${number}k${textPart(key)}`;
 }
 

@@ -278,7 +278,7 @@ export interface StateMachine<
   mostBytesOf?(commands: readonly Command[]): number;
   /**
    * @internal The same in the present state, with what is loaded from disk. It need be exact only
-   * above `room`. A member refuses commands that need more than that.
+   * above `room`. A member refuses commands that need more than that. It must write no row.
    */
   neededBytesOf?(commands: readonly Command[], room: number): number;
   /**

@@ -152,6 +152,11 @@ export class StateOnDisk {
     this.onCorruption(mayBeStray);
   }
 
+  /** Whether the rows are being deleted or loaded. A read could then cache a row of the old state. */
+  get isReplacing(): boolean {
+    return this.#isClearing || this.#isFilling;
+  }
+
   /** Whether a write must be answered before the next one. */
   get isWriting(): boolean {
     return this.#writing !== null || this.#isClearing;

@@ -222,7 +222,7 @@ export class ReplicatedState {
 
   /** Returns null if that depends on the state, which cannot be read now. */
   neededBytesOf(commands: readonly unknown[], room: number): number | null {
-    if (!this.isHeld) return this.#machine.neededBytesOf?.(commands, room) ?? 0;
+    if (!this.disk?.isReplacing) return this.#machine.neededBytesOf?.(commands, room) ?? 0;
     return this.mostBytesOf(commands) <= room ? 0 : null;
   }
 
