@@ -1,6 +1,6 @@
 /**
- * Proves that a key with an escape is stored as it was sent. `JSON.parse` of Node 24 would change
- * it, and CI runs this file on that version too.
+ * Proves that a key with an escape is stored as it was sent. `JSON.parse` of Node 26.1 would
+ * change it.
  */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';

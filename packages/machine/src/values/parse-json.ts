@@ -1,6 +1,7 @@
 /**
- * `JSON.parse` for users' values. In Node 24, and in Chrome, it can return a wrong key: once some
- * object has had the key `caf\`, it reads `"caf\u00e9"` as that key (nodejs/node#63785).
+ * `JSON.parse` for users' values. In early releases of Node 26, such as 26.1, and in older versions
+ * of Chrome, it can return a wrong key: once some object has had the key `caf\`, it reads
+ * `"caf\u00e9"` as that key (nodejs/node#63785).
  */
 
 const ESCAPED_KEY = /\\.[^"\\]*"\s*:/;
