@@ -122,6 +122,14 @@ describe('nothing real reaches a program:', () => {
     ]);
   });
 
+  test('the time between two calls that a histogram records', async () => {
+    const text = `import { createHistogram } from 'node:perf_hooks';
+      const histogram = createHistogram();
+      histogram.recordDelta();
+      setTimeout(() => console.log(histogram.recordDelta() ?? Math.round(histogram.max / 1e9)), 60_000);`;
+    expect(await linesOf(text)).toEqual(['60']);
+  });
+
   test('environment, working directory and arguments', async () => {
     const text = `import path from 'node:path'; import { parseArgs } from 'node:util';
       import { pathToFileURL } from 'node:url';
@@ -343,6 +351,48 @@ describe('as on Node,', () => {
         one.close(); other.close();
         for (const thrown of ['captured', 'other']) setImmediate(() => { throw thrown; });
       });`));
+
+  test('Web Locks take turns, also between threads, and sessionStorage keeps texts', () =>
+    expectLikeNode(`import { once } from 'node:events'; import { Worker } from 'node:worker_threads';
+      const { locks } = navigator;
+      const gate = Promise.withResolvers(), abort = new AbortController(), order = [];
+      const take = (name, options) => locks.request('a', options, (lock) => {
+        order.push(name + ' ' + lock?.mode);
+        return gate.promise;
+      }).catch((error) => error.name);
+      const all = [take(1, { mode: 'shared' }), take(2, { mode: 'shared' }), take(3, { signal: abort.signal }), take(4, {})];
+      await new Promise(setImmediate);
+      console.log(await locks.request('a', { ifAvailable: true }, (lock) => lock), order, (await locks.query()).pending.length);
+      abort.abort();
+      console.log(await locks.request('a', { steal: true }, ({ name }) => name));
+      gate.resolve('done');
+      console.log(await Promise.all(all), order);
+
+      const holder = "navigator.locks.request('b', () => new Promise(() => require('worker_threads').parentPort.on('message', () => {}).postMessage(1)))";
+      const worker = new Worker(holder, { eval: true, name: 'holder' });
+      await once(worker, 'message');
+      console.log(worker.threadName, await locks.request('b', { ifAvailable: true }, (lock) => lock));
+      await worker[Symbol.asyncDispose]();
+      console.log(await locks.request('b', ({ name }) => name));
+
+      sessionStorage.setItem('a', 1);
+      sessionStorage.b = {};
+      delete sessionStorage.a;
+      console.log({ ...sessionStorage }, sessionStorage.length, sessionStorage.getItem('a'), sessionStorage instanceof Storage, typeof localStorage);`));
+
+  test('an HTTP agent closes an idle socket on which bytes arrive', () =>
+    expectLikeNode(`import { once } from 'node:events'; import http from 'node:http';
+      let peer;
+      const server = http.createServer((request, response) => { peer = request.socket; response.end(); });
+      await once(server.listen(0, '127.0.0.1'), 'listening');
+      const [response] = await once(http.get({ host: '127.0.0.1', port: server.address().port }), 'response');
+      const { socket } = response;
+      response.resume();
+      await once(socket, 'free');
+      peer.write('stray');
+      await once(socket.on('timeout', () => console.log('timeout')).ref(), 'close');
+      console.log(socket.readableLength);
+      server.close();`));
 
   test('a library finds its caller, as pino does', () =>
     expectLikeNode(`import util from 'node:util';

@@ -41,6 +41,7 @@ import { SMALL_SHIMS } from './small-shims.ts';
 import type { ThreadHost } from './thread-host.ts';
 import { threadsOf } from './threads.ts';
 import { promisedTimersOf, timersOf } from './timers.ts';
+import { webStorageOf } from './web-storage.ts';
 import { zlibOf } from './zlib.ts';
 
 type Values = Readonly<Record<string, unknown>>;
@@ -104,10 +105,10 @@ const SIMULATED_GLOBALS: Readonly<Record<string, Global>> = {
   ...Object.fromEntries(
     FETCH_NAMES.map((name) => [name, ({ undici }: Environment) => undici[name]]),
   ),
-  // Web Storage is left undefined, so that libraries which detect it use their fallback.
-  ...Object.fromEntries(
-    namesIn('localStorage sessionStorage Storage').map((name) => [name, () => undefined]),
-  ),
+  // As in Node without the flag that names its file.
+  localStorage: () => undefined,
+  sessionStorage: ({ webStorage }) => webStorage.sessionStorage,
+  Storage: ({ webStorage }) => webStorage.Storage,
   Atomics: () => atomics,
   console: (own) => own.module('console'),
   crypto: (own) => own.module('crypto').webcrypto,
@@ -174,6 +175,7 @@ export class Environment {
   readonly #functions: Values;
   readonly #modules = new Map<string, object>();
   #undici: Values | null = null;
+  #webStorage: Values | null = null;
 
   constructor(host: ThreadHost, functions: Values) {
     this.host = host;
@@ -188,6 +190,11 @@ export class Environment {
   get undici(): Values {
     this.#undici ??= undiciOf(this.host);
     return this.#undici;
+  }
+
+  get webStorage(): Values {
+    this.#webStorage ??= webStorageOf();
+    return this.#webStorage;
   }
 
   /** Returns a module of Node, named without `node:`. */

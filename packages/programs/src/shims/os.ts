@@ -87,5 +87,7 @@ export function navigatorClassOf(host: ThreadHost): object {
     platform: 'linux',
     userAgent,
   });
+  const locks = (): unknown => (host.builtin('worker_threads') as { locks: object }).locks;
+  Object.defineProperty(Navigator.prototype, 'locks', { get: locks, enumerable: true });
   return Navigator;
 }

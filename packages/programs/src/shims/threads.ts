@@ -7,7 +7,7 @@ import { posix } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { codedError, invalidType } from '../kernel/errors.ts';
-import { notSimulated } from '../loader/refusal.ts';
+import { notSimulated, refused } from '../loader/refusal.ts';
 import { broadcastChannelOf } from './broadcast-channel.ts';
 import {
   copyMessage,
@@ -17,10 +17,12 @@ import {
   type Transfer,
 } from './message-port.ts';
 import type { ThreadHost } from './thread-host.ts';
+import { lockManagerOf } from './web-locks.ts';
 
 interface WorkerOptions {
   readonly workerData?: unknown;
   readonly env?: Readonly<Record<string, unknown>> | symbol | null;
+  readonly name?: string;
   readonly eval?: boolean;
   readonly argv?: readonly unknown[];
   readonly execArgv?: readonly string[];
@@ -33,6 +35,14 @@ interface WorkerOptions {
 const SHARE_ENV = Symbol.for('nodejs.worker_threads.SHARE_ENV');
 /** Their idle workers block in `Atomics.wait`, unless a variable makes them wait for messages. */
 const BLOCKING_POOLS = /\/node_modules\/(piscina|tinypool)\//;
+
+const PROFILING = [
+  'cpuUsage',
+  'getHeapSnapshot',
+  'getHeapStatistics',
+  'startCpuProfile',
+  'startHeapProfile',
+];
 
 function fileOf(host: ThreadHost, given: unknown): string {
   if (given instanceof URL) {
@@ -66,6 +76,7 @@ export function threadsOf(
 
   class Worker extends EventEmitter {
     threadId: number;
+    readonly threadName: string;
     readonly stdin = null;
     readonly stdout = new PassThrough();
     readonly stderr = new PassThrough();
@@ -102,9 +113,11 @@ export function threadsOf(
         onEnd: (code, error) => this.#onEnd(code, error),
       });
       this.threadId = this.#thread.threadId;
+      this.threadName = options.name?.trim() ?? 'WorkerThread';
 
       try {
         exports = {
+          threadName: this.threadName,
           workerData: copyMessage(options.workerData, options.transferList, this.#thread),
           parentPort: new MessagePort(this.#thread, this.#port),
           environmentData: copyMessage(data, null, this.#thread),
@@ -155,17 +168,18 @@ export function threadsOf(
       });
     }
 
-    getHeapSnapshot(): never {
-      throw notSimulated('calls worker.getHeapSnapshot');
+    async [Symbol.asyncDispose](): Promise<void> {
+      await this.terminate();
     }
   }
+  for (const name of PROFILING)
+    Object.assign(Worker.prototype, { [name]: refused(`worker.${name}`) });
 
   const ignore = (): void => {};
   return {
     Worker,
     BroadcastChannel: broadcastChannelOf(host, () => environment.undici.MessageEvent),
-    // Web Locks are left undefined, so that libraries which detect them use their fallback.
-    locks: undefined,
+    locks: lockManagerOf(host),
     MessageChannel,
     MessagePort,
     SHARE_ENV,

@@ -20,6 +20,8 @@ export abstract class Handle {
   local: AddressInfo | null = null;
   remote: AddressInfo | null = null;
   onInput: (input: Input) => void = () => {};
+  /** Node's HTTP agent sets this. It is never called, since it reads libuv's state. */
+  onread: (() => void) | null = null;
   /** Called when the program has ended. */
   onAbandoned: () => void = () => {};
   isClosed = false;

@@ -375,7 +375,11 @@ function applyKeepAlive({ _handle: handle, [STATE]: { keepAlive } }: Socket): vo
 export function attach(socket: Socket, handle: Handle): void {
   socket._handle = handle;
   socket[STATE].counted = handle;
-  handle.onInput = (input) => socket[RECEIVE](input);
+  handle.onInput = (input) => {
+    // An HTTP agent sets this reader on an idle socket, which any input then closes.
+    if (handle.onread?.name === 'freeSocketOnReadGuard') socket.destroy();
+    else socket[RECEIVE](input);
+  };
   // Through an open HTTP parser, Node would keep all of the program's memory alive.
   handle.onAbandoned = () => (socket as { parser?: { close(): void } | null }).parser?.close();
 }

@@ -1,5 +1,6 @@
 /** Prepares the JavaScript realm for programs, and cleans it after each run. */
 import { EventEmitter } from 'node:events';
+import { createHistogram } from 'node:perf_hooks';
 import process from 'node:process';
 import { getDefaultHighWaterMark, setDefaultHighWaterMark } from 'node:stream';
 import { setTraps } from '#simulator';
@@ -82,6 +83,17 @@ function installWebApis(): void {
       return times.get(this);
     },
   });
+
+  const deltaStarts = new WeakMap<object, number>();
+  replaceInPrograms<{ record(nanos: number): void }>(
+    createHistogram(),
+    'recordDelta',
+    (host, histogram) => {
+      const [start, now] = [deltaStarts.get(histogram), host.readClock()];
+      deltaStarts.set(histogram, now);
+      if (start !== undefined) histogram.record(Math.max(1, (now - start) * 1000));
+    },
+  );
 
   // Node prints most of its own warnings once per real process, so a run cannot depend on them.
   replaceInPrograms(process, 'emitWarning', (host, _, args) => {
