@@ -1,6 +1,6 @@
 /** An effect as a definition declares it, and after its validation. */
 import type { Schema } from '#codec';
-import { anyFunctionOf, fail, fieldsOf, schemaOf } from './spec-checks.ts';
+import { anyFunctionOf, fail, fieldsOf, functionOf, schemaOf } from './spec-checks.ts';
 import type { HandlerContext, InputOf, OutputOf } from './types.ts';
 
 /** What a timer gets. */
@@ -27,6 +27,8 @@ export interface Effect<S = unknown, Command = string> {
   readonly input?: S;
   /** If it throws, it is run again after a back-off. */
   readonly run: (input: OutputOf<S>, context: EffectContext) => unknown;
+  /** Owners take turns. Default, also for undefined: the caller on whose behalf it is emitted. */
+  readonly owner?: (input: OutputOf<S>) => string | number | undefined;
   /** The internal command that gets `{ input, result }`, exactly once. */
   readonly onResult?: Command;
   /** The timeout of one run, in milliseconds. Default 30,000. */
@@ -44,6 +46,7 @@ export type Effects<Schemas, Command> = {
 export interface EffectSpec {
   readonly input: Schema | undefined;
   readonly run: (input: unknown, context: EffectContext) => unknown;
+  readonly owner: ((input: unknown) => unknown) | undefined;
   readonly onResult: string | undefined;
   readonly timeout: number;
   readonly concurrency: number;
@@ -54,7 +57,7 @@ const DEFAULT_EFFECT = { timeout: 30_000, concurrency: 16 };
 const MAX_EFFECT = { timeout: 86_400_000, concurrency: 1000 };
 
 export function effectOf(path: string, value: unknown): EffectSpec {
-  const keys = ['input', 'run', 'onResult', 'timeout', 'concurrency', 'idempotent'];
+  const keys = ['input', 'run', 'owner', 'onResult', 'timeout', 'concurrency', 'idempotent'];
   const fields = fieldsOf(path, value, keys);
   const limit = (key: keyof typeof MAX_EFFECT): number => {
     const given = (fields[key] ?? DEFAULT_EFFECT[key]) as number;
@@ -64,6 +67,7 @@ export function effectOf(path: string, value: unknown): EffectSpec {
   return {
     input: fields.input === undefined ? undefined : schemaOf(`${path}.input`, fields.input),
     run: anyFunctionOf(`${path}.run`, fields.run),
+    owner: fields.owner === undefined ? undefined : functionOf(`${path}.owner`, fields.owner),
     onResult: fields.onResult as string | undefined,
     timeout: limit('timeout'),
     concurrency: limit('concurrency'),

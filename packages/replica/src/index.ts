@@ -94,6 +94,7 @@ export {
   whySchemasRefused,
 } from './contract/input-schemas.ts';
 export {
+  EFFECT_OWNERS_LEVEL,
   EVALUATION_LEVEL,
   HIGHEST_LEVEL,
   HISTORY_LEVEL,

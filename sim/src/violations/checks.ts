@@ -264,6 +264,9 @@ const DEFINITIONS = {
   'S30.concurrency': safety(
     "A member's runs stay within the effect's `concurrency`, and no two of them have one key.",
   ),
+  'S30.turn': safety(
+    'No owner gets a second slot for its effects while another owner has none, and has an effect that is due.',
+  ),
   'S30.paused': safety(
     'No effect, command or timer begins to run while it is paused, and no command is refused outside a pause.',
   ),

@@ -37,6 +37,8 @@ export class Alone {
   /** What the machine has proposed by itself. */
   proposed = [];
   isRestored = false;
+  /** The feature level. Default: the highest. */
+  level = undefined;
   /** Whether a hard stop strikes at the end of the next job, after its last task. */
   stopsNextJob = false;
 
@@ -101,9 +103,9 @@ export class Alone {
     const requests = proposals.map((calls) =>
       calls.map((call) => (Array.isArray(call) ? encodeRequest(...call) : call)),
     );
-    const { date, maxBytes, isFull, isRestored, budget } = this;
+    const { date, maxBytes, isFull, isRestored, budget, level } = this;
     const freeBytes = this.maxStateBytes - this.machine.size();
-    const context = { date, maxBytes, isFull, freeBytes, isRestored, budget };
+    const context = { date, maxBytes, isFull, freeBytes, isRestored, budget, level };
     const { entries } = this.machine.evaluation.evaluate(requests, context);
     this.pending.push(...entries);
     return entries.map(({ results }) => results.map(resultOf));

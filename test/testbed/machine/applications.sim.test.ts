@@ -41,10 +41,12 @@ test('effects that are emitted faster than they end stay within their concurrenc
     state: () => ({ rows: table() }),
     commands: {
       begin(_, __, { emit }) {
-        for (let n = 0; n < 3; n += 1) emit.job();
+        for (let n = 0; n < 3; n += 1) emit.job(n);
       },
     },
-    effects: { job: { run: (_, { key }) => never(key), concurrency: 2 } },
+    effects: {
+      job: { input: z.int(), run: (_, { key }) => never(key), owner: (n) => n, concurrency: 2 },
+    },
   });
   const result = simulate({ machine }, { ...BRIEF, liveness: false }, 1);
   expect(result).toMatchObject(PASS);

@@ -32,7 +32,7 @@ export const LEVELS = [
     level: 6,
     since: '0.10.0',
     brings:
-      'transactions of the key-value store are all or nothing; Redis scripts and `WATCH` notice keys that come and go',
+      'transactions of the key-value store are all or nothing; Redis scripts and `WATCH` notice keys that come and go; owners of effects',
   },
 ] as const;
 
@@ -53,3 +53,6 @@ export const ROLLBACK_LEVEL = 5;
 
 /** From this level on, the key-value store undoes a failed transaction, and remembers deletions. */
 export const ISOLATION_LEVEL = 6;
+
+/** From this level on, an effect has an owner, and may be bounded and cancelled. */
+export const EFFECT_OWNERS_LEVEL = 6;

@@ -7,12 +7,16 @@ import { hash64 } from '#codec';
 import type { BuiltInStatus, EffectsStatus } from '#replica';
 import { formatCount } from '../../format-limit.ts';
 import { reject } from '../../rejection.ts';
-import { AFTER, decodeKey, encodeKey, encodePrefix, endOfKey } from '../rows/keys.ts';
+import { AFTER, decodeKey, encodeKey, encodePrefix, endOfKey, type KeyPart } from '../rows/keys.ts';
 import { layoutOf, type RowView } from '../rows/layout.ts';
 import { table } from '../table.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import { addToCount, builtIn, countersIn, countOf, rowOfCount } from './tables.ts';
 
+/**
+ * A single owner may have this many effects. Beside others, an owner may have as many as are left
+ * of twice this number. So whoever fills the table is refused while there is room for the others.
+ */
 const MAX_WAITING_EFFECTS = 100_000;
 /** A name with fewer waiting effects is exempt from that limit, so one backlog blocks no others. */
 const RESERVED_FOR_NAME = 10_000;
@@ -28,17 +32,26 @@ const FIRST_RETRY = 1000;
 const LAST_RETRY = 300_000;
 const PAUSED = 'effects are paused';
 const FAILING_COUNT = 'failing effects';
+/** This counts the effects of all owners but the shared one, and with an owner, those of that one. */
+const OWNED_COUNT = 'owned effects';
 
 export const TOO_MANY_EFFECTS = reject(
   'TOO_MANY_EFFECTS',
-  `${formatCount(MAX_WAITING_EFFECTS)} effects are waiting. Try again later; \`npx seedraft effects list\` shows an operator why`,
+  `${formatCount(MAX_WAITING_EFFECTS)} or more effects are waiting, and too many of them have the same owner as this one. Try again later; \`npx seedraft effects list\` shows an operator why`,
 );
+
+/** On whose behalf an effect runs: the id of a caller, or what the effect's `owner` has returned. */
+export type Owner = KeyPart;
+/** The owner of the effects that have no other. */
+export const SHARED_OWNER: Owner = '';
 
 export interface Emitted {
   readonly name: string;
   readonly input: Uint8Array;
   /** The values that the effect's schema has computed; see evaluation/effect-input.ts. */
   readonly computed?: Uint8Array;
+  /** An effect that was emitted below feature level 6 lacks this, and has the shared owner. */
+  readonly owner?: Owner;
 }
 
 export interface EffectRow extends Emitted {
@@ -59,17 +72,22 @@ interface Backlog {
   failed: { readonly runs: number; readonly since: number; readonly key: string } | null;
 }
 
-export const effectsIn = builtIn(
-  '$effects',
-  table<string, EffectRow>().index('due', ({ name, dueAt }) => [name, dueAt]),
-);
+/** What an effect waits for, in its entry in the index `due`. */
+const STAGE = { firstAttempt: 0, retry: 1 };
+
+function dueKeyOf({ name, dueAt, owner, failures }: EffectRow): KeyPart[] {
+  if (owner === undefined) return [name, dueAt];
+  return [name, dueAt, owner, failures === 0 ? STAGE.firstAttempt : STAGE.retry];
+}
+
+export const effectsIn = builtIn('$effects', table<string, EffectRow>().index('due', dueKeyOf));
 
 const [LAYOUT, PAUSE_ROW] = [layoutOf('$effects'), rowOfCount(PAUSED)];
 const COUNTERS = layoutOf('$counters');
 
 /** Whether writing this row can make an effect due. */
 export const concernsEffects = (name: string): boolean =>
-  name.startsWith(LAYOUT.rows) || name === PAUSE_ROW;
+  name.startsWith(LAYOUT.rows) || name.startsWith(LAYOUT.entries) || name === PAUSE_ROW;
 
 /** Returns the key of the effect that this row holds, or null for any other row. */
 export const keyOfEffectRow = (name: string): string | null =>
@@ -84,17 +102,31 @@ export const isWrittenByEmit = (name: string): boolean =>
 
 const DUE = LAYOUT.entries + encodeKey('due');
 
-/** Yields the effects of a name by due date. It reads only the index, since rows can be large. */
-export function* inOrderOfDue(
-  view: RowView,
-  name: string,
-): Generator<[key: string, dueAt: number]> {
-  const first = DUE + encodePrefix([name]);
-  const next = (from: string): string | undefined => view.seek(from, first + AFTER, false);
-  for (let entry = next(first); entry !== undefined; entry = next(`${entry}\0`)) {
-    const [, dueAt] = decodeKey(entry, DUE.length) as [string, number];
-    yield [decodeKey(entry, endOfKey(entry, DUE.length)) as string, dueAt];
-  }
+/** An entry of the index `due`. It has all that scheduling needs, since rows can be large. */
+interface DueEntry {
+  readonly key: string;
+  readonly name: string;
+  readonly dueAt: number;
+  readonly owner: Owner;
+  readonly isRetry: boolean;
+}
+
+export const isDueEntry = (name: string): boolean => name.startsWith(DUE);
+
+export const dueEntryOf = (key: string, row: EffectRow): string =>
+  DUE + encodeKey(dueKeyOf(row)) + encodeKey(key);
+
+export function decodeDueEntry(entry: string): DueEntry {
+  type Parts = [name: string, dueAt: number, owner?: Owner, stage?: number];
+  const [name, dueAt, owner = SHARED_OWNER, stage] = decodeKey(entry, DUE.length) as Parts;
+  const key = decodeKey(entry, endOfKey(entry, DUE.length)) as string;
+  return { key, name, dueAt, owner, isRetry: stage === STAGE.retry };
+}
+
+/** The range of the entries of one name, which are in the order of their due dates. */
+export function dueEntriesOf(name: string): { from: string; before: string } {
+  const from = DUE + encodePrefix([name]);
+  return { from, before: from + AFTER };
 }
 
 export function* waitingNames(view: RowView): Generator<string> {
@@ -129,7 +161,19 @@ function currentBacklog(transaction: Transaction, name: string): Backlog {
   return { waiting, failed };
 }
 
-/** If `isLimited` is set, the transaction fails when too many effects would be waiting. */
+function countOfOwner(transaction: Transaction, owner: Owner): number {
+  return owner === SHARED_OWNER
+    ? effectsIn(transaction).size - countOf(transaction, OWNED_COUNT)
+    : countOf(transaction, [OWNED_COUNT, owner]);
+}
+
+function addToOwner(transaction: Transaction, { owner }: Emitted, amount: number): void {
+  if (owner === undefined || owner === SHARED_OWNER) return;
+  addToCount(transaction, OWNED_COUNT, amount);
+  addToCount(transaction, [OWNED_COUNT, owner], amount);
+}
+
+/** If `isLimited` is set, the transaction fails when an owner would have too many effects. */
 export function addEffects(
   transaction: Transaction,
   emitted: readonly Emitted[],
@@ -137,17 +181,15 @@ export function addEffects(
   isLimited: boolean,
 ): void {
   const effects = effectsIn(transaction);
-  const isCrowded = isLimited && effects.size + emitted.length > MAX_WAITING_EFFECTS;
   const backlogs = new Map<string, Backlog>();
   for (const { name } of emitted) {
     const backlog = backlogs.get(name) ?? currentBacklog(transaction, name);
     backlogs.set(name, backlog);
     backlog.waiting += 1;
-    if (isCrowded && backlog.waiting > RESERVED_FOR_NAME) transaction.fail(TOO_MANY_EFFECTS);
   }
 
   for (const [name, backlog] of backlogs) storeBacklog(transaction, name, backlog);
-  for (const one of emitted)
+  for (const one of emitted) {
     effects.set(crypto.randomUUID(), {
       emittedAt: time,
       dueAt: time,
@@ -155,6 +197,16 @@ export function addEffects(
       error: null,
       ...one,
     });
+    addToOwner(transaction, one, 1);
+  }
+
+  const room = isLimited ? 2 * MAX_WAITING_EFFECTS - effects.size : Infinity;
+  if (room >= MAX_WAITING_EFFECTS) return;
+  const owners = new Set<Owner>();
+  for (const { name, owner = SHARED_OWNER } of emitted)
+    if (backlogs.get(name)!.waiting > RESERVED_FOR_NAME) owners.add(owner);
+  for (const owner of owners)
+    if (countOfOwner(transaction, owner) > room) transaction.fail(TOO_MANY_EFFECTS);
 }
 
 /** Returns false if there is no such effect. */
@@ -162,6 +214,7 @@ export function removeEffect(transaction: Transaction, key: string): boolean {
   return change(transaction, key, (row) => {
     row.failures = 0;
     effectsIn(transaction).delete(key);
+    addToOwner(transaction, row, -1);
     const waiting = (storedBacklog(transaction, row.name)?.waiting ?? 0) - 1;
     storeBacklog(transaction, row.name, { waiting, failed: null });
   });
@@ -219,10 +272,11 @@ export function statusOfBacklogs(
   const { view } = transaction.context;
   return Array.from(waitingNames(view), (name) => {
     const { waiting, failed } = currentBacklog(transaction, name);
-    const [first] = inOrderOfDue(view, name);
+    const { from, before } = dueEntriesOf(name);
+    const { dueAt } = decodeDueEntry(view.seek(from, before, false)!);
     const isFailing =
       failed !== null && failed.runs >= FAILING && date - failed.since >= FAILING_TIME;
-    return { name, waiting, dueAt: first![1], failedRuns: failed?.runs ?? 0, isFailing };
+    return { name, waiting, dueAt, failedRuns: failed?.runs ?? 0, isFailing };
   });
 }
 

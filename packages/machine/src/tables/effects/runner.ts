@@ -12,10 +12,13 @@ import { decodeWritten } from '../../values/cbor.ts';
 import {
   arePaused,
   concernsEffects,
+  decodeDueEntry,
+  dueEntryOf,
   type EffectRow,
   effectsIn,
-  inOrderOfDue,
+  isDueEntry,
   keyOfEffectRow,
+  type Owner,
   waitingNames,
 } from '../built-in/effects.ts';
 import { reading } from '../built-in/tables.ts';
@@ -23,17 +26,22 @@ import { describeThrown } from '../evaluation/answers.ts';
 import { shortened } from '../evaluation/bookkeeping.ts';
 import { errorOf } from '../evaluation/supervised.ts';
 import type { RowView } from '../rows/layout.ts';
+import type { Transaction } from '../transactions/transaction.ts';
+import { DueEffects } from './due-effects.ts';
 import { type Delivery, KeptResults } from './kept-results.ts';
 import { type Ending, Performer, type Run } from './performer.ts';
 
 /** A result whose proposal has failed is proposed again after this many ms. */
 const PROPOSE_AGAIN = 100;
-/** While a name has too many kept results, its backlog is searched for them this often, in ms. */
-const SEARCH_INTERVAL = 1000;
+/** At most this many outcomes of one name are on their way without a run. */
+const MAX_DELIVERIES = 64;
 const MAX_RESULT_BYTES = 1 << 20;
 
 interface Started {
   readonly name: string;
+  readonly owner: Owner;
+  /** Whether it counts towards the effect's concurrency. A mere delivery does not. */
+  readonly hasSlot: boolean;
   /** The outcome of the run, while it waits to be proposed again. */
   unsent: Delivery | null;
   /** Whether `run` has returned, so that it must not be called again. */
@@ -53,8 +61,9 @@ export class EffectRunner {
   readonly #started = new Map<string, Started>();
   readonly #kept = new KeptResults();
   #areRowsReplaced = false;
-  /** For each name with too many kept results, the date of its next search. */
-  readonly #searchAt = new Map<string, number>();
+  readonly #due = new Map<string, DueEffects>();
+  /** The effects that have left `#started` since the last `start`. */
+  #ended: (readonly [key: string, started: Started])[] = [];
   /** The date of the last `start`. */
   #date = 0;
 
@@ -69,6 +78,11 @@ export class EffectRunner {
   noteWrite(name: string, isDeleted: boolean): void {
     if (!concernsEffects(name)) return;
     this.dueAt = -Infinity;
+    if (this.#due.size > 0 && isDueEntry(name)) {
+      const due = this.#due.get(decodeDueEntry(name).name);
+      if (isDeleted) due?.delete(name);
+      else due?.add(name);
+    }
     const key = isDeleted && this.#started.size + this.#kept.size > 0 ? keyOfEffectRow(name) : null;
     if (key !== null) this.#forget(key);
   }
@@ -84,6 +98,8 @@ export class EffectRunner {
   noteNewRows(): void {
     this.dueAt = -Infinity;
     this.#areRowsReplaced = true;
+    this.#due.clear();
+    this.#ended = [];
   }
 
   start(rows: RowView, date: number): void {
@@ -98,36 +114,71 @@ export class EffectRunner {
         if (!effectsIn(transaction).has(key)) this.#forget(key);
     this.#areRowsReplaced = false;
     if (arePaused(transaction)) return;
+
+    const loaded: string[] = [];
     for (const name of waitingNames(rows)) {
-      // An effect that this version does not define is still started, so that its failure shows in
-      // the status.
-      let free = this.#spec().effects.get(name)?.concurrency ?? 1;
-      for (const started of this.#started.values()) if (started.name === name) free -= 1;
-      const isFull = this.#kept.isFull(name);
-      if (isFull && !this.#takeSearch(name)) continue;
-
-      for (const [key, dueAt] of free > 0 ? inOrderOfDue(rows, name) : []) {
-        if (this.#started.has(key) || (isFull && this.#kept.get(key) === undefined)) continue;
-        if (dueAt > date) this.dueAt = Math.min(this.dueAt, dueAt);
-        else this.#attempt(key, effectsIn(transaction).get(key)!);
-        if (dueAt > date || --free === 0) break;
-      }
+      const unreadAt = this.#dueOf(name).load(rows, date);
+      this.dueAt = Math.min(this.dueAt, unreadAt);
+      // The first part of a backlog may have a single owner, who would get all slots.
+      if (unreadAt > date) loaded.push(name);
     }
+    // This follows the loading, so that an owner whose attempt has ended lines up behind the others.
+    for (const [key, { name, owner, hasSlot }] of this.#ended.splice(0)) {
+      const [due, row] = [this.#due.get(name), effectsIn(transaction).get(key)];
+      if (hasSlot) due?.turns.countRunning(owner, -1);
+      if (row === undefined) continue;
+      // The effect may have lined up for a run before its result was kept.
+      const entry = dueEntryOf(key, row);
+      due?.delete(entry);
+      due?.add(entry);
+    }
+    for (const name of loaded) this.#startDue(name, transaction);
   }
 
-  /** Returns whether the next search of a backlog is due, and schedules the one after it. */
-  #takeSearch(name: string): boolean {
-    const isDue = this.#date >= (this.#searchAt.get(name) ?? -Infinity);
-    if (isDue) this.#searchAt.set(name, this.#date + SEARCH_INTERVAL);
-    this.dueAt = Math.min(this.dueAt, this.#searchAt.get(name)!);
-    return isDue;
+  #dueOf(name: string): DueEffects {
+    let due = this.#due.get(name);
+    if (due !== undefined) return due;
+    due = new DueEffects(name, (key) => this.#kept.get(key) !== undefined);
+    this.#due.set(name, due);
+    for (const [, started] of [...this.#started, ...this.#ended])
+      if (started.name === name && started.hasSlot) due.turns.countRunning(started.owner, 1);
+    return due;
   }
 
-  #attempt(key: string, row: EffectRow): void {
+  #startDue(name: string, transaction: Transaction): void {
+    const { turns, deliveries } = this.#dueOf(name);
+    // An effect that this version does not define is still started, so that its failure shows in
+    // the status.
+    let free = this.#spec().effects.get(name)?.concurrency ?? 1;
+    let freeDeliveries = MAX_DELIVERIES;
+    for (const started of this.#started.values()) {
+      if (started.name !== name) continue;
+      if (started.hasSlot) free -= 1;
+      else freeDeliveries -= 1;
+    }
+
+    const startSome = (count: number, next: () => string | undefined): void => {
+      for (let left = count; left > 0;) {
+        const entry = next();
+        if (entry === undefined) return;
+        const { key, owner } = decodeDueEntry(entry);
+        // An effect that is active lines up again when it ends.
+        if (this.#started.has(key)) continue;
+        this.#attempt(key, owner, effectsIn(transaction).get(key)!);
+        left -= 1;
+      }
+    };
+    startSome(freeDeliveries, () => deliveries.shift());
+    if (!this.#kept.isFull(name)) startSome(free, () => turns.take());
+  }
+
+  #attempt(key: string, owner: Owner, row: EffectRow): void {
+    const { name } = row;
     const kept = this.#kept.get(key);
-    const hasReturned = kept !== undefined;
-    const started: Started = { name: row.name, unsent: null, hasReturned, isGone: false };
+    const hasSlot = kept === undefined;
+    const started = { name, owner, hasSlot, unsent: null, hasReturned: !hasSlot, isGone: false };
     this.#started.set(key, started);
+    if (hasSlot) this.#dueOf(name).turns.countRunning(owner, 1);
     if (kept === undefined) this.#run(key, row, started);
     else this.#propose(key, started, withFailures(kept, row.failures));
   }
@@ -181,12 +232,17 @@ export class EffectRunner {
     started.unsent = null;
     this.#supervisor().propose(command, (answer) => {
       const delay = answer === undefined ? PROPOSE_AGAIN : retryDelayOf(answer);
-      if (delay === undefined) this.#started.delete(key);
+      if (delay === undefined) this.#end(key, started);
       else started.unsent = command;
       if (delay === undefined && started.hasReturned && !started.isGone)
         this.#kept.set(key, started.name, command);
       this.dueAt = Math.min(this.dueAt, delay === undefined ? -Infinity : this.#date + delay);
     });
+  }
+
+  #end(key: string, started: Started): void {
+    this.#started.delete(key);
+    this.#ended.push([key, started]);
   }
 
   /** Aborts the running effects without reporting their outcomes. */

@@ -39,7 +39,7 @@ const NO_ROOM: readonly unknown[] = [
   KEYS_FILL_STATE,
 ];
 /** An upper bound for an effect's row, index entries and counters, without its input and error. */
-const EFFECT_BYTES = 1024;
+const EFFECT_BYTES = 2048;
 const PAGE = { rows: 1000, bytes: 1 << 20 };
 
 function task(
@@ -145,8 +145,8 @@ export function administerEffects(
 function pageAfter(transaction: Transaction, after: string): ListedEffect[] {
   const page: ListedEffect[] = [];
   for (const [key, row] of effectsIn(transaction).entries({ after, limit: PAGE.rows })) {
-    const { name, input, emittedAt, dueAt, failures, error } = row;
-    page.push({ key, name, input: decodeWritten(input), emittedAt, dueAt, failures, error });
+    const { input, computed: _, ...effect } = row;
+    page.push({ key, ...effect, input: decodeWritten(input) });
     if (transaction.bytesRead > PAGE.bytes) break;
   }
   return page;

@@ -91,11 +91,10 @@ function runCommand(
     effect !== undefined && call?.computed
       ? inputOfResult(spec, effectsIn(transaction).get(effect)!, found.input)
       : found.input;
-  const emitter = new Emitter(spec, transaction);
+  const emitter = new Emitter(spec, transaction, time, call);
   const context = { time, caller: decodeCaller(call), emit: emitter.emit };
   const returned = found.operation.run(state, ownCopy(input), context);
-  // The result of an effect is exempt from the limit on waiting effects, since it removes one.
-  if (!(returned instanceof Rejection)) emitter.store(time, effect === undefined);
+  if (!(returned instanceof Rejection)) emitter.store();
   return returned;
 }
 

@@ -1,47 +1,88 @@
 /** Implements `emit` for one run of a command or timer. */
 
 import { parseInput } from '#codec';
+import { EFFECT_OWNERS_LEVEL } from '#replica';
+import type { EffectSpec } from '../../effect-spec.ts';
 import { formatBytes } from '../../format-limit.ts';
 import type { Spec } from '../../spec.ts';
-import { inThisRealm } from '../../values/cbor.ts';
-import { addEffects, type Emitted, MAX_EFFECT_BYTES } from '../built-in/effects.ts';
+import { decodeWritten, inThisRealm } from '../../values/cbor.ts';
+import {
+  addEffects,
+  type Emitted,
+  effectsIn,
+  MAX_EFFECT_BYTES,
+  type Owner,
+  SHARED_OWNER,
+} from '../built-in/effects.ts';
+import type { Call } from '../operations.ts';
 import { CHANGES_TOO_MANY, exceeded, MAX_ROWS_CHANGED } from '../transactions/limits.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import { pinInput } from './effect-input.ts';
+import { namedOwner, storedOwner } from './effect-labels.ts';
 
 const NONE = Object.freeze({});
 
+/** Calls a timer's `run` with its context, and then stores the effects that it has emitted. */
+export function withTimerContext(
+  spec: Spec,
+  transaction: Transaction,
+  time: number,
+  run: (context: { readonly time: number }) => unknown,
+): unknown {
+  const emitter = new Emitter(spec, transaction, time);
+  const context = { time, emit: emitter.emit };
+  const returned = run(context);
+  emitter.store();
+  return returned;
+}
+
 export class Emitter {
-  readonly emit: Readonly<Record<string, (input: unknown) => void>>;
+  readonly emit: Readonly<Record<string, (input: unknown) => void>> = NONE;
+  readonly #spec: Spec;
   readonly #transaction: Transaction;
+  readonly #time: number;
+  readonly #call: Call | undefined;
   readonly #emitted: Emitted[] = [];
   #computedBytes = 0;
+  #defaultOwner: Owner | undefined;
 
-  constructor(spec: Spec, transaction: Transaction) {
-    const { effects } = spec;
+  /** `call` is undefined for a timer, and for a plain request of the application's server. */
+  constructor(spec: Spec, transaction: Transaction, time: number, call?: Call) {
+    this.#spec = spec;
     this.#transaction = transaction;
-    if (effects.size === 0) {
-      this.emit = NONE;
+    this.#time = time;
+    this.#call = call;
+    if (spec.effects.size === 0) return;
+    const emit: Record<string, (input: unknown) => void> = {};
+    for (const [name, effect] of spec.effects)
+      emit[name] = (given) => this.#emit(name, effect, given);
+    this.emit = emit;
+  }
+
+  #emit(name: string, effect: EffectSpec, given: unknown): void {
+    const first = parseInput(effect.input, given);
+    // Schemas recognise a Map, Set or Date by `instanceof`, which fails across realms. So if
+    // validation fails, try again with a copy made in this realm.
+    const input = first.ok ? given : inThisRealm(given);
+    const parsed = input === given ? first : parseInput(effect.input, input);
+    if (!parsed.ok) throw new TypeError(`emit.${name} got an invalid ${parsed.message}`);
+    const earlier = { count: this.#emitted.length, bytes: this.#computedBytes };
+    const pinned = pinInput(this.#spec, name, input, parsed.value, earlier);
+    if (this.#transaction.context.level < EFFECT_OWNERS_LEVEL) {
+      this.#add(pinned);
       return;
     }
-    const methods = Array.from(effects, ([name, { input: schema }]) => {
-      const emit = (given: unknown): void => {
-        const first = parseInput(schema, given);
-        // Schemas recognise a Map, Set or Date by `instanceof`, which fails across realms. So if
-        // validation fails, try again with a copy made in this realm.
-        const input = first.ok ? given : inThisRealm(given);
-        const parsed = input === given ? first : parseInput(schema, input);
-        if (!parsed.ok) throw new TypeError(`emit.${name} got an invalid ${parsed.message}`);
-        this.#add(
-          pinInput(spec, name, input, parsed.value, {
-            count: this.#emitted.length,
-            bytes: this.#computedBytes,
-          }),
-        );
-      };
-      return [name, emit];
-    });
-    this.emit = Object.fromEntries(methods);
+    const owner = namedOwner(name, effect, parsed.value) ?? this.#ownerOfCall();
+    this.#add({ owner, ...pinned });
+  }
+
+  /** A result command acts for the owner of its effect, and any other command for its caller. */
+  #ownerOfCall(): Owner {
+    const { effect, caller } = this.#call ?? {};
+    if (effect !== undefined) return effectsIn(this.#transaction).get(effect)!.owner ?? SHARED_OWNER;
+    if (caller === undefined) return SHARED_OWNER;
+    this.#defaultOwner ??= storedOwner((decodeWritten(caller) as { readonly id: Owner }).id);
+    return this.#defaultOwner;
   }
 
   #add(emitted: Emitted): void {
@@ -59,7 +100,9 @@ export class Emitter {
   }
 
   /** Call this after the handler, so that generating keys does not shift its random numbers. */
-  store(time: number, isLimited: boolean): void {
-    if (this.#emitted.length > 0) addEffects(this.#transaction, this.#emitted, time, isLimited);
+  store(): void {
+    if (this.#emitted.length === 0) return;
+    // The result of an effect is exempt from the limit on waiting effects, since it removes one.
+    addEffects(this.#transaction, this.#emitted, this.#time, this.#call?.effect === undefined);
   }
 }

@@ -20,7 +20,7 @@ import {
 } from '../transactions/declarations.ts';
 import { areFieldsRecorded, withDeclaredFields } from '../transactions/fields.ts';
 import type { Transaction } from '../transactions/transaction.ts';
-import { Emitter } from './emitter.ts';
+import { withTimerContext } from './emitter.ts';
 import type { Task } from './executor.ts';
 
 export function deadlineTask(name: string, { at }: Timer<object>, time: number): Task {
@@ -33,13 +33,10 @@ export function deadlineTask(name: string, { at }: Timer<object>, time: number):
 }
 
 export function timerTask(spec: Spec, name: string, time: number): Task {
-  const run: Task['run'] = (state, transaction) => {
-    const emitter = new Emitter(spec, transaction);
-    const context = { time, emit: emitter.emit };
-    const returned: unknown = spec.timers.get(name)!.run(state, context);
-    emitter.store(time, true);
-    return returned;
-  };
+  const run: Task['run'] = (state, transaction) =>
+    withTimerContext(spec, transaction, time, (context) =>
+      spec.timers.get(name)!.run(state, context),
+    );
   return { kind: 'timer', name, time, mode: 'write', run };
 }
 

@@ -120,18 +120,21 @@ async function select(send: Send, { failing, name }: SelectFlags): Promise<Liste
 
 function listed(effects: readonly ListedEffect[], flags: SelectFlags): Output {
   const date = (time: number): string => new Date(time).toISOString();
-  const lines = effects.flatMap(({ key, name, input, emittedAt, dueAt, failures, error }) => {
+  const lines = effects.flatMap((effect) => {
+    const { key, name, input, owner = '', emittedAt, dueAt, failures, error } = effect;
     const shown = input === undefined ? '' : sanitizeJson(toJson(input));
     const cut = shown.length > MAX_SHOWN_INPUT ? `${shown.slice(0, MAX_SHOWN_INPUT)}…` : shown;
-    const first = `${key}  ${date(emittedAt)}  ${sanitizeLine(name)}(${cut})`;
+    const whose = owner === '' ? '' : `  for ${sanitizeLine(String(owner))}`;
+    const first = `${key}  ${date(emittedAt)}  ${sanitizeLine(name)}(${cut})${whose}`;
     if (failures === 0) return [first];
     return [
       first,
       `  failed ${failures === 1 ? 'once' : `${failures} times`}, next at ${date(dueAt)}: ${sanitizeLine(error!)}`,
     ];
   });
-  const json = effects.map(({ input, emittedAt, dueAt, ...rest }) => ({
+  const json = effects.map(({ input, owner = '', emittedAt, dueAt, ...rest }) => ({
     ...rest,
+    ...(owner !== '' && { owner }),
     ...(input !== undefined && { input: toJson(input) }),
     emittedAt: date(emittedAt),
     dueAt: date(dueAt),

@@ -16,7 +16,7 @@ export class DueWork {
   readonly #evaluation: Evaluation;
   readonly #effects: Effects;
   /** The keys of the effects that this member has started, until their outcomes are answered. */
-  readonly #active = new Set<string>();
+  readonly active = new Set<string>();
   /** Until this date, a task that has failed may wait for its retry. */
   #retriesUntil = -Infinity;
   #known: { readonly head: Head; readonly due: Due } | null = null;
@@ -27,12 +27,12 @@ export class DueWork {
   }
 
   started(key: string): void {
-    this.#active.add(key);
+    this.active.add(key);
   }
 
   answered(command: unknown, answer: unknown): void {
     if (answer !== undefined && retryDelayOf(answer) === undefined)
-      this.#active.delete((command as { effect: string }).effect);
+      this.active.delete((command as { effect: string }).effect);
   }
 
   evaluated({ steps }: EntryWithSteps): void {
@@ -51,7 +51,7 @@ export class DueWork {
         msg`${place.host} has no timer for ${work}, which is due ${Math.max(0, date - head.date)} ms after index ${ref.index(head.index)}`,
       );
     };
-    const effectAt = this.#effects.firstDueAt(place, this.#active);
+    const effectAt = this.#effects.firstDueAt(place, this.active);
     const effect = check(['an effect', effectAt], this.#evaluation.effects.dueAt());
     if (effect !== null || !mayTick || place.host.paused?.includes('timers')) return effect;
 

@@ -30,6 +30,7 @@ interface Effect {
   readonly key: string;
   readonly name: string;
   readonly input: unknown;
+  readonly owner: EffectRow['owner'];
   readonly isOfEarlier: boolean;
   /** The log indexes at which the effect was emitted and completed. */
   readonly from: number;
@@ -139,11 +140,13 @@ export class Effects {
     }
   }
 
-  #add(key: string, { name, input, dueAt }: EffectRow, { index, version }: Place): Effect {
+  #add(key: string, row: EffectRow, { index, version }: Place): Effect {
+    const { name, input, owner = '', dueAt } = row;
     const effect: Effect = {
       key,
       name,
       input: decodeWritten(input),
+      owner,
       isOfEarlier: version.isEarlier,
       from: index,
       until: Infinity,
@@ -290,6 +293,28 @@ export class Effects {
       'S30.concurrency',
       msg`${starts}, beside ${others.length} runs, and its concurrency is ${concurrency}`,
     );
+  }
+
+  /**
+   * An owner must not get a further slot while another one has none, and waits with a due effect.
+   * `active` are the keys of the member's effects whose outcomes are not answered yet.
+   */
+  checkTurn({ key }: Run, { host, index }: Place, date: number, active: ReadonlySet<string>): void {
+    const effect = this.#all.get(key)!;
+    const { name, owner } = effect;
+    const isEarlierRun = ({ effect: other, host: where }: DrawnRun): boolean =>
+      where === host && other !== effect && other.name === name && other.owner === owner;
+    if (![...this.#running].some(isEarlierRun)) return;
+
+    const served = new Set([...active].map((one) => this.#all.get(one)!.owner));
+    for (const other of this.#unfinished) {
+      if (other.name !== name || other.from > index || other.dueAt > date) continue;
+      if (served.has(other.owner)) continue;
+      throw new BrokenRule(
+        'S30.turn',
+        msg`${host} runs ${showEffect(effect)}, beside another run of its owner, while ${showEffect(other)}, waits`,
+      );
+    }
   }
 
   /**

@@ -120,6 +120,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
         done(ending);
       });
       this.#due.started(run.key);
+      effects.checkTurn(run, this.#place, this.rows.head.date, this.#due.active);
     };
     this.executor.around = (task, run) =>
       this.#slow?.around(task, () => this.#around(task, run)) ?? this.#around(task, run);
