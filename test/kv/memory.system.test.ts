@@ -11,7 +11,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../node/free-ports.ts';
 import { serve, temporaryFolder } from '../tools/members.ts';
 
-/** What V8 allocates for compiled code, and the slack of pooled buffers. */
+/** What V8 allocates beside compiled code, and the slack of pooled buffers. */
 const NOISE_BYTES = 700_000;
 const list = (length, item) => Array.from({ length }, (_, at) => item(at));
 

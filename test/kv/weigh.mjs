@@ -1,6 +1,7 @@
 // Applies entries to a new machine, and prints what it counts beside the memory that it really takes.
 // It reads one case from each line of its input, and needs --expose-gc.
 import { createInterface } from 'node:readline';
+import { getHeapSpaceStatistics } from 'node:v8';
 import { decodeOrThrow, encode } from '#codec';
 import { KvMachine } from '#kv';
 
@@ -37,7 +38,11 @@ function used() {
   gc();
   gc();
   const { heapUsed, arrayBuffers } = process.memoryUsage();
-  return { heap: heapUsed, all: heapUsed + arrayBuffers };
+  // How much code V8 has compiled by now depends on the host's load.
+  const code = getHeapSpaceStatistics()
+    .filter(({ space_name }) => /code|trusted/.test(space_name))
+    .reduce((sum, { space_used_size }) => sum + space_used_size, 0);
+  return { heap: heapUsed - code, all: heapUsed - code + arrayBuffers };
 }
 
 function weigh({ entries, keyLength, size, bloom }) {
