@@ -73,10 +73,9 @@ export default defineMachine({
   },
   timers: {
     release: {
-      at: ({ seats }) => seats.by.end.first()?.heldUntil ?? undefined,
-      run({ seats }, { time }) {
-        for (const seat of seats.by.end.keys({ to: time })) seats.delete(seat);
-      },
+      table: 'seats',
+      index: 'end',
+      run: ({ seats }, { key }) => void seats.delete(key),
     },
   },
   queries: {

@@ -38,8 +38,7 @@ export const queries = {
 };
 
 export const expire = app.timer({
-  at: ({ sessions }) => sessions.by.end.first()?.end,
-  run({ sessions }, { time }) {
-    for (const key of sessions.by.end.keys({ to: time, limit: 500 })) sessions.delete(key);
-  },
+  table: 'sessions',
+  index: 'end',
+  run: ({ sessions }, { key }) => void sessions.delete(key),
 });

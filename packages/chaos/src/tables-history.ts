@@ -140,7 +140,13 @@ class Replay {
       if (task.kind === 'command' && hasRun)
         [before, this.#timers] = [this.#timers, { timers: [], isBehind }];
       if (task.kind !== 'timer' || outcome!.failure !== null) continue;
-      const run: TimerRun = { name: task.name, time: task.time, seed: [0, 0], isBehind };
+      const run: TimerRun = {
+        name: task.name,
+        time: task.time,
+        seed: [0, 0],
+        isBehind,
+        ...(task.row && { row: task.row.id }),
+      };
       this.#timers = { timers: [...timers, run], isBehind };
     }
     this.#timersAt.set(index, { before, after: this.#timers });

@@ -4,7 +4,7 @@ import type { Access } from './access.ts';
 import type { Effects, TimerContext } from './effect-spec.ts';
 import { Rejection } from './rejection.ts';
 import { isAsync } from './spec-checks.ts';
-import type { Timer } from './timer-spec.ts';
+import type { RowTimer, Timer } from './timer-spec.ts';
 import type { CallerOptions, CommandContext, Handler, OutputOf, QueryContext } from './types.ts';
 
 /** A command or query that was made by a base. */
@@ -59,15 +59,16 @@ export interface Guarded<State, Caller, EffectSchemas, Added = unknown, Refused 
   >;
 }
 
+type AnyTimer<State, EffectSchemas> =
+  Timer<State, TimerContext<EffectSchemas>> | RowTimer<State, TimerContext<EffectSchemas>>;
+
 /** What `defineBase` returns. Spread it into the argument of `defineMachine`. */
 export interface Base<State, Caller, EffectSchemas> extends Guarded<State, Caller, EffectSchemas> {
   readonly state: () => State;
   readonly caller?: CallerOptions<Caller>;
   /** The commands are not known yet, so `defineMachine` checks `onResult` when it runs. */
   readonly effects?: Effects<EffectSchemas, never>;
-  readonly timer: (
-    timer: Timer<State, TimerContext<EffectSchemas>>,
-  ) => Timer<State, TimerContext<EffectSchemas>>;
+  readonly timer: (timer: AnyTimer<State, EffectSchemas>) => AnyTimer<State, EffectSchemas>;
 }
 
 /**

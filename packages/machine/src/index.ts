@@ -65,11 +65,11 @@ export type { ListedEffect } from './tables/evaluation/bookkeeping.ts';
 export { callTask } from './tables/evaluation/calls.ts';
 export type { EntryWithSteps } from './tables/evaluation/draft.ts';
 export type { DroppedRows } from './tables/evaluation/drop-table.ts';
-export { DueTimers } from './tables/evaluation/due-timers.ts';
 export { BuiltInAnswer, Executor, type Outcome, type Task } from './tables/evaluation/executor.ts';
 export type { Failure } from './tables/evaluation/failure.ts';
 export { errorOf, UNSUPERVISED } from './tables/evaluation/supervised.ts';
 export { deadlineTask } from './tables/evaluation/tasks.ts';
+export { DueTimers } from './tables/evaluation/timers/due-timers.ts';
 export {
   MAX_IDEMPOTENCY_KEY_LENGTH,
   MIN_VISITOR_KEY_LENGTH,
@@ -115,7 +115,8 @@ export { TIME_IS_OVER } from './tables/transactions/limits.ts';
 export type { Range } from './tables/transactions/range.ts';
 export { decodeStored } from './tables/transactions/stored-row.ts';
 export { IndexNotBuilt } from './tables/transactions/table-rows.ts';
-export type { Timer } from './timer-spec.ts';
+export type { RowTimer, Timer } from './timer-spec.ts';
+export { assertNoRowTimers } from './timer-spec.ts';
 export type {
   CommandContext,
   HandlerContext,

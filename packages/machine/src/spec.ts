@@ -5,7 +5,7 @@ import type { MachineInfo } from '#replica';
 import type { Access, Group } from './access.ts';
 import { assertResultCommands, type EffectSpec, effectOf } from './effect-spec.ts';
 import { anyFunctionOf, fail, fieldsOf, functionOf, schemaOf } from './spec-checks.ts';
-import { type Timer, timerOf } from './timer-spec.ts';
+import { assertNoRowTimers, type TimerSpec, timerOf } from './timer-spec.ts';
 import type { HandlerContext, Migration } from './types.ts';
 
 export interface Operation {
@@ -35,7 +35,7 @@ export interface Spec {
   readonly state: () => object;
   readonly commands: ReadonlyMap<string, Operation>;
   readonly queries: ReadonlyMap<string, Operation>;
-  readonly timers: ReadonlyMap<string, Timer<object>>;
+  readonly timers: ReadonlyMap<string, TimerSpec>;
   readonly invariants: ReadonlyMap<string, (state: object) => unknown>;
   readonly effects: ReadonlyMap<string, EffectSpec>;
   readonly caller: CallerSpec | undefined;
@@ -78,6 +78,7 @@ export function assertReplayable(spec: Spec): void {
     fail('without tables, migrate renames and removes fields: migrate: (state, version) => ...');
   if (migrations.size > 0)
     fail('without tables, migrate is one function: migrate: (state, version) => ...');
+  assertNoRowTimers(spec.timers);
   const hasInternal = publicNames(commands).length < commands.size;
   const feature =
     effects.size > 0 ? 'effects' : caller ? 'callers' : hasInternal && 'internal commands';

@@ -1,5 +1,7 @@
-/** A timer as a definition declares it. */
-import { fieldsOf, functionOf } from './spec-checks.ts';
+/** A timer as a definition declares it, and after its validation. */
+import { fail, fieldsOf, functionOf } from './spec-checks.ts';
+import type { Key } from './tables/rows/keys.ts';
+import type { Table } from './tables/table.ts';
 import type { HandlerContext } from './types.ts';
 
 /** Acts at a time that follows from the state. */
@@ -11,9 +13,68 @@ export interface Timer<State, Context = HandlerContext> {
    * is what `at` returned, unless that had passed by then.
    */
   readonly run: (state: State, context: Context) => void;
+  /** Only a timer that runs row by row has a table. */
+  readonly table?: undefined;
 }
 
-export function timerOf(path: string, value: unknown): Timer<object> {
-  const { at, run } = fieldsOf(path, value, ['at', 'run']);
-  return { at: functionOf(`${path}.at`, at), run: functionOf(`${path}.run`, run) };
+/** The names of the indexes whose keys are numbers, or tuples that begin with a number. */
+type DeadlineIndexes<Indexes> = {
+  [Name in keyof Indexes]: Indexes[Name] extends number | readonly [number, ...unknown[]]
+    ? Name
+    : never;
+}[keyof Indexes];
+
+/** Runs once for each row of a table whose deadline has come. */
+export type RowTimer<State, Context = HandlerContext> = {
+  [Name in keyof State]-?: State[Name] extends Table<infer K, infer Row, infer Indexes>
+    ? {
+        readonly table: Name;
+        /** An index of that table, whose key is the deadline, or a tuple that begins with it. */
+        readonly index: DeadlineIndexes<Indexes>;
+        /** A transaction of its own. It must delete the row, or move or clear the deadline. */
+        readonly run: (
+          state: State,
+          due: { readonly key: K; readonly row: Row },
+          context: Context,
+        ) => void;
+      }
+    : never;
+}[keyof State];
+
+export interface TimerSpec {
+  readonly at: (state: object) => number | undefined;
+  /** The arguments after the state are those of `Timer` or `RowTimer`. */
+  run(state: object, ...rest: unknown[]): void;
+  /** For a timer that runs row by row: the names under which handlers read its table and index. */
+  readonly rows?: { readonly table: string; readonly index: string };
+}
+
+export function timerOf(path: string, value: unknown): TimerSpec {
+  const { at, run, table, index } = fieldsOf(path, value, ['table', 'index', 'at', 'run']);
+  if (table === undefined && index === undefined)
+    return { at: functionOf(`${path}.at`, at), run: functionOf(`${path}.run`, run) };
+
+  if (at !== undefined) fail(`${path} takes its deadlines from an index: remove at`);
+  if (typeof table !== 'string' || typeof index !== 'string')
+    fail(`${path} needs the names of a table and of its index: table: 'orders', index: 'payBy'`);
+  const firstDeadline = (state: object): number | undefined => {
+    const { by } = (state as Record<string, Table<Key, unknown, Record<string, Key>>>)[table]!;
+    const [first] = by[index]!.indexKeys({ limit: 1 });
+    return first === undefined ? undefined : (deadlineIn(first) ?? -Infinity);
+  };
+  return { at: firstDeadline, run: functionOf(`${path}.run`, run), rows: { table, index } };
+}
+
+/** Returns null for an index key that is no deadline. Its row is due at once, and fails. */
+export function deadlineIn(indexKey: Key): number | null {
+  const first = typeof indexKey === 'object' ? indexKey[0] : indexKey;
+  return typeof first === 'number' ? first : null;
+}
+
+/** Refuses a timer that runs row by row, for a definition or model that has no tables. */
+export function assertNoRowTimers(timers: ReadonlyMap<string, TimerSpec>): void {
+  for (const [name, { rows }] of timers) {
+    if (rows !== undefined)
+      fail(`timers.${name} names a table, but the state has none: give it at and run instead`);
+  }
 }

@@ -7,7 +7,7 @@ import type { TimerContext } from './effect-spec.ts';
 import type { BuiltInRejection, RejectedError, Rejection } from './rejection.ts';
 import type { Key } from './tables/rows/keys.ts';
 import type { Table } from './tables/table.ts';
-import type { Timer } from './timer-spec.ts';
+import type { RowTimer, Timer } from './timer-spec.ts';
 
 export interface HandlerContext {
   /**
@@ -115,7 +115,9 @@ export interface MachineOptions<State, Context = HandlerContext> {
   readonly removed?: readonly string[];
   /** Creates the initial state, an object. */
   readonly state: () => State;
-  readonly timers?: Readonly<Record<string, Timer<NoInfer<State>, Context>>>;
+  readonly timers?: Readonly<
+    Record<string, Timer<NoInfer<State>, Context> | RowTimer<NoInfer<State>, Context>>
+  >;
   /** Conditions that the simulator checks after every command. Members do not run them. */
   readonly invariants?: Readonly<Record<string, (state: NoInfer<State>) => boolean>>;
 }

@@ -420,7 +420,14 @@ export function advice(
       );
       const isNew = ({ code, sentence }: Problem): boolean =>
         !CLUSTER_WIDE.includes(code) || !lines.some((line) => line.endsWith(sentence));
-      lines.push(...problems.filter(isNew).map(({ sentence }) => `${name} reports: ${sentence}`));
+      lines.push(
+        ...problems
+          .filter(isNew)
+          .map(
+            ({ sentence, rowKey }) =>
+              `${name} reports: ${sentence}${rowKey === undefined ? '' : ` The row that failed last is ${rowKey}.`}`,
+          ),
+      );
     }
     if (row.member === null && row.status !== null && configuration !== undefined) {
       const isGone = leader !== null && row.id <= leader.configuration.highestId;

@@ -16,3 +16,9 @@ export const wrongStateIn = (status: MemberStatus): Problem | undefined =>
 /** Whether a member that has this problem stores or commits no entries. */
 export const blocksWrites = ({ code }: Problem): boolean =>
   code === 'DISK_FULL' || code === 'DISK_SLOW' || code === 'COMMITS_STALLED';
+
+/** For the port for monitoring, which needs no token. A key may be a secret, such as a session's. */
+export const withoutRowKeys = (status: MemberStatus): MemberStatus => ({
+  ...status,
+  problems: status.problems.map(({ rowKey: _, ...problem }) => problem),
+});

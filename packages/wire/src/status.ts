@@ -27,6 +27,8 @@ export interface Problem {
   readonly sentence: string;
   /** ms since 1970, by the member's clock. */
   readonly since: number;
+  /** The key, as JSON, of the row that has failed last. The port for monitoring leaves it out. */
+  readonly rowKey?: string;
 }
 
 /** The runs of one command, query or timer on one member. */

@@ -182,3 +182,23 @@ export async function generic<State extends object>(state: () => State): Promise
   const node = await createNode({ id: 1, address: '', data: '', machine });
   return [machine().state, node.stateMachine.state];
 }
+
+defineMachine({
+  state,
+  commands: { nothing() {} },
+  timers: {
+    byRow: {
+      table: 'users',
+      index: 'age',
+      run({ users }, { key, row }, { time }) {
+        users.set(key satisfies number, { ...row, age: time });
+      },
+    },
+    whole: {
+      at: ({ users }) => users.first()?.age,
+      run: ({ users }, { time }) => void users.delete(time),
+    },
+    // @ts-expect-error The keys of this index are no deadlines.
+    byText: { table: 'users', index: 'email', run() {} },
+  },
+});

@@ -19,7 +19,7 @@ import {
 import { Rejection, reject } from '../rejection.ts';
 import { assertReplayable, infoOf, type Spec } from '../spec.ts';
 import { describeStaysDue } from '../stays-due.ts';
-import type { Timer } from '../timer-spec.ts';
+import type { TimerSpec } from '../timer-spec.ts';
 import type { HandlerContext } from '../types.ts';
 import { answerToCheck, type Call, callOf } from '../validation.ts';
 import { digestOfState, unorderedDigest } from '../values/digest.ts';
@@ -34,8 +34,7 @@ export class DefinedMachine<State extends object = object> implements StateMachi
   readonly #spec: Spec;
   #state: State;
   /** The timer that is due first. */
-  #next: { readonly name: string; readonly timer: Timer<object>; readonly at: number } | null =
-    null;
+  #next: { readonly name: string; readonly timer: TimerSpec; readonly at: number } | null = null;
   #digest: Digest | null = null;
   #size = new MeasuredSize();
   /**

@@ -20,7 +20,7 @@ export function hasTables(state: unknown): state is object {
 
 /** Collects what the state declares. Throws TypeError if it or its migrations are invalid. */
 export function declarationsOf(
-  { version, migrate, migrations, renamed, removed }: Spec,
+  { version, migrate, migrations, renamed, removed, timers }: Spec,
   state: object,
 ): Declarations {
   if (migrate !== undefined) {
@@ -43,6 +43,7 @@ export function declarationsOf(
   const tables = all.flatMap(([property, value]) =>
     value instanceof Table ? declare(property, storedNameOf(property, renamed), value) : [],
   );
+  assertIndexesOfTimers(timers, tables);
   const initialFields = encodeRow(Object.fromEntries(fields), Infinity, () => 'state')!;
   const names = fields.map(([name]) => name);
   for (const [earlier, current] of renamed) {
@@ -122,4 +123,22 @@ export function stateFor({ tables, fields }: Declarations, running: () => Transa
   };
   Object.defineProperty(state, INSPECT, { value: withValues });
   return Object.preventExtensions(state);
+}
+
+function assertIndexesOfTimers(timers: Spec['timers'], tables: readonly TableDeclaration[]): void {
+  const namesOf = (all: readonly { readonly property: string }[]): string =>
+    all.map(({ property }) => property).join(', ');
+  for (const [name, { rows }] of timers) {
+    if (rows === undefined) continue;
+    const table = tables.find(({ property }) => property === rows.table);
+    if (table === undefined)
+      throw new TypeError(
+        `timers.${name}.table must name a table of the state: ${namesOf(tables)}`,
+      );
+    if (table.indexes.some(({ property }) => property === rows.index)) continue;
+    const others = table.indexes.length > 0 ? `, or use one of ${namesOf(table.indexes)}` : '';
+    throw new TypeError(
+      `timers.${name}.index names an index that ${rows.table} lacks. Declare it with .index('${rows.index}', (row) => row.${rows.index})${others}`,
+    );
+  }
 }

@@ -85,7 +85,7 @@ export class TableSupervisor implements Supervisor {
     this.#log({ type: 'HardStop', code: 'HARD_STOP', handler, sentence });
   }
 
-  onTransaction({ kind, name, milliseconds, outcome, error }: TransactionReport): void {
+  onTransaction({ kind, name, milliseconds, outcome, error, row }: TransactionReport): void {
     if (kind === 'command' || kind === 'query' || kind === 'timer' || kind === 'effect') {
       const metrics = this.#metricsOf(kind, name);
       metrics[outcome] += 1;
@@ -103,10 +103,7 @@ export class TableSupervisor implements Supervisor {
     // The error may quote rows, and problems are shown to anyone.
     const problem = problemOf(kind, name);
     if (problem !== null)
-      this.#problems.raise(
-        ...problem,
-        `${subject} fails, and is tried again. This member's log has the error: correct the machine or the rows, or roll back.`,
-      );
+      this.#problems.raise(...problem, describeProblem(kind, subject, row), row);
   }
 
   onRecovered(kind: TransactionKind, name: string): void {
@@ -123,6 +120,14 @@ export class TableSupervisor implements Supervisor {
     }
     return metrics;
   }
+}
+
+function describeProblem(kind: Kind, subject: string, row: string | undefined): string {
+  const remedy = "This member's log has the error: correct the machine or the rows, or roll back.";
+  if (kind !== 'timer') return `${subject} fails, and is tried again. ${remedy}`;
+  return row === undefined
+    ? `${subject} fails, and is tried again. ${remedy} If the timer works through many rows, let it run row by row, so that one row or a backlog stops no others: see docs/applications/tables.md#timers in the package.`
+    : `${subject} fails for some rows, which are tried again while the other rows go on. ${remedy}`;
 }
 
 function problemOf(

@@ -194,15 +194,19 @@ export class Problems {
    * and is '' if there can be only one. `message` names the cause, then the remedy. A problem is
    * logged again only if its message changes.
    */
-  raise(code: ProblemCode, subject: string, message: string): void {
+  raise(code: ProblemCode, subject: string, message: string, rowKey?: string): void {
     const key = `${code} ${subject}`;
     const known = this.#all.get(key);
-    if (known?.sentence === message) return;
+    const row = rowKey === undefined ? null : { rowKey };
+    if (known?.sentence === message) {
+      Object.assign(known, row);
+      return;
+    }
     const { patience: logDelay = 0 }: Kind = PROBLEMS[code];
     const logAt = known === undefined ? this.#clock.now() + logDelay : (known.logAt ?? 0);
     const since = known?.since ?? Date.now();
     this.#ended.delete(key);
-    this.#all.set(key, { code, subject, sentence: message, since, logAt });
+    this.#all.set(key, { code, subject, sentence: message, since, logAt, ...row });
     this.#logDue();
   }
 

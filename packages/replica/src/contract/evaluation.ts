@@ -263,6 +263,8 @@ export interface TransactionReport {
   readonly milliseconds: number;
   readonly outcome: 'ok' | 'rejected' | 'failed';
   readonly error?: { readonly message: string; readonly frames: readonly string[] };
+  /** The key, as JSON, of the row for which a timer or a migration has failed. */
+  readonly row?: string | undefined;
 }
 
 /** @internal An error whose text may quote data, and which a caller or a visitor has run into. */

@@ -2,6 +2,7 @@
  * The data of a member's status page: asks every member for its status, and applies the same rules
  * as `seedraft status`.
  */
+
 import { type Client, connect } from '#client';
 import type { Credentials, RunningNode } from '#node';
 import { formatAddress, isLoopback, isWildcard, parseAddress } from '#node/address';
@@ -18,6 +19,7 @@ import {
   STATUS_TIMEOUT_MS,
   title,
 } from '../cluster-view.ts';
+import { withoutRowKeys } from '../problems-of.ts';
 import { reportRows } from '../tables-view.ts';
 import { asClient } from './ask-leader.ts';
 
@@ -79,7 +81,10 @@ export class ClusterReporter {
     );
     // Requests can arrive after the member has stopped. An open client would keep the process up.
     if (this.#isStopped) this.#disconnect();
-    return combineAnswers([{ address: this.#node.clientAddress, status: own }, ...answers], own);
+    const all = [{ address: this.#node.clientAddress, status: own }, ...answers].map((one) =>
+      one.status === null ? one : { ...one, status: withoutRowKeys(one.status) },
+    );
+    return combineAnswers(all, own);
   }
 
   /** One client for all requests, closed when the page has not been open for a while. */

@@ -11,6 +11,7 @@ import { formatAddress, type NameRetry, type RunningNode, retryUnresolved } from
 import type { BackupMetrics } from '#replica';
 import { withLocalCommands } from '#support/shell';
 import type { ClusterReport } from '#viewer';
+import { withoutRowKeys } from '../problems-of.ts';
 import type { Answer, FromThread, MonitoringPort, ToThread } from './http-thread.ts';
 import type { MonitoredMember } from './monitored-member.ts';
 import { whyNotReady } from './readiness.ts';
@@ -100,7 +101,11 @@ function text(status: number, line: string): Answer {
 }
 
 function json(status: number, value: unknown): Answer {
-  return { status, type: 'application/json', body: `${JSON.stringify(value, null, 2)}\n` };
+  return {
+    status,
+    type: 'application/json',
+    body: `${JSON.stringify(value, null, 2)}\n`,
+  };
 }
 
 async function answer(path: string, member: MonitoredMember): Promise<Answer> {
@@ -142,8 +147,9 @@ function pageText({ title, members, advice }: ClusterReport): string {
 }
 
 function statusOf(node: RunningNode, backups: BackupMetrics | null) {
-  if (backups === null) return node.status();
+  const status = withoutRowKeys(node.status());
+  if (backups === null) return status;
   const { lastSuccess, ...rest } = backups;
   const last = lastSuccess === 0 ? null : new Date(lastSuccess).toISOString();
-  return { ...node.status(), backup: { lastSuccess: last, ...rest } };
+  return { ...status, backup: { lastSuccess: last, ...rest } };
 }

@@ -78,6 +78,8 @@ type RuledStep<State, All> = (
   | {
       readonly f?: undefined;
       readonly timer: string;
+      /** The key of the row, if the timer runs row by row. */
+      readonly key?: Any;
       readonly input?: undefined;
       readonly result?: undefined;
     }
@@ -130,12 +132,17 @@ type Rules<State, All> = {
   ) => Result<All[F]> | Rejection;
 };
 
+interface ModelTimerContext extends Omit<ModelContext, 'caller'> {
+  /** If the machine's timer runs row by row: the key of the row for which it has run. */
+  readonly key: Any;
+}
+
 /** A simpler machine that gives the right results. Queries that it lacks are not checked. */
 interface Specification<State, Commands, Queries> {
   readonly state: () => State;
   readonly commands: Rules<NoInfer<State>, Commands>;
   readonly queries?: Partial<Rules<NoInfer<State>, Queries>>;
-  readonly timers?: Readonly<Record<string, Timer<NoInfer<State>, Omit<ModelContext, 'caller'>>>>;
+  readonly timers?: Readonly<Record<string, Timer<NoInfer<State>, ModelTimerContext>>>;
 }
 
 export type AnySpecification = Specification<Any, Any, Any>;

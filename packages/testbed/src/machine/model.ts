@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Model, Operation } from '#check';
 import {
+  assertNoRowTimers,
   DefinedMachine,
   decodeAnswer,
   encodeRequest,
@@ -116,6 +117,7 @@ export function specificationOf(spec: Spec, specification: AnySpecification): Sp
   let simpler: Spec;
   try {
     simpler = specOf(specification, 'model');
+    assertNoRowTimers(simpler.timers);
   } catch (thrown) {
     throw new UsageError((thrown as Error).message);
   }

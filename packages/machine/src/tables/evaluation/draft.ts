@@ -11,7 +11,7 @@
 import type { EvaluatedEntry, Switch } from '#replica';
 import { isRequest, tryAgain } from '../../protocol.ts';
 import { Rejection } from '../../rejection.ts';
-import { STAYS_DUE } from '../../stays-due.ts';
+import { ROW_STAYS_DUE, STAYS_DUE } from '../../stays-due.ts';
 import { isWrittenByEmit } from '../built-in/effects.ts';
 import { answerForKey, hasKey } from '../built-in/idempotency-keys.ts';
 import { reading } from '../built-in/tables.ts';
@@ -29,6 +29,8 @@ import { type Executor, failed, type Outcome, type Task, type TaskContext } from
 import type { Quota } from './quota.ts';
 import * as tasks from './tasks.ts';
 import type { Job, Timed } from './time/job.ts';
+import type { DueRow, NextRow } from './timers/due-rows.ts';
+import { deletesEntry, failsAlone, type RowTimers } from './timers/row-timers.ts';
 
 export interface DraftStep {
   readonly task: Task;
@@ -54,6 +56,7 @@ export interface DraftContext extends TaskContext {
   readonly keysAt: number;
   /** Returns the earliest date at which a failed timer or table migration may be retried. */
   retryAt(task: Pick<Task, 'kind' | 'name'>): number;
+  readonly rowTimers: RowTimers;
   /** If true, timers run only in entries without commands, so that they do not delay commands. */
   readonly areTimersSlow: boolean;
   readonly paused: readonly Switch[];
@@ -91,6 +94,8 @@ export class Draft {
   #reads = 0;
   #timerWork = 0;
   readonly #failedTimers = new Set<string>();
+  /** The timers that run row by row, and whose indexes have proved to be built. */
+  readonly #readyTimers = new Set<string>();
   #migrated: { readonly record: TableRecord; isAtEnd: boolean } | null = null;
   /** The job is present only during `fill`. */
   #job: Job | null = null;
@@ -206,6 +211,7 @@ export class Draft {
     step.outcome = outcome;
 
     for (const write of outcome.writes) this.#context.view.put(write);
+    this.#context.rowTimers.noteStep(task, outcome);
     this.#writes += outcome.writes.length;
     if (task.kind === 'command') this.#reads += outcome.rowsRead;
     const cost = costOf(task, outcome);
@@ -231,27 +237,32 @@ export class Draft {
     const refusal = this.#context.quota.refusalFor(task, outcome, this.#context.view);
     if (refusal !== null) return refused(refusal);
     if (failure !== null || task.kind !== 'timer') return outcome;
+    const { row, time } = task;
+    // A row may set its deadline to `time`, which changes nothing if it has run on the dot.
+    if (row !== undefined && row.deadline !== time && !deletesEntry(row, writes))
+      return refused(new Error(ROW_STAYS_DUE));
     // A timer's `at` cannot see effects, so a timer that only emits would stay due forever.
     return writes.every(([name]) => isWrittenByEmit(name))
-      ? refused(new Error(STAYS_DUE))
+      ? refused(new Error(row === undefined ? STAYS_DUE : ROW_STAYS_DUE))
       : outcome;
   }
 
   /** Runs the due timers. Returns false if they have used up the entry's time. */
   #runTimers(job: Job): boolean {
-    const { executor, time, areTimersSlow } = this.#context;
+    const { executor, time, areTimersSlow, rowTimers } = this.#context;
     const { timerWork } = executor.tuning;
     if (this.#context.paused.includes('timers')) this.dueAt = Infinity;
     this.#hasDeferredTimers ||= areTimersSlow && this.#commands.length > 0;
     while (this.dueAt <= time && !this.#hasDeferredTimers) {
-      const name = this.#findDueTimer();
-      if (name === null || this.#timerWork >= timerWork) break;
-      const { failure, rowsRead, writes } = this.#runStep(
-        tasks.timerTask(executor.spec, name, time),
-      );
+      const due = this.#findDueTimer();
+      if (due === null || this.#timerWork >= timerWork) break;
+      const { name, row } = due;
+      const task = tasks.timerTask(executor.spec, name, time, row && rowTimers.forTask(row));
+      const outcome = this.#runStep(task);
+      const { failure, rowsRead, writes } = outcome;
       this.#timerWork += 10 + rowsRead + writes.length;
       if (failure?.thrown === ENTRY_FULL) this.#timerWork = timerWork;
-      else if (failure !== null) this.#failedTimers.add(name);
+      else if (failure !== null && !failsAlone(task, outcome)) this.#failedTimers.add(name);
       this.#hasDeferredTimers = !job.mayContinueEntry;
       if (this.#hasDeferredTimers) return false;
     }
@@ -259,21 +270,31 @@ export class Draft {
   }
 
   /** Updates `dueAt`, and returns the timer with the earliest deadline if that timer is due. */
-  #findDueTimer(): string | null {
+  #findDueTimer(): { readonly name: string; readonly row: DueRow | undefined } | null {
     const { executor, time, retryAt } = this.#context;
-    let [first, dueAt]: [string | null, number] = [null, Infinity];
-    for (const [name, timer] of executor.spec.timers) {
+    let [first, earliest]: [string, NextRow] = ['', { at: Infinity }];
+    for (const name of executor.spec.timers.keys()) {
       if (this.#failedTimers.has(name)) continue;
-      let at = retryAt({ kind: 'timer', name });
-      if (at <= time) {
-        const { failure, returned } = this.#runStep(tasks.deadlineTask(name, timer, time));
-        if (failure !== null) this.#failedTimers.add(name);
-        at = failure === null ? (returned as number) : Infinity;
-      }
-      if (at < dueAt) [first, dueAt] = [name, at];
+      const at = retryAt({ kind: 'timer', name });
+      const next = at <= time ? this.#nextRunOf(name) : { at };
+      if (next.at < earliest.at) [first, earliest] = [name, next];
     }
-    this.dueAt = dueAt;
-    return dueAt <= time ? first : null;
+    this.dueAt = earliest.at;
+    return earliest.at <= time ? { name: first, row: earliest.row } : null;
+  }
+
+  #nextRunOf(name: string): NextRow {
+    const { executor, view, time, rowTimers } = this.#context;
+    const rows = rowTimers.byName.get(name);
+    if (!this.#readyTimers.has(name)) {
+      const task = tasks.deadlineTask(name, executor.spec.timers.get(name)!, time);
+      const { failure, returned } = this.#runStep(task);
+      if (failure !== null) this.#failedTimers.add(name);
+      if (failure !== null || rows === undefined)
+        return { at: failure === null ? (returned as number) : Infinity };
+      this.#readyTimers.add(name);
+    }
+    return rows!.next(view, time);
   }
 
   #migrate(job: Job): void {

@@ -19,12 +19,13 @@ import { isSameBytes } from '../transactions/stored-row.ts';
 import { type Change, Transaction, type TransactionContext } from '../transactions/transaction.ts';
 import { classifyFailure, type Failure } from './failure.ts';
 import { assertSameDefinition } from './same-definition.ts';
+import type { TimerRow } from './timers/row-timers.ts';
 
 export interface Task {
   readonly kind: TransactionKind;
   /** The name of the command, query, timer or table. */
   readonly name: string;
-  /** The request of a command or query, or the encoded key of the row to migrate. */
+  /** The request of a command or query, or the encoded key of a migration's or timer's row. */
   readonly subject?: unknown;
   /** The date that the handler sees as `time`. */
   readonly time: number;
@@ -33,6 +34,8 @@ export interface Task {
   readonly call?: Call | undefined;
   /** This is set if a command has an idempotency key or delivers the result of an effect. */
   readonly record?: Recording | undefined;
+  /** This is set if a timer runs for one row. */
+  readonly row?: TimerRow | undefined;
   run(state: object, transaction: Transaction): unknown;
 }
 

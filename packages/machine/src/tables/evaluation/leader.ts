@@ -81,6 +81,7 @@ export class Leader {
       isRestored: isRestored && this.#pending.length === 0,
       keysAt: this.#scheduler.keysAt,
       retryAt: (task) => this.#scheduler.retryAt(task),
+      rowTimers: this.#scheduler.rowTimers,
       areTimersSlow: this.#scheduler.areTimersSlow,
     } satisfies DraftContext;
 
@@ -120,6 +121,7 @@ export class Leader {
   #rebuild(entries: readonly (readonly Write[])[]): void {
     this.#overlay = new Overlay(this.#applied, this.#supervised.executor.tuning);
     for (const writes of entries) for (const write of writes) this.#overlay.put(write);
+    this.#scheduler.rowTimers.rewind();
   }
 
   #close(draft: Draft): EvaluatedEntry {

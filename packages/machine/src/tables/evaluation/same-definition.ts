@@ -27,7 +27,10 @@ function partsOf({ spec, declarations }: Definition): string[] {
     `the version ${spec.version}`,
     ...operations('command', spec.commands),
     ...operations('query', spec.queries),
-    ...named('timer', spec.timers.keys()),
+    ...Array.from(
+      spec.timers,
+      ([name, { rows }]) => `the timer ${name}${rows ? ` on ${rows.table}.${rows.index}` : ''}`,
+    ),
     ...named('effect', spec.effects.keys()),
     ...named('migration of', spec.migrations.keys()),
     ...named('field', declarations.fields),

@@ -9,13 +9,11 @@ import type { Overlay } from '../rows/overlay.ts';
 import { recordOf } from '../transactions/catalog.ts';
 import { isPostponed } from './answers.ts';
 import type { Draft, DraftStep } from './draft.ts';
-import { DueTimers } from './due-timers.ts';
 import { failed, type Task } from './executor.ts';
 import type { Supervised } from './supervised.ts';
-
-/** A failed timer or migration is retried with exponential backoff between these bounds, in ms. */
-const FIRST_RETRY = 1000;
-const LAST_RETRY = 60_000;
+import { type Backoff, nextBackoff } from './timers/backoff.ts';
+import { DueTimers } from './timers/due-timers.ts';
+import { failsAlone, RowTimers } from './timers/row-timers.ts';
 
 /** A timer counts as failed if it has run this many times without its deadline advancing. */
 const MAX_RUNS_AT_ONE_TIME = 100_000;
@@ -23,10 +21,8 @@ const MAX_RUNS_AT_ONE_TIME = 100_000;
 /** Once this many jobs have run out of time in a timer, commands no longer wait for timers. */
 const MAX_LATE_JOBS = 2;
 
-interface Retry {
+interface Retry extends Backoff {
   readonly task: Task;
-  readonly at: number;
-  readonly delay: number;
 }
 
 /** The date at which each kind of work is next due. */
@@ -40,6 +36,9 @@ export const AT_ONCE: number = -Infinity;
 const NEVER = Infinity;
 
 export class Scheduler {
+  rowTimers: RowTimers;
+  /** The timers for which the failure of a row has been reported. */
+  readonly #withFailedRows = new Set<string>();
   readonly #supervised: Supervised;
   /** The deadlines are unknown until an entry has been evaluated on the current rows. */
   #deadlines: Deadlines | undefined;
@@ -50,6 +49,7 @@ export class Scheduler {
 
   constructor(supervised: Supervised) {
     this.#supervised = supervised;
+    this.rowTimers = new RowTimers(supervised.executor);
   }
 
   get dueAt(): number {
@@ -81,8 +81,12 @@ export class Scheduler {
   /** Reports a finished step to the supervisor, and starts, extends or ends its task's backoff. */
   afterStep(step: DraftStep, time: number): void {
     this.#note(step, time);
-    if (this.#staysDue(step, time))
-      this.#note({ task: step.task, outcome: failed(new Error(STAYS_DUE)) }, time);
+    if (!this.#staysDue(step, time)) return;
+    // No single row is at fault, so the whole timer waits.
+    this.#note(
+      { task: { ...step.task, row: undefined }, outcome: failed(new Error(STAYS_DUE)) },
+      time,
+    );
   }
 
   #note({ task, outcome, milliseconds = 0 }: DraftStep, time: number): void {
@@ -90,6 +94,10 @@ export class Scheduler {
     if (isPostponed(outcome!)) return;
     if (!needsIndex) this.#supervised.report(task, outcome!, milliseconds);
     if (task.kind === 'command') return;
+    if (failsAlone(task, outcome!)) {
+      this.#withFailedRows.add(task.name);
+      return;
+    }
 
     const key = keyOf(task);
     if (outcome!.failure === null) {
@@ -99,9 +107,8 @@ export class Scheduler {
       if (isIdle && this.#retries.delete(key)) this.#supervised.recovered(task);
       return;
     }
-    const before = needsIndex ? 0 : (this.#retries.get(key)?.delay ?? 0);
-    const delay = Math.min(Math.max(FIRST_RETRY, 2 * before), LAST_RETRY);
-    this.#retries.set(key, { task, at: time + delay, delay });
+    const before = needsIndex ? undefined : this.#retries.get(key);
+    this.#retries.set(key, { task, ...nextBackoff(time, before) });
   }
 
   #staysDue({ task, outcome }: DraftStep, time: number): boolean {
@@ -115,6 +122,7 @@ export class Scheduler {
     const last = drafts.at(-1)!;
     if (drafts.some(({ dueAt }) => dueAt > time)) this.#lateJobs = 0;
     if (last.hasDeferredTimers && last.steps.at(-1)?.task.kind === 'timer') this.#lateJobs += 1;
+    this.#reportRecoveredRows();
 
     const steps = drafts.flatMap((draft) => draft.steps);
     const knownExpiry = steps.some(isBookkeeping) ? undefined : this.#deadlines?.keyExpiry;
@@ -125,12 +133,20 @@ export class Scheduler {
     };
   }
 
+  #reportRecoveredRows(): void {
+    for (const name of this.#withFailedRows) {
+      if (this.rowTimers.byName.get(name)!.hasFailures) continue;
+      this.#withFailedRows.delete(name);
+      this.#supervised.recovered({ kind: 'timer', name });
+    }
+  }
+
   #nextTimer(steps: readonly DraftStep[], dueAt: number): number {
     let at = dueAt;
     for (const { task, outcome } of steps) {
       if (outcome!.failure === null || task.kind === 'command' || task.kind === 'migration')
         continue;
-      if (isPostponed(outcome!)) continue;
+      if (isPostponed(outcome!) || failsAlone(task, outcome!)) continue;
       // No timer runs until the catalog is written, so only the catalog's retry is scheduled.
       at = task.kind === 'catalog' ? this.retryAt(task) : Math.min(at, this.retryAt(task));
     }
@@ -155,6 +171,8 @@ export class Scheduler {
   forgetFailures(): void {
     for (const { task } of this.#retries.values()) this.#supervised.recovered(task);
     this.#retries.clear();
+    this.rowTimers = new RowTimers(this.#supervised.executor);
+    this.#reportRecoveredRows();
     this.#lateJobs = 0;
   }
 }

@@ -77,12 +77,10 @@ export class Supervised {
       this.supervisor.onTransaction({ kind, name, milliseconds, outcome: 'rejected' });
       return;
     }
-    const row =
-      typeof subject === 'string' && kind !== 'command' && kind !== 'query'
-        ? `the row ${JSON.stringify(decodeKey(subject))}: `
-        : '';
-    const error = errorOf(thrown, row);
-    this.supervisor.onTransaction({ kind, name, milliseconds, outcome: 'failed', error });
+    const hasRow = typeof subject === 'string' && kind !== 'command' && kind !== 'query';
+    const row = hasRow ? JSON.stringify(decodeKey(subject)) : undefined;
+    const error = errorOf(thrown, hasRow ? `the row ${row}: ` : '');
+    this.supervisor.onTransaction({ kind, name, milliseconds, outcome: 'failed', error, row });
   }
 
   recovered({ kind, name }: Pick<Task, 'kind' | 'name'>): void {

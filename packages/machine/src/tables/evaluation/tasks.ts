@@ -1,7 +1,9 @@
 /** The transactions that no client asks for: timers, migrations and the catalog. */
 import type { Spec } from '../../spec.ts';
-import type { Timer } from '../../timer-spec.ts';
+import type { TimerSpec } from '../../timer-spec.ts';
 import { decodeWritten } from '../../values/cbor.ts';
+import { decodeKey } from '../rows/keys.ts';
+import type { Table } from '../table.ts';
 import {
   type Catalog,
   type IndexRecord,
@@ -22,8 +24,9 @@ import { areFieldsRecorded, withDeclaredFields } from '../transactions/fields.ts
 import type { Transaction } from '../transactions/transaction.ts';
 import { withTimerContext } from './emitter.ts';
 import type { Task } from './executor.ts';
+import type { TimerRow } from './timers/row-timers.ts';
 
-export function deadlineTask(name: string, { at }: Timer<object>, time: number): Task {
+export function deadlineTask(name: string, { at }: TimerSpec, time: number): Task {
   const run = (state: object): number => {
     const deadline: unknown = at(state) ?? Infinity;
     if (typeof deadline === 'number' && !Number.isNaN(deadline)) return deadline;
@@ -32,12 +35,25 @@ export function deadlineTask(name: string, { at }: Timer<object>, time: number):
   return { kind: 'deadline', name, time, mode: 'read', run };
 }
 
-export function timerTask(spec: Spec, name: string, time: number): Task {
+export function timerTask(spec: Spec, name: string, time: number, row?: TimerRow): Task {
   const run: Task['run'] = (state, transaction) =>
-    withTimerContext(spec, transaction, time, (context) =>
-      spec.timers.get(name)!.run(state, context),
+    withTimerContext(spec, transaction, time, (context) => {
+      const timer = spec.timers.get(name)!;
+      if (row === undefined) return timer.run(state, context);
+      return timer.run(state, argumentFor(timer, row, state), context);
+    });
+  return { kind: 'timer', name, subject: row?.id, time, mode: 'write', row, run };
+}
+
+function argumentFor({ rows }: TimerSpec, { id, deadline }: TimerRow, state: object): object {
+  const { table, index } = rows!;
+  if (deadline === null) {
+    throw new TypeError(
+      `its key in the index ${table}.${index} is no deadline. The index must return milliseconds, or undefined for none`,
     );
-  return { kind: 'timer', name, time, mode: 'write', run };
+  }
+  const key = decodeKey(id);
+  return { key, row: (state as Record<string, Table>)[table]!.get(key) };
 }
 
 /** Rewrites one row in the current version, and updates its index entries. */

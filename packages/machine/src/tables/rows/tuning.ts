@@ -30,6 +30,8 @@ export const TUNING = {
    * or written, and each run of a timer counts as ten additional rows.
    */
   timerWork: 3000,
+  /** This many failing rows of a timer have their own backoff. Others are retried once a minute. */
+  failedRows: 100_000,
   /** A job ends after this many rows read or written, since every member must apply its entries. */
   jobWork: 5000,
   /** One entry migrates this many rows, and deletes this many expired idempotency keys. */

@@ -3,6 +3,7 @@ import { Draft, type DraftContext } from '../evaluation/draft.ts';
 import { DryRun } from '../evaluation/dry-run.ts';
 import type { Executor } from '../evaluation/executor.ts';
 import { Supervised } from '../evaluation/supervised.ts';
+import { RowTimers } from '../evaluation/timers/row-timers.ts';
 import type { RowView } from '../rows/layout.ts';
 import { Overlay } from '../rows/overlay.ts';
 
@@ -36,6 +37,7 @@ export class LocalLeader {
       isRestored: false,
       keysAt: Infinity,
       retryAt: noRetry,
+      rowTimers: new RowTimers(this.#supervised.executor),
       areTimersSlow: false,
       paused: [],
     };

@@ -34,6 +34,7 @@ import { decodeRow, type Written, writtenOver } from '../tables/changes.ts';
 import { Judge } from '../tables/judge.ts';
 import { clocksAt, type Seed, withReading } from '../tables/seeded.ts';
 import { countTask, isBuiltIn, isDeferred, named, taskText } from '../tables/tasks.ts';
+import { timerRunOf } from '../tables/timeline.ts';
 import { type Conditions, NO_CONDITIONS, type Version } from '../tables/version.ts';
 import { showEffect } from '../view.ts';
 import { ModelState } from './model-state.ts';
@@ -374,7 +375,7 @@ export class Runner {
     this.session.reads.bytes += COST_OF_MODEL * model.bytes;
     this.#model =
       task.kind === 'timer'
-        ? model.afterTimer({ name: task.name, ...moment })
+        ? model.afterTimer(timerRunOf(task, seed, isBehind))
         : model.afterCall(task, answerOf(outcome), this.last.step, moment);
   }
 

@@ -5,6 +5,7 @@
 import type { Model, Operation } from '#check';
 import {
   decodeAnswer,
+  decodeKey,
   decodeState,
   encodeAnswer,
   encodeRequest,
@@ -35,7 +36,7 @@ import {
 } from '../view.ts';
 import { clocksAt, seeded } from './seeded.ts';
 import { hadNoTime } from './slow-handlers.ts';
-import type { EntryInput, Moment } from './timeline.ts';
+import type { EntryInput, Moment, TimerRun } from './timeline.ts';
 
 /** A model must match only the code of these rejections, not their message. */
 const BUILT_IN = ['DUPLICATE_KEY', 'MACHINE_ERROR'];
@@ -128,21 +129,39 @@ function simplerModel(spec: Spec, effects: Iterable<string>): Model<Uint8Array> 
   // `emit` does nothing, since the results of the real effects appear as commands in the history.
   const emit = Object.fromEntries(Array.from(effects, (name) => [name, (): void => {}]));
 
-  function runTimer(state: object, moment: Moment, preferred = ''): boolean {
+  function runTimer(state: object, moment: Moment, real?: TimerRun): boolean {
     const due = [...spec.timers]
       .map(([name, timer]) => ({ name, timer, deadline: timer.at(state) ?? Infinity }))
       .filter(({ deadline }) => deadline <= moment.time)
       .sort((one, other) => one.deadline - other.deadline);
-    const next = due.find(({ name }) => name === preferred) ?? due[0];
-    const context = { time: moment.time, emit };
-    if (next !== undefined) at(moment, () => next.timer.run(state, context));
-    return next !== undefined;
+    const next = due.find(({ name }) => name === real?.name) ?? due[0];
+    if (next === undefined) return false;
+
+    // The machine may answer between two rows, so a model that does more could not agree with it.
+    let unreadRow = next.name === real?.name ? real.row : undefined;
+    const key = unreadRow === undefined ? undefined : decodeKey(unreadRow);
+    const context = {
+      time: moment.time,
+      emit,
+      get key(): unknown {
+        unreadRow = undefined;
+        return key;
+      },
+    };
+    at(moment, () => next.timer.run(state, context));
+    if (unreadRow === undefined) return true;
+    throw new Error(
+      `the timer ${next.name} runs row by row in the machine, so the model's timer must handle only that row: run(state, { key })`,
+    );
   }
 
   /** Runs all due timers, since one run of a real timer may do the work of several in the model. */
   function catchUp(state: object, moment: Moment): void {
     for (let runs = 0; !moment.isBehind && runTimer(state, moment); runs += 1) {
-      if (runs > MAX_TIMER_RUNS) throw new Error(`a timer of the model is stuck: ${STAYS_DUE}`);
+      if (runs > MAX_TIMER_RUNS)
+        throw new Error(
+          `a timer of the model is stuck: ${STAYS_DUE}. If it handles one key, the machine's timer has missed a row that is due in the model`,
+        );
     }
   }
 
@@ -150,7 +169,7 @@ function simplerModel(spec: Spec, effects: Iterable<string>): Model<Uint8Array> 
     const state = decodeState(bytes) as object;
     const { timers = [], time, seed = [0, 0], isBehind = false } = inputOf(operation);
     for (const [position, run] of timers.entries()) {
-      runTimer(state, run, run.name);
+      runTimer(state, run, run);
       if (timers[position + 1]?.time !== run.time) catchUp(state, run);
     }
     catchUp(state, { time, seed, isBehind });

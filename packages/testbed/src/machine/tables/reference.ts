@@ -332,7 +332,7 @@ export class TableReference {
     const { timeline, progress, hasNotRun, onApplied } = this.#parts;
     const { version, index, date: time } = this.#last;
     countTask(progress, version, task, kept);
-    if (task.kind === 'timer' && kept.failure === null) timeline.timer(task.name, seed);
+    if (task.kind === 'timer' && kept.failure === null) timeline.timer(task, seed);
     if (task.kind !== 'command' || isBuiltIn(task)) return;
     const answer = answerOf(kept);
     const isVoid =

@@ -3,6 +3,7 @@ import {
   answerOf,
   BuiltInAnswer,
   decodeAnswer,
+  decodeKey,
   decodeWritten,
   inputOf,
   type Outcome,
@@ -61,7 +62,10 @@ export function evaluateRule(
       if (table === undefined) return [];
       return { table, key, before: (state as Record<string, Table>)[table]!.get(key), after };
     });
-  const operation = task.kind === 'timer' ? { timer: task.name } : describeCall(version, step);
+  const operation =
+    task.kind === 'timer'
+      ? { timer: task.name, key: task.row && decodeKey(task.row.id) }
+      : describeCall(version, step);
   const { time } = task;
   return version.inspect(`the rule "${name}"`, step.after, time, (after) =>
     version.inspectOther(step.before, (before) =>

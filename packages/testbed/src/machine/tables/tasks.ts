@@ -47,6 +47,8 @@ export function taskText(task: Task): string {
   const { kind, name, subject, call } = task;
   if (isBuiltIn(task)) return 'the bookkeeping of effects and keys';
   if (kind === 'command' || kind === 'query') return showSent(subject, call);
+  if (task.row !== undefined)
+    return `the timer ${name} for the row ${shown(decodeKey(task.row.id))}`;
   if (kind === 'timer') return `the timer ${name}`;
   if (kind === 'deadline') return `at() of the timer ${name}`;
   if (typeof subject === 'string')

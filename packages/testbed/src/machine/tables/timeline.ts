@@ -8,6 +8,7 @@ import {
   inputOf,
   type Request,
   type Spec,
+  type Task,
   toJson,
 } from '#machine';
 import type { InternalCommand, PlacedOperation } from '#simulator';
@@ -32,6 +33,12 @@ export interface Moment {
 
 export interface TimerRun extends Moment {
   readonly name: string;
+  /** The encoded key of the row, if the timer runs row by row. */
+  readonly row?: string;
+}
+
+export function timerRunOf({ name, time, row }: Task, seed: Seed, isBehind: boolean): TimerRun {
+  return { name, seed, time, isBehind, ...(row && { row: row.id }) };
 }
 
 /** The input of an operation in a history. */
@@ -93,9 +100,9 @@ export class Timeline {
     this.#entries.push({ ...entry, commands: [], timers: this.#last.timers });
   }
 
-  timer(name: string, seed: Seed): void {
+  timer(task: Task, seed: Seed): void {
     const entry = this.#last;
-    entry.timers = [...entry.timers, { name, seed, time: entry.time, isBehind: entry.isBehind }];
+    entry.timers = [...entry.timers, timerRunOf(task, seed, entry.isBehind)];
   }
 
   command(command: Command): void {

@@ -1,0 +1,15 @@
+/** The backoff of a timer, a migration or a timer's row that has failed. All times are in ms. */
+
+const FIRST_DELAY = 1000;
+export const LONGEST_DELAY = 60_000;
+
+export interface Backoff {
+  /** The date of the next attempt. */
+  readonly at: number;
+  readonly delay: number;
+}
+
+export function nextBackoff(time: number, before: Backoff | undefined): Backoff {
+  const delay = Math.min(Math.max(FIRST_DELAY, 2 * (before?.delay ?? 0)), LONGEST_DELAY);
+  return { at: time + delay, delay };
+}
