@@ -10,6 +10,8 @@ import { getHeapStatistics } from 'node:v8';
 
 const MIB = 1024 * 1024;
 const HEAP_RESERVE = 128 * MIB;
+/** The part of `HEAP_RESERVE` that stands for V8's young generation. */
+const YOUNG_GENERATION = 48 * MIB;
 const HEAP_SHARE = 0.6;
 /**
  * A member's memory peaks during its start, when it holds both the snapshot and the state read from
@@ -35,10 +37,7 @@ export interface StateLimits {
   readonly storedBytes: number;
 }
 
-export function stateLimits(
-  heapLimit = getHeapStatistics().heap_size_limit,
-  memory = memoryOfProcess(),
-): StateLimits {
+export function stateLimits(heapLimit = usableHeap(), memory = memoryOfProcess()): StateLimits {
   const heapAvailable = Math.max(heapLimit - HEAP_RESERVE, heapLimit / 4);
   const memoryAvailable = Math.max(memory - BASE_MEMORY, memory / 4) / START_PEAK_FACTOR;
   return {
@@ -66,11 +65,22 @@ export function limitsOfDefinition(
  * because a member that exceeds those must still start, so that data can be deleted.
  */
 export function stateCapacity(): { readonly bytes: number; readonly heapBytes: number } {
-  const heapLimit = getHeapStatistics().heap_size_limit;
+  const heapLimit = usableHeap();
   return {
     bytes: Math.min(memoryOfProcess() / 2, constants.MAX_LENGTH),
     heapBytes: Math.max(heapLimit - HEAP_RESERVE, heapLimit / 3),
   };
+}
+
+/**
+ * V8 reports only the sum of both generations, but a state must fit into the old one. Beside a small
+ * `--max-old-space-size`, the young generation of 96 MiB would be much of that sum.
+ */
+function usableHeap(): number {
+  const flags = [process.env.NODE_OPTIONS, ...process.execArgv].join(' ');
+  const given = [...flags.matchAll(/--max[-_]old[-_]space[-_]size=([1-9]\d*)/g)].at(-1)?.[1];
+  const oldGeneration = Number(given ?? Infinity) * MIB;
+  return Math.min(getHeapStatistics().heap_size_limit, oldGeneration + YOUNG_GENERATION);
 }
 
 /** Memory of the host, or of the container if that is less. */
