@@ -241,7 +241,8 @@ test.skipIf(chromium === null)(
       promisify(execFile)(process.execPath, ['node_modules/vite/bin/vite.js', 'build', ...args], {
         cwd,
       });
-    const built = Promise.all([vite(), vite('--ssr', 'server.ts', '--outDir', 'build')]);
+    // Vite refuses two builds of one project at a time.
+    const built = vite().then(() => vite('--ssr', 'server.ts', '--outDir', 'build'));
     const [peer, client, api, login] = await Promise.all(Array.from({ length: 4 }, freeAddress));
     const env = { JWT_SECRET: 'a'.repeat(64) };
     writeFileSync(`${cwd}/tokens`, 'write login-server');

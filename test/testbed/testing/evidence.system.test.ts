@@ -3,7 +3,15 @@
  * commands that reproduce it with the same state machine. Also proves that a handler which never
  * returns is named in the failure.
  */
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -96,9 +104,11 @@ beforeAll(async () => {
   symlinkSync(path.join(cwd, 'shared'), path.join(cwd, 'other/node_modules/shared'));
   symlinkSync(path.join(ROOT, 'node_modules'), path.join(cwd, 'node_modules'));
   for (const [file, text] of Object.entries(FILES)) writeFileSync(path.join(cwd, file), text);
-  const words = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=json', '--maxWorkers=1'];
-  const { stdout } = await runProgram(process.execPath, words, { cwd, env });
-  for (const { assertionResults } of JSON.parse(stdout.slice(stdout.indexOf('{"'))).testResults)
+  const report = ['--reporter=json', '--outputFile=vitest.json'];
+  const words = ['node_modules/vitest/vitest.mjs', 'run', ...report, '--maxWorkers=1'];
+  await runProgram(process.execPath, words, { cwd, env });
+  const { testResults } = JSON.parse(readFileSync(path.join(cwd, 'vitest.json'), 'utf8'));
+  for (const { assertionResults } of testResults)
     for (const { fullName, failureMessages } of assertionResults)
       messages.set(fullName, failureMessages.join('\n'));
 });
