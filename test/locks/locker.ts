@@ -39,7 +39,7 @@ async function hold(lock: Lock): Promise<void> {
       return result?.status === 'incremented' ? Number(result.value) : null;
     });
   }
-  if (lock.signal.aborted) await operation('lost', { token }, async () => {});
+  if (!lock.isHeld) await operation('lost', { token }, async () => {});
   clearInterval(sampling);
   await lock.release().catch(() => {});
 }
