@@ -1,6 +1,7 @@
 /** An effect as a definition declares it, and after its validation. */
 import type { Schema } from '#codec';
 import { anyFunctionOf, fail, fieldsOf, functionOf, schemaOf } from './spec-checks.ts';
+import type { Key } from './tables/rows/keys.ts';
 import type { HandlerContext, InputOf, OutputOf } from './types.ts';
 
 /** What a timer gets. */
@@ -11,14 +12,24 @@ export interface TimerContext<Effects = unknown> extends HandlerContext {
       ? (input?: InputOf<Effects[Name]>) => void
       : (input: InputOf<Effects[Name]>) => void;
   };
+  /**
+   * Cancels the pending effects whose `cancelBy` has returned this key, and returns their number.
+   * That too happens only if this transaction commits.
+   */
+  readonly cancel: { readonly [Name in keyof Effects]: (key: Key) => number };
 }
+
+/** Why an effect has ended without a result. */
+export type AbandonReason = 'cancelled' | 'maxAttempts' | 'maxAge';
 
 /** The context that an effect's `run` receives. */
 export interface EffectContext {
   /** The same in every run of this effect. Pass it on, so that the other side can skip a repeat. */
   readonly key: string;
-  /** Aborted at the timeout, and when the member stops. */
+  /** Aborted at the timeout, when the effect is abandoned, and when the member stops. */
   readonly signal: AbortSignal;
+  /** Counts from 1. Only with `onAbandoned` does a new leader never repeat a number. */
+  readonly attempt: number;
 }
 
 /** Work outside the cluster, which the leader does after a commit, at least once. */
@@ -31,6 +42,17 @@ export interface Effect<S = unknown, Command = string> {
   readonly owner?: (input: OutputOf<S>) => string | number | undefined;
   /** The internal command that gets `{ input, result }`, exactly once. */
   readonly onResult?: Command;
+  /** The effect is abandoned once this many attempts have failed. Default: no bound. */
+  readonly maxAttempts?: number;
+  /** The effect is abandoned this many milliseconds after it was emitted. Default: no bound. */
+  readonly maxAge?: number;
+  /** Returns the key under which `cancel` finds the effect, or undefined for none. */
+  readonly cancelBy?: (input: OutputOf<S>) => Key | undefined;
+  /**
+   * The internal command that gets `{ input, reason, mayHaveRun }` in place of a result. An effect
+   * with a bound or `cancelBy` needs one.
+   */
+  readonly onAbandoned?: Command;
   /** The timeout of one run, in milliseconds. Default 30,000. */
   readonly timeout?: number;
   /** The most runs at a time. Default 16. */
@@ -48,47 +70,87 @@ export interface EffectSpec {
   readonly run: (input: unknown, context: EffectContext) => unknown;
   readonly owner: ((input: unknown) => unknown) | undefined;
   readonly onResult: string | undefined;
+  readonly maxAttempts: number | undefined;
+  readonly maxAge: number | undefined;
+  readonly cancelBy: ((input: unknown) => unknown) | undefined;
+  readonly onAbandoned: string | undefined;
   readonly timeout: number;
   readonly concurrency: number;
   readonly isIdempotent: boolean;
 }
 
 const DEFAULT_EFFECT = { timeout: 30_000, concurrency: 16 };
-const MAX_EFFECT = { timeout: 86_400_000, concurrency: 1000 };
+const MAX_EFFECT = {
+  timeout: 86_400_000,
+  concurrency: 1000,
+  maxAttempts: 1_000_000,
+  maxAge: 1_000_000_000_000,
+};
+/** The keys with which an effect can end without a result. */
+const ABANDONING = ['maxAttempts', 'maxAge', 'cancelBy'];
+const KEYS = [
+  ...['input', 'run', 'owner', 'onResult', 'timeout', 'concurrency', 'idempotent'],
+  ...ABANDONING,
+  'onAbandoned',
+];
 
 export function effectOf(path: string, value: unknown): EffectSpec {
-  const keys = ['input', 'run', 'owner', 'onResult', 'timeout', 'concurrency', 'idempotent'];
-  const fields = fieldsOf(path, value, keys);
-  const limit = (key: keyof typeof MAX_EFFECT): number => {
-    const given = (fields[key] ?? DEFAULT_EFFECT[key]) as number;
+  const fields = fieldsOf(path, value, KEYS);
+  const limit = (key: keyof typeof MAX_EFFECT): number | undefined => {
+    const given = (fields[key] ?? undefined) as number | undefined;
+    if (given === undefined) return undefined;
     if (Number.isInteger(given) && given >= 1 && given <= MAX_EFFECT[key]) return given;
     return fail(`${path}.${key} must be an integer from 1 to ${MAX_EFFECT[key]}`);
   };
-  return {
+  const ofInput = (key: string): EffectSpec['owner'] =>
+    fields[key] === undefined ? undefined : functionOf(`${path}.${key}`, fields[key]);
+  const effect: EffectSpec = {
     input: fields.input === undefined ? undefined : schemaOf(`${path}.input`, fields.input),
     run: anyFunctionOf(`${path}.run`, fields.run),
-    owner: fields.owner === undefined ? undefined : functionOf(`${path}.owner`, fields.owner),
+    owner: ofInput('owner'),
     onResult: fields.onResult as string | undefined,
-    timeout: limit('timeout'),
-    concurrency: limit('concurrency'),
+    maxAttempts: limit('maxAttempts'),
+    maxAge: limit('maxAge'),
+    cancelBy: ofInput('cancelBy'),
+    onAbandoned: fields.onAbandoned as string | undefined,
+    timeout: limit('timeout') ?? DEFAULT_EFFECT.timeout,
+    concurrency: limit('concurrency') ?? DEFAULT_EFFECT.concurrency,
     isIdempotent: fields.idempotent === true,
   };
+  const abandoning = ABANDONING.find((key) => fields[key] !== undefined);
+  if (abandoning !== undefined && effect.onAbandoned === undefined)
+    fail(
+      `${path} has ${abandoning}, so it can end without a result: add onAbandoned, the name of an internal command that gets { input, reason, mayHaveRun }`,
+    );
+  return effect;
 }
 
-/** A client that could call the command of an effect could forge its result. */
+const OUTCOMES = [
+  { key: 'onResult', noun: 'results', input: 'result: ...' },
+  {
+    key: 'onAbandoned',
+    noun: 'abandonments',
+    input: 'reason: z.string(), mayHaveRun: z.boolean()',
+  },
+] as const;
+
+/** A client that could call a command of an effect could forge its outcome. */
 export function assertResultCommands(
   effects: ReadonlyMap<string, EffectSpec>,
   commands: ReadonlyMap<string, { readonly isInternal: boolean; readonly input: unknown }>,
 ): void {
-  for (const [name, { onResult }] of effects) {
-    if (onResult === undefined) continue;
-    const command = commands.get(onResult);
-    if (command === undefined) fail(`effects.${name}.onResult must be the name of a command`);
-    if (!command.isInternal)
-      fail(
-        `commands.${onResult} takes the results of the effect ${name}, so no client may call it: add internal: true`,
-      );
-    if (command.input === undefined)
-      fail(`commands.${onResult} needs an input, such as z.object({ input: ..., result: ... })`);
+  for (const [name, effect] of effects) {
+    for (const { key, noun, input } of OUTCOMES) {
+      const named = effect[key];
+      if (named === undefined) continue;
+      const command = commands.get(named);
+      if (command === undefined) fail(`effects.${name}.${key} must be the name of a command`);
+      if (!command.isInternal)
+        fail(
+          `commands.${named} takes the ${noun} of the effect ${name}, so no client may call it: add internal: true`,
+        );
+      if (command.input === undefined)
+        fail(`commands.${named} needs an input, such as z.object({ input: ..., ${input} })`);
+    }
   }
 }

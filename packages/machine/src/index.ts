@@ -23,7 +23,7 @@ export {
   type MachineOf,
   type TableDefinition,
 } from './define.ts';
-export type { EffectContext, TimerContext } from './effect-spec.ts';
+export type { EffectContext, EffectSpec, TimerContext } from './effect-spec.ts';
 export { hiddenErrorMessage } from './hidden-errors.ts';
 export { type Indexed, type LiveEnd, type LivePort, LiveQuery } from './live-query.ts';
 export {
@@ -65,6 +65,7 @@ export type { ListedEffect } from './tables/evaluation/bookkeeping.ts';
 export { callTask } from './tables/evaluation/calls.ts';
 export type { EntryWithSteps } from './tables/evaluation/draft.ts';
 export type { DroppedRows } from './tables/evaluation/drop-table.ts';
+export { handleOf } from './tables/evaluation/effect-labels.ts';
 export { BuiltInAnswer, Executor, type Outcome, type Task } from './tables/evaluation/executor.ts';
 export type { Failure } from './tables/evaluation/failure.ts';
 export { errorOf, UNSUPERVISED } from './tables/evaluation/supervised.ts';

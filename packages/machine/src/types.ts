@@ -41,7 +41,7 @@ export interface Handler<State, S = unknown, Context = HandlerContext> {
   readonly examples?: readonly NoInfer<InputOf<S>>[];
   /** The command never makes the state larger, so it is accepted while the state is full. */
   readonly neverGrows?: boolean;
-  /** No client can call this command. It takes the results of an effect. */
+  /** No client can call this command. It takes the results or abandonments of an effect. */
   readonly internal?: boolean;
   /**
    * With `public`, visitors without a token may call it too. With `server`, no caller or visitor

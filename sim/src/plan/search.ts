@@ -18,7 +18,12 @@ export type PlannedCall = {
       readonly caller?: unknown;
       readonly client?: number | undefined;
     }
-  | { readonly effect: string; readonly result?: unknown; readonly fails?: true | undefined }
+  | {
+      readonly effect: string;
+      readonly result?: unknown;
+      readonly fails?: true | undefined;
+      readonly abandons?: true | undefined;
+    }
   | { readonly wait: number }
   | { readonly upgrade: true }
 );

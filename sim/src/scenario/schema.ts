@@ -295,6 +295,7 @@ const callSchema = z.union(
       effect: z.string(),
       result: json,
       fails: z.literal(true).optional(),
+      abandons: z.literal(true).optional(),
       ...ambient,
     }),
     z.strictObject({ wait: z.int().min(0).max(3.2e12), ...ambient }),

@@ -271,7 +271,13 @@ const DEFINITIONS = {
     'No effect, command or timer begins to run while it is paused, and no command is refused outside a pause.',
   ),
   'S30.result': safety(
-    'An effect ends only after a run has succeeded, its command takes exactly one result, and no member repeats its own run that has returned.',
+    'An effect ends only after a run has succeeded or it was abandoned, its commands take exactly one outcome, and no member repeats its own run that has returned.',
+  ),
+  'S30.bound': safety(
+    'No attempt starts or goes on after its effect was abandoned, none starts beyond `maxAttempts` or `maxAge`, and no two have the same number.',
+  ),
+  'S30.abandon': safety(
+    'An effect is abandoned only for a true reason, `mayHaveRun` is false only if no attempt has started, and no member abandons an effect whose result it knows.',
   ),
   'S30.end': safety('Within the time limit, the healed majority runs every effect that is due.'),
 

@@ -51,6 +51,9 @@ export const definitionOf = (effect = {}, outside = {}) =>
   });
 
 export class Leading extends Alone {
+  /** The keys of the attempts that were aborted. */
+  aborted = [];
+
   constructor(definition = definitionOf(), isReal = false) {
     super(definition, new Disk());
     this.isReal = isReal;
@@ -60,7 +63,11 @@ export class Leading extends Alone {
   begin() {
     const { effects, evaluation } = this.machine;
     const runs = [];
-    if (!this.isReal) effects.perform = (run, done) => runs.push({ ...run, done });
+    const perform = (run, done) => {
+      runs.push({ ...run, done });
+      return () => this.aborted.push(run.key);
+    };
+    if (!this.isReal) effects.perform = perform;
     if (evaluation.effects.dueAt() <= this.date) evaluation.effects.start(this.date);
     return runs;
   }

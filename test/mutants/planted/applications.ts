@@ -15,8 +15,14 @@ const CROWDED = {
   name: 'effects that are emitted faster than they end stay within their concurrency',
 };
 
+const ABANDONING = {
+  file: 'test/testbed/machine/abandonment.sim.test.ts',
+  name: 'effects are cancelled and reach their bounds while leaders change',
+};
+
 const TABLES = 'packages/machine/src/tables';
 const RUNNER = `${TABLES}/effects/runner.ts`;
+const ABANDONMENT = `${TABLES}/built-in/abandonment.ts`;
 const KEYS = `${TABLES}/built-in/idempotency-keys.ts`;
 const LIVE = `${TABLES}/live/live-queries.ts`;
 
@@ -41,8 +47,8 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
     id: 'KEY-FOR-EACH-RUN',
     title: 'each run of an effect gets a new key (S30.commit)',
     file: RUNNER,
-    find: 'this.perform({ name, key, input',
-    replace: "this.perform({ name, key: key + '+'.repeat(row.failures), input",
+    find: 'const run = { name, key, input',
+    replace: "const run = { name, key: key + '+'.repeat(row.failures), input",
     test: CHANGING,
   },
   {
@@ -103,17 +109,42 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
     id: 'FAILURE-ENDS-EFFECT',
     title: 'an effect is given up after a failed run (S30.result)',
     file: `${TABLES}/evaluation/bookkeeping.ts`,
-    find: 'if (failure === undefined) removeEffect(',
-    replace: 'if (failure === undefined || time > 0) removeEffect(',
+    find: 'if (failure === undefined) {',
+    replace: 'if (failure === undefined || time > 0) {',
     test: CHANGING,
   },
   {
     id: 'FAILED-STAYS-STARTED',
     title: 'a leader never starts an effect again after its run has failed (S30.end)',
     file: RUNNER,
-    find: 'if (delay === undefined) this.#end(key, started);',
-    replace: "if (delay === undefined) void ('failure' in command || this.#end(key, started));",
+    find: '        this.#end(key, started);\n        if (started.hasReturned',
+    replace:
+      "        if (!('failure' in command)) this.#end(key, started);\n        if (started.hasReturned",
     test: CHANGING,
+  },
+  {
+    id: 'CANCELLED-GOES-ON',
+    title: 'a running attempt is not aborted when its effect is abandoned (S30.bound)',
+    file: RUNNER,
+    find: 'if (isAbandoned) this.#abort(key);',
+    replace: 'if (isAbandoned && isDeleted) this.#abort(key);',
+    test: ABANDONING,
+  },
+  {
+    id: 'ATTEMPT-BEYOND-BOUND',
+    title: 'an effect gets one attempt more than its maxAttempts (S30.bound)',
+    file: ABANDONMENT,
+    find: 'attempts >= maxAttempts',
+    replace: 'attempts > maxAttempts',
+    test: ABANDONING,
+  },
+  {
+    id: 'RUN-DENIED',
+    title: 'mayHaveRun is false as long as no attempt has failed (S30.abandon)',
+    file: ABANDONMENT,
+    find: 'row.attempts !== 0 ||',
+    replace: 'row.failures !== 0 ||',
+    test: ABANDONING,
   },
   {
     id: 'REJECTION-NOT-KEPT',

@@ -45,8 +45,9 @@ export const STATUS: readonly ProgramMutant[] = [
     id: 'EFFECT-SLOT',
     title: 'a failed run of an effect keeps its slot',
     file: 'packages/machine/src/tables/effects/runner.ts',
-    find: 'if (delay === undefined) this.#end(key, started);',
-    replace: "if (delay === undefined) this.#end('failure' in command ? '' : key, started);",
+    find: '        this.#end(key, started);\n        if (started.hasReturned',
+    replace:
+      "        this.#end('failure' in command ? '' : key, started);\n        if (started.hasReturned",
     rule: GOES_ON,
     test: {
       file: 'test/machine/tables/effects.test.ts',

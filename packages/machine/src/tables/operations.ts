@@ -18,7 +18,7 @@ export interface Call {
   readonly isVisitor?: true;
   /** An idempotency key. Its scope identifies the caller or token that owns it. */
   readonly key?: readonly [scope: string, key: string];
-  /** The key of the effect whose result this command delivers. */
+  /** The key of the effect whose result or abandonment this command delivers. */
   readonly effect?: string;
   /** The stored schema values that the effect ran with. */
   readonly computed?: Uint8Array;
@@ -39,7 +39,17 @@ export interface EndOfRun {
   readonly effect: string;
   /** The number of failures before this run, and its error. */
   readonly failure?: readonly [failures: number, message: string];
+  /** The number that was granted to the failed run, if its effect can be abandoned. */
+  readonly attempt?: number;
 }
+
+/**
+ * Asks for an attempt of an effect that can be abandoned, or reports that the effect has reached its
+ * `maxAge`. Such an effect needs feature level 6, so no member of 0.9.0 gets this.
+ */
+export type EffectProgress =
+  | { readonly effect: string; readonly begin: number }
+  | { readonly effect: string; readonly expire: true };
 
 /** An operator's query (`list`) or command. */
 export interface EffectsRequest {
@@ -63,7 +73,8 @@ interface DropRequest {
 
 export const dropRequest = (table: string): DropRequest => ({ drop: table, import: null });
 
-type Any = Partial<DropRequest & Call & EndOfRun & EffectsRequest & LiveRequest & KeyedRequest>;
+type OfEffects = EndOfRun & EffectsRequest & { readonly begin: number; readonly expire: true };
+type Any = Partial<DropRequest & Call & OfEffects & LiveRequest & KeyedRequest>;
 
 export const fieldsOf = (operation: unknown): Any =>
   typeof operation === 'object' && operation !== null ? operation : {};
@@ -74,7 +85,9 @@ export const isCall = (operation: unknown): operation is Call =>
 /** An operation that runs no handler of the application. */
 export type BuiltInOperation =
   | { readonly kind: 'effects'; readonly request: EffectsRequest['effects'] }
-  | { readonly kind: 'end of run'; readonly effect: string; readonly failure: EndOfRun['failure'] }
+  | { readonly kind: 'begin'; readonly effect: string; readonly attempt: number }
+  | { readonly kind: 'end of run'; readonly end: EndOfRun }
+  | { readonly kind: 'expire'; readonly effect: string }
   | { readonly kind: 'drop'; readonly table: string }
   | ({ readonly kind: 'import' } & Import)
   | { readonly kind: 'malformed'; readonly rejection: Rejection };
@@ -85,10 +98,13 @@ export function decodeBuiltIn(
   operation: unknown,
 ): BuiltInOperation | undefined {
   if (Array.isArray(operation)) return undefined;
-  const { effects, effect, failure, drop } = fieldsOf(operation);
+  const { effects, effect, begin, expire, drop } = fieldsOf(operation);
   if (effects !== undefined) return { kind: 'effects', request: effects };
   if (sentAs === 'query') return undefined;
-  if (effect !== undefined) return { kind: 'end of run', effect, failure };
+  if (effect !== undefined) {
+    if (begin !== undefined) return { kind: 'begin', effect, attempt: begin };
+    return expire ? { kind: 'expire', effect } : { kind: 'end of run', end: operation as EndOfRun };
+  }
   if (isImport(operation) && typeof drop === 'string') return { kind: 'drop', table: drop };
   const imported = importedBy(operation);
   if (imported instanceof Rejection) return { kind: 'malformed', rejection: imported };

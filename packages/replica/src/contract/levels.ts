@@ -32,7 +32,7 @@ export const LEVELS = [
     level: 6,
     since: '0.10.0',
     brings:
-      'transactions of the key-value store are all or nothing; Redis scripts and `WATCH` notice keys that come and go; owners of effects',
+      'transactions of the key-value store are all or nothing; Redis scripts and `WATCH` notice keys that come and go; owners, bounds and cancellation of effects',
   },
 ] as const;
 

@@ -122,6 +122,8 @@ export interface AnyClient {
 interface ModelContext extends HandlerContext {
   readonly caller: Any;
   readonly emit: Any;
+  /** Each function returns the number of effects that the machine has cancelled under that key. */
+  readonly cancel: Any;
 }
 
 type Rules<State, All> = {

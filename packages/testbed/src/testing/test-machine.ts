@@ -18,7 +18,7 @@ import type { AnyCaller, AnyDefinition, DefinitionConfig } from '../machine/conf
 import { isTransactional } from '../machine/model.ts';
 import { type Checks, Runner } from '../machine/runner/runner.ts';
 import { Session } from '../machine/runner/session.ts';
-import type { RunnerStep, Taken } from '../machine/runner/steps.ts';
+import type { RunnerStep, Taken, WaitingEffect } from '../machine/runner/steps.ts';
 import { TableApplication } from '../machine/tables/application.ts';
 import { SimulationFailure } from './failure-message.ts';
 import { learnSecretsOfTest } from './learn-secrets.ts';
@@ -54,6 +54,10 @@ export interface TestEffect {
   resolve(result?: unknown): void;
   /** Lets one run throw, so that the effect goes on waiting. */
   fail(): void;
+  /** This is set once the effect was cancelled, or has reached a bound. */
+  readonly abandoned: 'cancelled' | 'maxAttempts' | 'maxAge' | undefined;
+  /** Ends an effect that is `abandoned`, and runs its `onAbandoned` command. */
+  abandon(): void;
 }
 
 /** What `testMachine` returns. Its own `commands` and `queries` have no caller. */
@@ -140,6 +144,26 @@ export function testMachine(
     return { commands: methods('commands'), queries: methods('queries') };
   }
 
+  function testEffectOf({ key, name, input }: WaitingEffect): TestEffect {
+    const now = (): WaitingEffect | undefined => runner.waiting.find((one) => one.key === key);
+    return {
+      key,
+      input: structuredClone(input),
+      resolve: (result) => void take({ effect: key, result }),
+      fail: () => void take({ effect: key, fails: true }),
+      get abandoned() {
+        return now()?.abandoned?.reason;
+      },
+      abandon() {
+        if (now() !== undefined && now()!.abandoned === undefined)
+          throw new UsageError(
+            `this effect ${name} is not abandoned: first cancel it, fail() it up to its maxAttempts, or advance() to its maxAge`,
+          );
+        take({ effect: key, abandons: true });
+      },
+    };
+  }
+
   checked(runner, () => runner.start(CHECKS));
   const app: TestMachine = {
     ...callsBy('server'),
@@ -156,14 +180,7 @@ export function testMachine(
         throw new UsageError(
           `there is no effect ${name}; the definition has: ${names.join(', ') || 'none'}`,
         );
-      return runner.waiting
-        .filter((effect) => effect.name === name)
-        .map(({ key, input }) => ({
-          key,
-          input: structuredClone(input),
-          resolve: (result) => void take({ effect: key, result }),
-          fail: () => void take({ effect: key, fails: true }),
-        }));
+      return runner.waiting.filter((effect) => effect.name === name).map(testEffectOf);
     },
     advance: (milliseconds) =>
       checked(runner, () => advance(runner, assertForward(milliseconds), skew)),

@@ -1,10 +1,11 @@
 /**
  * The table of waiting effects. An effect waits from the commit of the transaction that emits it
- * until its result is committed. Keys are random, since a counter would repeat the keys of writes
+ * until its outcome is committed. Keys are random, since a counter would repeat the keys of writes
  * that a restore has lost.
  */
 import { hash64 } from '#codec';
 import type { BuiltInStatus, EffectsStatus } from '#replica';
+import type { AbandonReason } from '../../effect-spec.ts';
 import { formatCount } from '../../format-limit.ts';
 import { reject } from '../../rejection.ts';
 import { AFTER, decodeKey, encodeKey, encodePrefix, endOfKey, type KeyPart } from '../rows/keys.ts';
@@ -45,19 +46,32 @@ export type Owner = KeyPart;
 /** The owner of the effects that have no other. */
 export const SHARED_OWNER: Owner = '';
 
-export interface Emitted {
+export interface Bounds {
+  readonly maxAttempts?: number;
+  readonly expiresAt?: number;
+}
+
+export interface Emitted extends Bounds {
   readonly name: string;
   readonly input: Uint8Array;
   /** The values that the effect's schema has computed; see evaluation/effect-input.ts. */
   readonly computed?: Uint8Array;
   /** An effect that was emitted below feature level 6 lacks this, and has the shared owner. */
   readonly owner?: Owner;
+  /** The attempts that were granted. Only an effect that can be abandoned counts them. */
+  attempts?: number;
+  /** A digest of the key under which the effect can be cancelled. */
+  readonly handle?: string;
+  /** Once this is set, no further attempt starts; see abandonment.ts. */
+  abandoned?: { readonly reason: AbandonReason; readonly mayHaveRun: boolean };
 }
 
 export interface EffectRow extends Emitted {
   readonly emittedAt: number;
   dueAt: number;
   failures: number;
+  /** The failures before an operator's last retry, which has reset `failures`. */
+  earlierFailures?: number;
   /** The message of the last failure. */
   error: string | null;
 }
@@ -73,14 +87,26 @@ interface Backlog {
 }
 
 /** What an effect waits for, in its entry in the index `due`. */
-const STAGE = { firstAttempt: 0, retry: 1 };
+const STAGE = { firstAttempt: 0, retry: 1, abandoned: 2 };
 
-function dueKeyOf({ name, dueAt, owner, failures }: EffectRow): KeyPart[] {
+function dueKeyOf({ name, dueAt, owner, failures, abandoned }: EffectRow): KeyPart[] {
   if (owner === undefined) return [name, dueAt];
+  if (abandoned !== undefined) return [name, dueAt, owner, STAGE.abandoned];
   return [name, dueAt, owner, failures === 0 ? STAGE.firstAttempt : STAGE.retry];
 }
 
-export const effectsIn = builtIn('$effects', table<string, EffectRow>().index('due', dueKeyOf));
+export const effectsIn = builtIn(
+  '$effects',
+  table<string, EffectRow>()
+    .index('due', dueKeyOf)
+    .index('expiry', ({ expiresAt, abandoned }) => (abandoned ? undefined : expiresAt))
+    .index('handle', ({ name, handle, abandoned }) =>
+      abandoned || handle === undefined ? undefined : [name, handle],
+    ),
+);
+
+export const failuresOf = ({ failures, earlierFailures = 0 }: EffectRow): number =>
+  earlierFailures + failures;
 
 const [LAYOUT, PAUSE_ROW] = [layoutOf('$effects'), rowOfCount(PAUSED)];
 const COUNTERS = layoutOf('$counters');
@@ -109,6 +135,7 @@ interface DueEntry {
   readonly dueAt: number;
   readonly owner: Owner;
   readonly isRetry: boolean;
+  readonly isAbandoned: boolean;
 }
 
 export const isDueEntry = (name: string): boolean => name.startsWith(DUE);
@@ -120,7 +147,8 @@ export function decodeDueEntry(entry: string): DueEntry {
   type Parts = [name: string, dueAt: number, owner?: Owner, stage?: number];
   const [name, dueAt, owner = SHARED_OWNER, stage] = decodeKey(entry, DUE.length) as Parts;
   const key = decodeKey(entry, endOfKey(entry, DUE.length)) as string;
-  return { key, name, dueAt, owner, isRetry: stage === STAGE.retry };
+  const [isRetry, isAbandoned] = [stage === STAGE.retry, stage === STAGE.abandoned];
+  return { key, name, dueAt, owner, isRetry, isAbandoned };
 }
 
 /** The range of the entries of one name, which are in the order of their due dates. */
@@ -222,23 +250,20 @@ export function removeEffect(transaction: Transaction, key: string): boolean {
 
 export function retryEffect(transaction: Transaction, key: string, time: number): boolean {
   return change(transaction, key, (row) => {
+    if (row.owner !== undefined) row.earlierFailures = failuresOf(row);
     Object.assign(row, { failures: 0, dueAt: time });
     const backlog = storedBacklog(transaction, row.name);
     if (backlog !== undefined) backlog.failed = null;
   });
 }
 
-/**
- * Records a failed run, and schedules the retry. `failures` is the count at the start of the run. A
- * report with a stale count is ignored, since two leaders may report the same attempt.
- */
+/** Records a failed run or delivery, and schedules the retry. */
 export function postponeEffect(
   transaction: Transaction,
   key: string,
-  { error, time, failures }: { error: string; time: number; failures?: number },
+  { error, time }: { error: string; time: number },
 ): void {
   change(transaction, key, (row) => {
-    if (row.failures !== (failures ?? row.failures)) return;
     const delay = Math.min(FIRST_RETRY * 2 ** row.failures, LAST_RETRY);
     // Jitter keeps effects that have failed together from being retried together.
     const jitter = (hash64(`${key} ${row.failures}`).lo >>> 0) % (delay / 4);

@@ -19,13 +19,13 @@ export class DueEffects {
   /** The effects whose outcome is known, and only has to be delivered to its command. */
   readonly deliveries = new Line<string>();
   readonly #name: string;
-  readonly #hasOutcome: (key: string) => boolean;
+  readonly #hasResult: (key: string) => boolean;
   /** The entries before this name have been read. */
   #unread: string;
 
-  constructor(name: string, hasOutcome: (key: string) => boolean) {
+  constructor(name: string, hasResult: (key: string) => boolean) {
     this.#name = name;
-    this.#hasOutcome = hasOutcome;
+    this.#hasResult = hasResult;
     this.#unread = dueEntriesOf(name).from;
   }
 
@@ -43,8 +43,8 @@ export class DueEffects {
 
   add(entry: string): void {
     if (entry >= this.#unread) return;
-    const { key, owner, isRetry } = decodeDueEntry(entry);
-    if (this.#hasOutcome(key)) this.deliveries.add(entry);
+    const { key, owner, isRetry, isAbandoned } = decodeDueEntry(entry);
+    if (isAbandoned || this.#hasResult(key)) this.deliveries.add(entry);
     else this.turns.add(owner, isRetry, entry);
   }
 

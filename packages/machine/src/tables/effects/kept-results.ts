@@ -2,14 +2,12 @@
  * The results of finished effects that the state machine has refused. A retry of such an effect
  * only delivers its result again. They are in memory, so another member runs the effect once more.
  */
-import { type Call, type EndOfRun, isCall } from '../operations.ts';
+import { isCall } from '../operations.ts';
+import type { Delivery } from './deliveries.ts';
 
 /** No further effect of a name starts while its kept results take this many bytes. */
 const MAX_BYTES_OF_NAME = 32 << 20;
 const OVERHEAD_BYTES = 256;
-
-/** An `EndOfRun` stands for a result that cannot be sent at all, and has the reason. */
-export type Delivery = Call | EndOfRun;
 
 const bytesOf = (delivery: Delivery): number =>
   OVERHEAD_BYTES +

@@ -11,11 +11,15 @@ import { traced } from '../traced.ts';
 export interface Run {
   readonly name: string;
   readonly key: string;
+  readonly attempt: number;
   readonly input: unknown;
   readonly computed?: Uint8Array | undefined;
 }
 
 export type Ending = { readonly result: unknown } | { readonly thrown: unknown };
+
+/** Ends an attempt without an outcome, and aborts its signal. */
+export type Abort = (reason: string) => void;
 
 export class Performer {
   readonly #spec: () => Spec;
@@ -28,8 +32,8 @@ export class Performer {
     this.#spec = spec;
   }
 
-  /** Runs an effect. `done` is called at most once, and never synchronously. */
-  perform(run: Run, done: (ending: Ending) => void): void {
+  /** Runs an effect. `done` is called at most once, never synchronously, and not after an abort. */
+  perform(run: Run, done: (ending: Ending) => void): Abort {
     const controller = new AbortController();
     const timeout = this.#spec().effects.get(run.name)?.timeout;
     let timer: NodeJS.Timeout | undefined;
@@ -64,15 +68,22 @@ export class Performer {
     };
     // The handler must not run in the middle of the member's turn.
     queueMicrotask(() => this.#pacer.run(begin));
+    return (reason) => {
+      clearTimeout(timer);
+      if (this.#running.delete(stop))
+        queueMicrotask(() => abort(new DOMException(reason, 'AbortError')));
+    };
   }
 
   /** The result is awaited here, since a lazy query builder starts its work only in `then`. */
-  async #call({ name, key, input, computed }: Run, signal: AbortSignal): Promise<unknown> {
+  async #call(run: Run, signal: AbortSignal): Promise<unknown> {
+    const { name, key, attempt, input, computed } = run;
     const effect = this.#spec().effects.get(name);
     if (effect === undefined) throw new Error(`this version of the machine has no effect ${name}`);
     const parsed = parseInput(effect.input, input);
     if (!parsed.ok) throw new TypeError(`it was emitted with an invalid ${parsed.message}`);
-    return await effect.run(inputOfRun(input, ownCopy(parsed.value), computed), { key, signal });
+    const context = { key, signal, attempt };
+    return await effect.run(inputOfRun(input, ownCopy(parsed.value), computed), context);
   }
 
   stop(): void {

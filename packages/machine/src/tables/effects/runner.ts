@@ -3,12 +3,15 @@
  * outcome of each run. A run counts as active until its outcome is applied, so one leader does not
  * run an effect twice concurrently. Once a run has returned, only the delivery of its result is
  * retried. A new leader may repeat the run, which is why effects run at least once.
+ *
+ * An effect that can be abandoned takes one more step: the log must grant each attempt before it
+ * starts (built-in/abandonment.ts).
  */
 import type { Supervisor } from '#replica';
-import { formatBytes } from '../../format-limit.ts';
-import { encodeRequest, retryDelayOf } from '../../protocol.ts';
+import { decodeAnswer, retryDelayOf } from '../../protocol.ts';
 import type { Spec } from '../../spec.ts';
 import { decodeWritten } from '../../values/cbor.ts';
+import { inOrderOfExpiry } from '../built-in/abandonment.ts';
 import {
   arePaused,
   concernsEffects,
@@ -16,34 +19,45 @@ import {
   dueEntryOf,
   type EffectRow,
   effectsIn,
+  failuresOf,
   isDueEntry,
   keyOfEffectRow,
   type Owner,
   waitingNames,
 } from '../built-in/effects.ts';
 import { reading } from '../built-in/tables.ts';
-import { describeThrown } from '../evaluation/answers.ts';
-import { shortened } from '../evaluation/bookkeeping.ts';
 import { errorOf } from '../evaluation/supervised.ts';
+import type { EffectProgress } from '../operations.ts';
 import type { RowView } from '../rows/layout.ts';
 import type { Transaction } from '../transactions/transaction.ts';
+import {
+  abandonmentDelivery,
+  type Delivery,
+  failureDelivery,
+  isFailure,
+  repeated,
+  resultDelivery,
+} from './deliveries.ts';
 import { DueEffects } from './due-effects.ts';
-import { type Delivery, KeptResults } from './kept-results.ts';
-import { type Ending, Performer, type Run } from './performer.ts';
+import { KeptResults } from './kept-results.ts';
+import { type Abort, type Ending, Performer, type Run } from './performer.ts';
 
 /** A result whose proposal has failed is proposed again after this many ms. */
 const PROPOSE_AGAIN = 100;
-/** At most this many outcomes of one name are on their way without a run. */
+/** At most this many expiries, and outcomes of one name that need no run, are on their way. */
 const MAX_DELIVERIES = 64;
-const MAX_RESULT_BYTES = 1 << 20;
 
 interface Started {
   readonly name: string;
   readonly owner: Owner;
   /** Whether it counts towards the effect's concurrency. A mere delivery does not. */
   readonly hasSlot: boolean;
-  /** The outcome of the run, while it waits to be proposed again. */
-  unsent: Delivery | null;
+  /** The request for the attempt or its outcome, while that waits to be proposed again. */
+  unsent: Delivery | EffectProgress | null;
+  /** The number of an attempt that the log has granted, until it starts. */
+  granted?: number | undefined;
+  /** This is set while an attempt of an effect that can be abandoned is running. */
+  abort?: Abort | undefined;
   /** Whether `run` has returned, so that it must not be called again. */
   hasReturned: boolean;
   /** Whether the effect's row has been deleted. */
@@ -52,7 +66,7 @@ interface Started {
 
 export class EffectRunner {
   /** The simulator replaces this with a function that picks a random outcome. */
-  perform: (run: Run, done: (ending: Ending) => void) => void;
+  perform: (run: Run, done: (ending: Ending) => void) => Abort;
   /** The date from which `start` has something to do. */
   dueAt = -Infinity;
   readonly #spec: () => Spec;
@@ -64,6 +78,8 @@ export class EffectRunner {
   readonly #due = new Map<string, DueEffects>();
   /** The effects that have left `#started` since the last `start`. */
   #ended: (readonly [key: string, started: Started])[] = [];
+  /** The effects whose expiry has been proposed. */
+  readonly #expiring = new Set<string>();
   /** The date of the last `start`. */
   #date = 0;
 
@@ -78,13 +94,25 @@ export class EffectRunner {
   noteWrite(name: string, isDeleted: boolean): void {
     if (!concernsEffects(name)) return;
     this.dueAt = -Infinity;
-    if (this.#due.size > 0 && isDueEntry(name)) {
-      const due = this.#due.get(decodeDueEntry(name).name);
-      if (isDeleted) due?.delete(name);
-      else due?.add(name);
-    }
+    if (this.#due.size + this.#started.size > 0 && isDueEntry(name))
+      this.#noteEntry(name, isDeleted);
     const key = isDeleted && this.#started.size + this.#kept.size > 0 ? keyOfEffectRow(name) : null;
     if (key !== null) this.#forget(key);
+  }
+
+  #noteEntry(entry: string, isDeleted: boolean): void {
+    const { key, name, isAbandoned } = decodeDueEntry(entry);
+    if (isDeleted) this.#due.get(name)?.delete(entry);
+    else this.#due.get(name)?.add(entry);
+    if (isAbandoned) this.#abort(key);
+  }
+
+  /** An attempt that has already returned is not affected, so its result wins. */
+  #abort(key: string): void {
+    const started = this.#started.get(key);
+    if (started?.abort === undefined) return;
+    started.abort('the effect was abandoned');
+    this.#end(key, started);
   }
 
   /** Drops the result of an effect whose row is gone, and any result that is still to come. */
@@ -92,6 +120,7 @@ export class EffectRunner {
     this.#kept.delete(key);
     const started = this.#started.get(key);
     if (started !== undefined) started.isGone = true;
+    this.#abort(key);
   }
 
   /** Call this when a snapshot replaces all rows. */
@@ -110,10 +139,15 @@ export class EffectRunner {
 
     const transaction = reading(rows);
     if (this.#areRowsReplaced)
-      for (const key of [...this.#kept.keys(), ...this.#started.keys()])
-        if (!effectsIn(transaction).has(key)) this.#forget(key);
+      for (const key of [...this.#kept.keys(), ...this.#started.keys()]) {
+        const row = effectsIn(transaction).get(key);
+        if (row === undefined) this.#forget(key);
+        else if (row.abandoned !== undefined) this.#abort(key);
+      }
     this.#areRowsReplaced = false;
     if (arePaused(transaction)) return;
+    this.#proposeExpiries(rows);
+    this.#runGranted(transaction);
 
     const loaded: string[] = [];
     for (const name of waitingNames(rows)) {
@@ -133,6 +167,32 @@ export class EffectRunner {
       due?.add(entry);
     }
     for (const name of loaded) this.#startDue(name, transaction);
+  }
+
+  #proposeExpiries(rows: RowView): void {
+    for (const [key, expiresAt] of this.#expiring.size < MAX_DELIVERIES
+      ? inOrderOfExpiry(rows)
+      : []) {
+      if (expiresAt > this.#date) this.dueAt = Math.min(this.dueAt, expiresAt);
+      if (expiresAt > this.#date || this.#expiring.size >= MAX_DELIVERIES) return;
+      if (this.#expiring.has(key)) continue;
+      this.#expiring.add(key);
+      this.#send({ effect: key, expire: true }, () => this.#expiring.delete(key));
+    }
+  }
+
+  /** The effect may have been abandoned since the grant, or another leader may have gone on. */
+  #runGranted(transaction: Transaction): void {
+    for (const [key, started] of this.#started) {
+      const { granted } = started;
+      if (granted === undefined) continue;
+      started.granted = undefined;
+      const row = effectsIn(transaction).get(key);
+      const mayRun =
+        row?.attempts === granted && !row.abandoned && this.#date < (row.expiresAt ?? Infinity);
+      if (mayRun) this.#run(key, row, started);
+      else this.#end(key, started);
+    }
   }
 
   #dueOf(name: string): DueEffects {
@@ -173,20 +233,29 @@ export class EffectRunner {
   }
 
   #attempt(key: string, owner: Owner, row: EffectRow): void {
-    const { name } = row;
-    const kept = this.#kept.get(key);
-    const hasSlot = kept === undefined;
-    const started = { name, owner, hasSlot, unsent: null, hasReturned: !hasSlot, isGone: false };
+    const { name, attempts, abandoned } = row;
+    let kept = this.#kept.get(key);
+    // A result wins over an abandonment, unless it could never be sent.
+    if (abandoned && kept && isFailure(kept)) kept = undefined;
+    const hasReturned = kept !== undefined;
+    const hasSlot = !hasReturned && !abandoned;
+    const started: Started = { name, owner, hasSlot, unsent: null, hasReturned, isGone: false };
     this.#started.set(key, started);
     if (hasSlot) this.#dueOf(name).turns.countRunning(owner, 1);
-    if (kept === undefined) this.#run(key, row, started);
-    else this.#propose(key, started, withFailures(kept, row.failures));
+
+    if (kept !== undefined) this.#propose(key, started, repeated(kept, row));
+    else if (abandoned) this.#propose(key, started, abandonmentDelivery(this.#spec(), key, row));
+    else if (attempts === undefined) this.#run(key, row, started);
+    else this.#propose(key, started, { effect: key, begin: attempts + 1 });
   }
 
   #run(key: string, row: EffectRow, started: Started): void {
-    const { name, input, computed } = row;
+    const { name, input, computed, attempts } = row;
+    const attempt = attempts ?? failuresOf(row) + 1;
     const began = this.#supervisor().now();
-    this.perform({ name, key, input: decodeWritten(input), computed }, (ending) => {
+    const run = { name, key, input: decodeWritten(input), computed, attempt };
+    const abort = this.perform(run, (ending) => {
+      started.abort = undefined;
       started.hasReturned = 'result' in ending;
       const [command, failure] = this.#commandFor(key, row, ending);
       const report = {
@@ -201,6 +270,7 @@ export class EffectRunner {
       );
       this.#propose(key, started, command);
     });
+    if (attempts !== undefined) started.abort = abort;
   }
 
   #commandFor(
@@ -208,34 +278,34 @@ export class EffectRunner {
     row: EffectRow,
     ending: Ending,
   ): [Delivery, { readonly thrown: unknown } | null] {
-    const onResult = this.#spec().effects.get(row.name)?.onResult;
     try {
       if ('thrown' in ending) throw ending.thrown;
-      if (onResult === undefined) return [{ effect: key }, null];
-      const call = encodeRequest(onResult, {
-        input: decodeWritten(row.input),
-        result: ending.result,
-      });
-      if (call[1]!.length > MAX_RESULT_BYTES)
-        throw new RangeError(`its result has more than ${formatBytes(MAX_RESULT_BYTES)}`);
-      return [{ call, effect: key, ...(row.computed && { computed: row.computed }) }, null];
+      return [resultDelivery(this.#spec(), key, row, ending.result), null];
     } catch (thrown) {
-      return [
-        { effect: key, failure: [row.failures, shortened(describeThrown(thrown))] },
-        { thrown },
-      ];
+      return [failureDelivery(key, row, thrown), { thrown }];
     }
   }
 
-  /** No session is needed, since only the first result of an effect counts. */
-  #propose(key: string, started: Started, command: Delivery): void {
+  #propose(key: string, started: Started, command: Delivery | EffectProgress): void {
     started.unsent = null;
+    this.#send(command, (answer) => {
+      if (answer === undefined) started.unsent = command;
+      else if ('begin' in command && decodeAnswer(answer) === true) started.granted = command.begin;
+      else {
+        this.#end(key, started);
+        if (started.hasReturned && !started.isGone) this.#kept.set(key, started.name, command);
+      }
+    });
+  }
+
+  /**
+   * `done` gets undefined if the command must be sent again. No session is needed, since only the
+   * first outcome of an effect counts.
+   */
+  #send(command: Delivery | EffectProgress, done: (answer: unknown) => void): void {
     this.#supervisor().propose(command, (answer) => {
       const delay = answer === undefined ? PROPOSE_AGAIN : retryDelayOf(answer);
-      if (delay === undefined) this.#end(key, started);
-      else started.unsent = command;
-      if (delay === undefined && started.hasReturned && !started.isGone)
-        this.#kept.set(key, started.name, command);
+      done(delay === undefined ? answer : undefined);
       this.dueAt = Math.min(this.dueAt, delay === undefined ? -Infinity : this.#date + delay);
     });
   }
@@ -250,9 +320,3 @@ export class EffectRunner {
     this.#performer.stop();
   }
 }
-
-/** A failure counts only if it names the current number of failures. */
-const withFailures = (delivery: Delivery, failures: number): Delivery =>
-  'failure' in delivery && delivery.failure !== undefined
-    ? { ...delivery, failure: [failures, delivery.failure[1]] }
-    : delivery;

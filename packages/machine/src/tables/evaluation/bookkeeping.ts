@@ -1,9 +1,11 @@
 /** The transactions on the built-in tables. They run none of the user's code. */
 import { cutText } from '#codec';
+import { EFFECT_OWNERS_LEVEL } from '#replica';
 import { reject } from '../../rejection.ts';
 import type { Spec } from '../../spec.ts';
 import type { HandlerContext } from '../../types.ts';
 import { decodeWritten } from '../../values/cbor.ts';
+import { applyBounds, noteRestore, noteResume } from '../built-in/abandonment.ts';
 import {
   type EffectRow,
   effectsIn,
@@ -26,13 +28,15 @@ import type { Transaction } from '../transactions/transaction.ts';
 import {
   answerOf,
   describeThrown,
+  LEVEL_TOO_LOW,
   MAX_MESSAGE_LENGTH,
   RetriesExhausted,
   STATE_LIMIT,
 } from './answers.ts';
 import { BuiltInAnswer, type Outcome, type Recording, type Task } from './executor.ts';
 
-const NO_ROOM: readonly unknown[] = [
+/** These refusals say nothing about the call, so they are not its outcome. */
+const TRANSIENT: readonly unknown[] = [
   STATE_LIMIT,
   TOO_MANY_EFFECTS,
   OWN_KEYS_TOO_LARGE,
@@ -65,7 +69,9 @@ export const expiryTask = (time: number, bytes: number): Task =>
  */
 export const pauseTask = ({ effects }: Spec, time: number): Task =>
   task('pause', time, (transaction) => {
-    if (effects.size > 0 || effectsIn(transaction).size > 0) setPaused(transaction, true);
+    if (effects.size === 0 && effectsIn(transaction).size === 0) return;
+    setPaused(transaction, true);
+    if (transaction.context.level >= EFFECT_OWNERS_LEVEL) noteRestore(transaction);
   });
 
 /**
@@ -101,23 +107,35 @@ function isFinal({ returned, failure }: Outcome, call: Call): boolean {
   if (failure === null) return !(returned instanceof BuiltInAnswer);
   const { kind, thrown } = failure;
   if (thrown instanceof RetriesExhausted) return !hasKey(call);
-  return kind === 'error' && !NO_ROOM.includes(thrown);
+  // The result of an effect must count as failed, or its delivery would be repeated at once.
+  if (thrown === LEVEL_TOO_LOW) return !hasKey(call);
+  return kind === 'error' && !TRANSIENT.includes(thrown);
 }
 
 export const shortened = (message: string): string => cutText(message, MAX_MESSAGE_LENGTH);
 
 export function endRun(
+  { effects }: Spec,
   transaction: Transaction,
-  key: string,
-  failure: EndOfRun['failure'],
+  { effect: key, failure, attempt }: EndOfRun,
   time: number,
 ): void {
-  if (failure === undefined) removeEffect(transaction, key);
-  else postponeEffect(transaction, key, { failures: failure[0], error: failure[1], time });
+  if (failure === undefined) {
+    removeEffect(transaction, key);
+    return;
+  }
+  // Two leaders may report the same attempt, and an earlier leader's report may come late.
+  const row = effectsIn(transaction).get(key);
+  if (row?.failures !== failure[0]) return;
+  if (attempt !== (row.abandoned ? undefined : row.attempts)) return;
+  postponeEffect(transaction, key, { error: failure[1], time });
+  if (row.abandoned === undefined && transaction.context.level >= EFFECT_OWNERS_LEVEL)
+    applyBounds(transaction, row, effects.get(row.name), time);
 }
 
 /** A waiting effect, as an operator's `list` returns it. */
-export interface ListedEffect extends Omit<EffectRow, 'input' | 'computed'> {
+export interface ListedEffect
+  extends Omit<EffectRow, 'input' | 'computed' | 'handle' | 'earlierFailures'> {
   readonly key: string;
   readonly input: unknown;
 }
@@ -133,7 +151,10 @@ export function administerEffects(
   if (kind === 'query' && verb === 'list' && typeof operand === 'string')
     return pageAfter(transaction, operand);
   if (kind === 'command' && verb === 'pause') return setPaused(transaction, true);
-  if (kind === 'command' && verb === 'resume') return setPaused(transaction, false);
+  if (kind === 'command' && verb === 'resume') {
+    noteResume(transaction, context.time);
+    return setPaused(transaction, false);
+  }
   if (kind === 'command' && Array.isArray(operand)) {
     if (verb === 'drop') return operand.filter((key) => removeEffect(transaction, key));
     if (verb === 'retry')
@@ -145,7 +166,7 @@ export function administerEffects(
 function pageAfter(transaction: Transaction, after: string): ListedEffect[] {
   const page: ListedEffect[] = [];
   for (const [key, row] of effectsIn(transaction).entries({ after, limit: PAGE.rows })) {
-    const { input, computed: _, ...effect } = row;
+    const { input, computed: _, handle: __, earlierFailures: ___, ...effect } = row;
     page.push({ key, ...effect, input: decodeWritten(input) });
     if (transaction.bytesRead > PAGE.bytes) break;
   }

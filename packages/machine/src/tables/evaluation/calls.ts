@@ -7,6 +7,7 @@ import type { Spec } from '../../spec.ts';
 import { callOf } from '../../validation.ts';
 import { decodeWritten } from '../../values/cbor.ts';
 import { ownCopy } from '../../values/own-copy.ts';
+import { beginAttempt, expireEffect } from '../built-in/abandonment.ts';
 import { effectsIn } from '../built-in/effects.ts';
 import { answerForKey, hasKey } from '../built-in/idempotency-keys.ts';
 import {
@@ -48,7 +49,7 @@ export function callTask(
     record,
     run(state, transaction) {
       const builtIn = decodeBuiltIn(kind, request);
-      if (builtIn !== undefined) return runBuiltIn(kind, builtIn, transaction, context);
+      if (builtIn !== undefined) return runBuiltIn(spec, kind, builtIn, transaction, context);
       return isCommand
         ? runCommand(spec, request, call, state, transaction, context.time, isPaused)
         : runQuery(spec, request, call, state, context);
@@ -69,7 +70,7 @@ function runCommand(
   const stored = hasKey(call) ? answerForKey(transaction, call) : undefined;
   if (stored !== undefined) return new BuiltInAnswer(stored);
   const effect = call?.effect;
-  // The effect is gone if another run has already delivered a result, or an operator dropped it.
+  // The effect is gone if its outcome has already been delivered, or an operator dropped it.
   if (effect !== undefined && !effectsIn(transaction).has(effect))
     return new BuiltInAnswer(encodeAnswer(undefined));
   if (isPaused) {
@@ -92,7 +93,7 @@ function runCommand(
       ? inputOfResult(spec, effectsIn(transaction).get(effect)!, found.input)
       : found.input;
   const emitter = new Emitter(spec, transaction, time, call);
-  const context = { time, caller: decodeCaller(call), emit: emitter.emit };
+  const context = { time, caller: decodeCaller(call), emit: emitter.emit, cancel: emitter.cancel };
   const returned = found.operation.run(state, ownCopy(input), context);
   if (!(returned instanceof Rejection)) emitter.store();
   return returned;
@@ -125,6 +126,7 @@ const decodeCaller = (call: Call | undefined): unknown =>
   call?.caller && decodeWritten(call.caller);
 
 function runBuiltIn(
+  spec: Spec,
   sentAs: 'command' | 'query',
   operation: BuiltInOperation,
   transaction: Transaction,
@@ -134,8 +136,12 @@ function runBuiltIn(
   switch (operation.kind) {
     case 'effects':
       return answered(administerEffects(sentAs, operation.request, transaction, context));
+    case 'begin':
+      return answered(beginAttempt(transaction, operation.effect, operation.attempt, context.time));
     case 'end of run':
-      return answered(endRun(transaction, operation.effect, operation.failure, context.time));
+      return answered(endRun(spec, transaction, operation.end, context.time));
+    case 'expire':
+      return answered(expireEffect(transaction, operation.effect, context.time));
     case 'drop':
       return answered(dropRows(transaction, operation.table));
     case 'import':

@@ -57,7 +57,7 @@ export function pinInput(
 
 /**
  * Fills random defaults into `given`. Returns `given` unchanged if filling would change the output
- * of the effect's schema, or if the schema of the `onResult` command would reject it.
+ * of the effect's schema, or if the schema of one of the effect's commands would reject it.
  */
 function withRandomDefaults(
   { effects, commands }: Spec,
@@ -65,17 +65,20 @@ function withRandomDefaults(
   given: unknown,
   output: unknown,
 ): unknown {
-  const { input: schema, onResult } = effects.get(name)!;
+  const { input: schema, onResult, onAbandoned } = effects.get(name)!;
   const filled = fill(given, output, parse(schema, given));
   if (filled === given || !isStorable(filled) || !isDeepStrictEqual(parse(schema, filled), output))
     return given;
-  if (onResult === undefined) return filled;
 
-  // The effect's input is later passed to its `onResult` command, whose schema may reject the keys
+  // The effect's input is later passed to one of its commands, whose schema may reject the keys
   // that `fill` has added. If it does, keep the input as given. Errors outside the field `input`
-  // are ignored, since this trial leaves out the `result` field.
-  const parsed = parseInput(commands.get(onResult)!.input, { input: filled });
-  return parsed.ok || !parsed.message.includes('input.input') ? filled : given;
+  // are ignored, since this trial leaves out the other fields.
+  const accepts = (command: string | undefined): boolean => {
+    if (command === undefined) return true;
+    const parsed = parseInput(commands.get(command)!.input, { input: filled });
+    return parsed.ok || !parsed.message.includes('input.input');
+  };
+  return accepts(onResult) && accepts(onAbandoned) ? filled : given;
 }
 
 /** Adds the parts of `output` that `given` lacks and that are random: `second` differs in them. */
@@ -113,7 +116,7 @@ export function inputOfRun(input: unknown, output: unknown, computed?: Uint8Arra
   return computed ? restore(decodeWritten(computed) as Changes, input, output) : output;
 }
 
-/** Returns the input for the `onResult` command. `output` comes from that command's schema. */
+/** Returns the input for `onResult` or `onAbandoned`. `output` comes from that command's schema. */
 export function inputOfResult(
   { effects }: Spec,
   { name, input, computed }: Emitted,

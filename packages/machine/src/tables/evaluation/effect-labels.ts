@@ -1,6 +1,6 @@
 /**
- * Computes the owner of an emitted effect. The effect's row and its index entries repeat the owner,
- * so a long one is stored as a digest.
+ * Computes the owner of an emitted effect, and the handle under which `cancel` finds it. The effect's
+ * row and its index entries repeat both, so a handle or a long owner is stored as a digest.
  */
 import { createHash } from 'node:crypto';
 import type { EffectSpec } from '../../effect-spec.ts';
@@ -27,4 +27,10 @@ export function namedOwner(name: string, effect: EffectSpec, input: unknown): Ow
   if (owner === undefined) return undefined;
   if (isKey(owner) && typeof owner !== 'object') return storedOwner(owner);
   throw new TypeError(`effects.${name}.owner must return a string, a number or undefined`);
+}
+
+/** `source` names the function that has returned or received the key. */
+export function handleOf(key: unknown, source: string): string {
+  if (isKey(key)) return digestOf(encodeKey(key));
+  throw new TypeError(`the key of ${source} must be a string, a number, or an array of those`);
 }

@@ -1,4 +1,4 @@
-/** Implements `emit` for one run of a command or timer. */
+/** Implements `emit` and `cancel` for one run of a command or timer. */
 
 import { parseInput } from '#codec';
 import { EFFECT_OWNERS_LEVEL } from '#replica';
@@ -6,6 +6,7 @@ import type { EffectSpec } from '../../effect-spec.ts';
 import { formatBytes } from '../../format-limit.ts';
 import type { Spec } from '../../spec.ts';
 import { decodeWritten, inThisRealm } from '../../values/cbor.ts';
+import { boundsOf, cancelEffects } from '../built-in/abandonment.ts';
 import {
   addEffects,
   type Emitted,
@@ -17,8 +18,9 @@ import {
 import type { Call } from '../operations.ts';
 import { CHANGES_TOO_MANY, exceeded, MAX_ROWS_CHANGED } from '../transactions/limits.ts';
 import type { Transaction } from '../transactions/transaction.ts';
+import { LEVEL_TOO_LOW } from './answers.ts';
 import { pinInput } from './effect-input.ts';
-import { namedOwner, storedOwner } from './effect-labels.ts';
+import { handleOf, namedOwner, storedOwner } from './effect-labels.ts';
 
 const NONE = Object.freeze({});
 
@@ -30,7 +32,7 @@ export function withTimerContext(
   run: (context: { readonly time: number }) => unknown,
 ): unknown {
   const emitter = new Emitter(spec, transaction, time);
-  const context = { time, emit: emitter.emit };
+  const context = { time, emit: emitter.emit, cancel: emitter.cancel };
   const returned = run(context);
   emitter.store();
   return returned;
@@ -38,11 +40,14 @@ export function withTimerContext(
 
 export class Emitter {
   readonly emit: Readonly<Record<string, (input: unknown) => void>> = NONE;
+  readonly cancel: Readonly<Record<string, (key: unknown) => number>> = NONE;
   readonly #spec: Spec;
   readonly #transaction: Transaction;
   readonly #time: number;
   readonly #call: Call | undefined;
   readonly #emitted: Emitted[] = [];
+  /** The emitted effects that can still be cancelled, by their handle and name. */
+  #cancellable: Map<string, Emitted[]> | undefined;
   #computedBytes = 0;
   #defaultOwner: Owner | undefined;
 
@@ -54,9 +59,13 @@ export class Emitter {
     this.#call = call;
     if (spec.effects.size === 0) return;
     const emit: Record<string, (input: unknown) => void> = {};
-    for (const [name, effect] of spec.effects)
+    const cancel: Record<string, (key: unknown) => number> = {};
+    for (const [name, effect] of spec.effects) {
       emit[name] = (given) => this.#emit(name, effect, given);
+      cancel[name] = (key) => this.#cancel(name, effect, key);
+    }
     this.emit = emit;
+    this.cancel = cancel;
   }
 
   #emit(name: string, effect: EffectSpec, given: unknown): void {
@@ -73,13 +82,44 @@ export class Emitter {
       return;
     }
     const owner = namedOwner(name, effect, parsed.value) ?? this.#ownerOfCall();
-    this.#add({ owner, ...pinned });
+    if (effect.onAbandoned === undefined) {
+      this.#add({ owner, ...pinned });
+      return;
+    }
+
+    const key = effect.cancelBy?.(parsed.value) ?? undefined;
+    const handle = key === undefined ? undefined : handleOf(key, `effects.${name}.cancelBy`);
+    const bounds = boundsOf(effect, this.#time);
+    const emitted = { owner, attempts: 0, ...(handle && { handle }), ...bounds, ...pinned };
+    this.#add(emitted);
+    if (handle === undefined) return;
+    this.#cancellable ??= new Map();
+    const others = this.#cancellable.get(handle + name);
+    if (others === undefined) this.#cancellable.set(handle + name, [emitted]);
+    else others.push(emitted);
+  }
+
+  #cancel(name: string, { cancelBy }: EffectSpec, key: unknown): number {
+    if (cancelBy === undefined)
+      throw new TypeError(
+        `cancel.${name} needs a key for each effect: add cancelBy and onAbandoned to effects.${name}`,
+      );
+    const handle = handleOf(key, `cancel.${name}`);
+    const transaction = this.#transaction;
+    transaction.assertOpen();
+    if (transaction.context.level < EFFECT_OWNERS_LEVEL) transaction.fail(LEVEL_TOO_LOW);
+
+    const unstored = this.#cancellable?.get(handle + name)?.splice(0) ?? [];
+    for (const one of unstored) one.abandoned = { reason: 'cancelled', mayHaveRun: false };
+    const stored = { name, handle, ending: this.#call?.effect };
+    return unstored.length + cancelEffects(transaction, stored, this.#time);
   }
 
   /** A result command acts for the owner of its effect, and any other command for its caller. */
   #ownerOfCall(): Owner {
     const { effect, caller } = this.#call ?? {};
-    if (effect !== undefined) return effectsIn(this.#transaction).get(effect)!.owner ?? SHARED_OWNER;
+    if (effect !== undefined)
+      return effectsIn(this.#transaction).get(effect)!.owner ?? SHARED_OWNER;
     if (caller === undefined) return SHARED_OWNER;
     this.#defaultOwner ??= storedOwner((decodeWritten(caller) as { readonly id: Owner }).id);
     return this.#defaultOwner;

@@ -121,23 +121,28 @@ async function select(send: Send, { failing, name }: SelectFlags): Promise<Liste
 function listed(effects: readonly ListedEffect[], flags: SelectFlags): Output {
   const date = (time: number): string => new Date(time).toISOString();
   const lines = effects.flatMap((effect) => {
-    const { key, name, input, owner = '', emittedAt, dueAt, failures, error } = effect;
+    const { key, name, input, owner = '', emittedAt, dueAt, failures, error, abandoned } = effect;
     const shown = input === undefined ? '' : sanitizeJson(toJson(input));
     const cut = shown.length > MAX_SHOWN_INPUT ? `${shown.slice(0, MAX_SHOWN_INPUT)}…` : shown;
     const whose = owner === '' ? '' : `  for ${sanitizeLine(String(owner))}`;
     const first = `${key}  ${date(emittedAt)}  ${sanitizeLine(name)}(${cut})${whose}`;
-    if (failures === 0) return [first];
-    return [
-      first,
-      `  failed ${failures === 1 ? 'once' : `${failures} times`}, next at ${date(dueAt)}: ${sanitizeLine(error!)}`,
-    ];
+    const shownLines = [first];
+    if (abandoned !== undefined) {
+      const run = abandoned.mayHaveRun ? 'may have run' : 'has not run';
+      shownLines.push(`  abandoned (${abandoned.reason}), ${run}, and waits for its command`);
+    }
+    const times = failures === 1 ? 'once' : `${failures} times`;
+    if (failures > 0)
+      shownLines.push(`  failed ${times}, next at ${date(dueAt)}: ${sanitizeLine(error!)}`);
+    return shownLines;
   });
-  const json = effects.map(({ input, owner = '', emittedAt, dueAt, ...rest }) => ({
+  const json = effects.map(({ input, owner = '', emittedAt, dueAt, expiresAt, ...rest }) => ({
     ...rest,
     ...(owner !== '' && { owner }),
     ...(input !== undefined && { input: toJson(input) }),
     emittedAt: date(emittedAt),
     dueAt: date(dueAt),
+    ...(expiresAt !== undefined && { expiresAt: date(expiresAt) }),
   }));
   const isFiltered = flags.name !== undefined || flags.failing;
   const none = isFiltered ? 'No such effect waits.' : 'No effects are waiting.';

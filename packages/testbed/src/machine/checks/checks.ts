@@ -203,6 +203,12 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
     id: 'MACHINE.effect',
     onEffect(run) {
       if (run.misfit === null) return null;
+      if (run.isAbandoned) {
+        const problem = `After its abandonment, ${run.operation()}, can never end: ${run.misfit}.`;
+        const advice =
+          "The onAbandoned command gets { input, reason, mayHaveRun }. Give its input that schema: z.object({ input: ..., reason: z.enum(['cancelled', 'maxAttempts', 'maxAge']), mayHaveRun: z.boolean() }).";
+        return { problem, advice, operation: run.operation(), effect: run.name };
+      }
       const problem = `No run of ${run.operation()} can ever succeed: ${run.misfit}.`;
       const advice =
         'The onResult command gets { input, result }. Give its input the schema of the effect: z.object({ input: ..., result: ... }).';

@@ -147,6 +147,8 @@ export interface EffectRun {
   readonly misfit: string | null;
   /** Whether the earlier version emitted the effect. */
   readonly isOfEarlier: boolean;
+  /** Whether the effect has ended without a result, so that `misfit` concerns `onAbandoned`. */
+  readonly isAbandoned?: boolean;
   /** If an earlier run already reached the external system: who ran it, and why it runs again. */
   readonly repeat: string | null;
   /** Whether a repeat is acceptable: the handler may use `key`, or is declared idempotent. */

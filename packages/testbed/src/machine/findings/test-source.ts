@@ -65,7 +65,8 @@ function statementOf(
   const name = waiting.find(({ key }) => key === step.effect)?.name;
   if (name === undefined) return 'app.advance(0)';
   const at = waiting.filter((one) => one.name === name).findIndex(({ key }) => key === step.effect);
-  return `app.effects(${quoted(name)})[${at}]?.${step.fails ? 'fail()' : `resolve${argument(step.result)}`}`;
+  const ending = step.fails ? 'fail()' : `resolve${argument(step.result)}`;
+  return `app.effects(${quoted(name)})[${at}]?.${step.abandons ? 'abandon()' : ending}`;
 }
 
 function withLoops(lines: readonly string[]): string[] {

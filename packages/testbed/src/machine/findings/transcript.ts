@@ -33,7 +33,12 @@ export function describeStep(taken: Taken): StateComparison {
     values: [NOTHING, withDates(showCall(name, input))] as const,
     isChanged: true,
   }));
-  const all = [...rows, ...emitted];
+  const abandoned = taken.abandoned.map(({ name, input, abandoned }) => ({
+    path: `the effect ${withDates(showCall(name, input))}`,
+    values: ['pending', `abandoned (${abandoned!.reason})`] as const,
+    isChanged: true,
+  }));
+  const all = [...rows, ...emitted, ...abandoned];
   return {
     title: withDates(actionText(taken) + resultText(taken)) + timersText(taken) + skewText(taken),
     labels: ['before', 'after'],
@@ -53,6 +58,8 @@ function actionText({ step, waiting, waited, time }: Taken): string {
   }
   const effect = waiting.find(({ key }) => key === step.effect);
   if (effect === undefined) return `no effect has the key ${shown(step.effect)}`;
+  if (step.abandons)
+    return `the effect ${showCall(effect.name, effect.input)} ends as ${shown(effect.abandoned)}`;
   const ending = step.fails
     ? 'throws'
     : step.result === undefined

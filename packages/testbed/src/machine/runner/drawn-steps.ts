@@ -10,7 +10,7 @@ import type { RunsWithoutCluster } from '../without-cluster.ts';
 import { historyOf } from './model-state.ts';
 import { ALL_CHECKS, Runner } from './runner.ts';
 import { Session } from './session.ts';
-import type { RunnerStep, Taken } from './steps.ts';
+import type { RunnerStep, Taken, WaitingEffect } from './steps.ts';
 
 /** Runs are limited, since the results of effects may emit further effects endlessly. */
 const MAX_EFFECT_RUNS = 300;
@@ -61,8 +61,19 @@ export function playDrawnSteps(
     ) {
       const { key: effect, name, input } = random.pick(runner.waiting)!;
       const { result } = current.effects.resultOf(name, input, () => random);
-      const { onResult } = spec.effects.get(name)!;
+      const { onResult, onAbandoned } = spec.effects.get(name)!;
+      const now = (): WaitingEffect | undefined => runner.waiting.find(({ key }) => key === effect);
       if (random.chance(0.25)) take({ effect, fails: true });
+      // An effect that can be abandoned often fails several times, so that it reaches its bound.
+      while (onAbandoned !== undefined && !now()!.abandoned && random.chance(0.5))
+        take({ effect, fails: true });
+
+      const { abandoned, mayReturn } = now()!;
+      if (abandoned && !(mayReturn && random.chance(0.25))) {
+        onOperation(onAbandoned!, inputToJson(spec, onAbandoned!, { input, ...abandoned }));
+        take({ effect, abandons: true });
+        continue;
+      }
       if (onResult !== undefined)
         onOperation(onResult, inputToJson(spec, onResult, { input, result }));
       take({ effect, result });

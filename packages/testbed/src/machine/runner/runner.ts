@@ -30,6 +30,7 @@ import {
   firstExecution,
   TIMER_HORIZON,
 } from '#simulator';
+import { cancelledBy } from '../tables/abandonment.ts';
 import { decodeRow, type Written, writtenOver } from '../tables/changes.ts';
 import { Judge } from '../tables/judge.ts';
 import { clocksAt, type Seed, withReading } from '../tables/seeded.ts';
@@ -123,6 +124,7 @@ export class Runner {
       });
     firstExecution(() => {
       if ('f' in step) this.#call(step);
+      else if ('effect' in step && step.abandons) this.#abandon(step);
       else if ('effect' in step) this.#endRun(step);
       else if ('upgrade' in step) this.#upgrade();
       else this.#wait(this.endOfWait(step) - this.time);
@@ -195,6 +197,7 @@ export class Runner {
       waiting,
       transactions: [],
       emitted: [],
+      abandoned: [],
       waited: 0,
       answer: null,
     };
@@ -216,6 +219,8 @@ export class Runner {
   #wait(milliseconds: number): void {
     this.last.waited = milliseconds;
     this.time += milliseconds;
+    for (const { key, expiresAt = Infinity, abandoned } of this.waiting)
+      if (expiresAt <= this.time && !abandoned) this.#commit([{ effect: key, expire: true }]);
   }
 
   #call({ f, input, caller }: CallStep): void {
@@ -237,8 +242,8 @@ export class Runner {
 
   #endRun({ effect: key, result, fails }: EffectStep): void {
     const effect = this.waiting.find((one) => one.key === key);
-    if (effect === undefined) return;
-    const { name, input, failures, computed, isOfEarlier } = effect;
+    if (effect === undefined || (fails ? effect.abandoned : !effect.mayReturn)) return;
+    const { name, input, failures, computed, isOfEarlier, attempts } = effect;
     const { spec, effects, isEarlier } = this.version;
     if (!isEarlier) {
       this.session.parts.checker.call('onEffect', {
@@ -252,10 +257,26 @@ export class Runner {
     }
 
     const onResult = spec.effects.get(name)?.onResult;
-    if (fails) this.#commit([{ effect: key, failure: [failures, 'the simulated run has failed'] }]);
-    else if (onResult === undefined) this.#commit([{ effect: key }]);
+    if (fails) {
+      const attempt = attempts === undefined ? undefined : attempts + 1;
+      if (attempt !== undefined) this.#commit([{ effect: key, begin: attempt }]);
+      this.#commit([{ effect: key, failure: [failures, 'the simulated run has failed'], attempt }]);
+    } else if (onResult === undefined) this.#commit([{ effect: key }]);
     else
       this.#commit([{ call: encodeRequest(onResult, { input, result }), effect: key, computed }]);
+  }
+
+  #abandon({ effect: key }: EffectStep): void {
+    const effect = this.waiting.find((one) => one.key === key);
+    if (effect?.abandoned === undefined) return;
+    const { name, input, computed, abandoned } = effect;
+    const { spec, effects, isEarlier } = this.version;
+    if (!isEarlier) effects.checkAbandonment(this.session.parts.checker, effect, abandoned);
+    const command = spec.effects.get(name)?.onAbandoned;
+    if (command === undefined) return;
+    this.#commit([
+      { call: encodeRequest(command, { input, ...abandoned }), effect: key, computed },
+    ]);
   }
 
   /** The dry run, the switch and the whole migration are one step. */
@@ -370,12 +391,12 @@ export class Runner {
     const model = this.#model;
     const hasNotRun = isDeferred(outcome) || outcome.returned instanceof BuiltInAnswer;
     if (model === null || hasNotRun || this.#judge.isExcused(this.version, task, outcome)) return;
-    const moment = { time: this.time, seed, isBehind };
+    const moment = { time: this.time, seed, isBehind, ...cancelledBy(outcome) };
     this.session.overhead += COST_OF_MODEL;
     this.session.reads.bytes += COST_OF_MODEL * model.bytes;
     this.#model =
       task.kind === 'timer'
-        ? model.afterTimer(timerRunOf(task, seed, isBehind))
+        ? model.afterTimer(timerRunOf(task, outcome, seed, isBehind))
         : model.afterCall(task, answerOf(outcome), this.last.step, moment);
   }
 
@@ -396,14 +417,23 @@ export class Runner {
     const key = decodeKey(written.name, EFFECTS.length) as string;
     const row = decodeRow(written.after) as EffectRow | undefined;
     const at = written.before === undefined ? -1 : waiting.findLastIndex((one) => one.key === key);
-    if (row === undefined) waiting.splice(at, 1);
-    else if (at >= 0) waiting[at] = { ...waiting[at]!, failures: row.failures };
+    if (row === undefined) {
+      waiting.splice(at, 1);
+      return;
+    }
+    const known = waiting[at];
+    const { isOfEarlier = this.version.isEarlier, input = decodeWritten(row.input) } = known ?? {};
+    const { abandoned, computed } = row;
+    // An effect that is cancelled as it is emitted has no attempt, and one at its bound no further.
+    const mayReturn =
+      known === undefined ? !abandoned : known.mayReturn && abandoned?.reason !== 'maxAttempts';
+    const effect = { ...row, key, input, computed, isOfEarlier, mayReturn };
+    if (abandoned && !known?.abandoned) this.last.abandoned.push(effect);
+    if (known !== undefined) waiting[at] = effect;
     else {
-      const { name, computed, failures } = row;
-      const isOfEarlier = this.version.isEarlier;
-      waiting.push({ key, name, input: decodeWritten(row.input), computed, failures, isOfEarlier });
-      this.last.emitted.push(waiting.at(-1)!);
-      this.session.parts.progress.emitted(name, isOfEarlier);
+      waiting.push(effect);
+      this.last.emitted.push(effect);
+      this.session.parts.progress.emitted(row.name, isOfEarlier);
     }
   }
 

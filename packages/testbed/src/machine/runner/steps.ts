@@ -1,5 +1,5 @@
 /** The steps that a runner takes, and their form in a plan. */
-import { type Answer, fromJson, type Outcome, type Task, toJson } from '#machine';
+import { type Answer, type EffectRow, fromJson, type Outcome, type Task, toJson } from '#machine';
 import type { PlannedCall } from '#simulator';
 import type { Written } from '../tables/changes.ts';
 
@@ -11,12 +11,14 @@ export interface CallStep {
   readonly client?: number;
 }
 
-/** Ends one run of the effect with this key. */
+/** Ends one run of the effect with this key, or the effect itself. */
 export interface EffectStep {
   readonly effect: string;
   readonly result?: unknown;
   /** The run throws after it has reached the external system, so the effect runs again. */
   readonly fails?: true;
+  /** The effect was cancelled or has reached a bound, and its `onAbandoned` command is told. */
+  readonly abandons?: true;
 }
 
 /**
@@ -42,13 +44,16 @@ export type RunnerStep = (CallStep | EffectStep | WaitStep | UpgradeStep) & {
   readonly skew?: number | undefined;
 };
 
-export interface WaitingEffect {
+export interface WaitingEffect
+  extends Pick<EffectRow, 'attempts' | 'maxAttempts' | 'expiresAt' | 'abandoned'> {
   readonly key: string;
   readonly name: string;
   readonly input: unknown;
   readonly computed: Uint8Array | undefined;
   readonly failures: number;
   readonly isOfEarlier: boolean;
+  /** Whether an attempt can have returned, also just before the effect was abandoned. */
+  readonly mayReturn: boolean;
 }
 
 export interface Transaction {
@@ -67,6 +72,8 @@ export interface Taken {
   readonly waiting: readonly WaitingEffect[];
   readonly transactions: Transaction[];
   readonly emitted: WaitingEffect[];
+  /** The effects that this step has cancelled, or has brought to a bound. */
+  readonly abandoned: WaitingEffect[];
   waited: number;
   answer: Answer | null;
 }

@@ -63,6 +63,8 @@ interface Parts {
 const WATCHED_CALLS = 20;
 /** If a wait causes more than `most` timer runs, later waits are limited to about `usual` runs. */
 const RUNS_IN_WAIT = { usual: 30, most: 1500 };
+/** The search fails an effect up to its `maxAttempts` only if that takes at most this many steps. */
+const MAX_FAILURES = 30;
 /** Copying this many rows costs about one operation. */
 const COPIED_ROWS = 200;
 
@@ -178,15 +180,17 @@ export class Walker implements Situation {
     return this.runner.waiting.some(this.#hasCommand);
   }
 
-  /** Effects with `onResult` are preferred, since completing any other effect runs no user code. */
-  readonly #hasCommand = ({ name }: WaitingEffect): boolean =>
-    this.spec.effects.get(name)?.onResult !== undefined;
+  /** Effects with a command are preferred, since completing any other effect runs no user code. */
+  readonly #hasCommand = ({ name, attempts }: WaitingEffect): boolean =>
+    attempts !== undefined || this.spec.effects.get(name)?.onResult !== undefined;
 
   endEffect(): void {
     const [{ random, guide }, { waiting, version }] = [this.#parts, this.runner];
     const among =
       this.awaitsResult && random.chance(0.9) ? waiting.filter(this.#hasCommand) : waiting;
-    const { key: effect, name, input } = random.recent(among)!;
+    const chosen = random.recent(among)!;
+    if (chosen.attempts !== undefined && this.#mayAbandon(chosen)) return;
+    const { key: effect, name, input } = chosen;
     const onResult = this.spec.effects.get(name)?.onResult;
     if (random.chance(onResult === undefined ? 0.3 : 0.03)) this.#take({ effect, fails: true });
     const sources =
@@ -195,11 +199,38 @@ export class Walker implements Situation {
     this.#take({ effect, result });
   }
 
+  /** Returns false if the effect is to get a result instead, which may win over an abandonment. */
+  #mayAbandon({ key: effect, abandoned, mayReturn, ...terms }: WaitingEffect): boolean {
+    const { random } = this.#parts;
+    if (abandoned !== undefined) {
+      if (mayReturn && random.chance(0.3)) return false;
+      this.#take({ effect, abandons: true });
+      return true;
+    }
+    if (random.chance(0.5)) return false;
+
+    const { attempts = 0, maxAttempts = Infinity, expiresAt } = terms;
+    const left = maxAttempts - attempts;
+    // A single failure leaves an effect that may have run, for a later cancellation.
+    const failures = left <= MAX_FAILURES && random.chance(0.5) ? left : Number(random.chance(0.7));
+    for (let n = 0; n < failures; n += 1) this.#take({ effect, fails: true });
+    if (failures < left && expiresAt !== undefined && random.chance(0.5))
+      this.wait({ wait: Math.max(0, expiresAt - this.time) });
+    const isAbandoned = this.runner.waiting.some((one) => one.key === effect && one.abandoned);
+    if (isAbandoned && random.chance(0.7)) this.#take({ effect, abandons: true });
+    return true;
+  }
+
   /** Takes an effect's step from another sequence, or else a drawn one if it does not fit here. */
-  endEffectAs({ effect, result }: EffectStep): void {
+  endEffectAs({ effect, result, abandons }: EffectStep): void {
     const { waiting, version } = this.runner;
     const own = waiting.find(({ key }) => key === effect);
-    if (own && version.effects.misfitOf(own.name, own.input, result) === null)
+    if (abandons && own?.abandoned) this.#take({ effect, abandons });
+    else if (
+      !abandons &&
+      own?.mayReturn &&
+      version.effects.misfitOf(own.name, own.input, result) === null
+    )
       this.#take({ effect, result });
     else if (this.awaitsResult) this.endEffect();
   }

@@ -17,6 +17,8 @@ export class DueWork {
   readonly #effects: Effects;
   /** The keys of the effects that this member has started, until their outcomes are answered. */
   readonly active = new Set<string>();
+  /** The keys of the effects whose expiries this member has proposed, until they are committed. */
+  readonly #expiring = new Set<string>();
   /** Until this date, a task that has failed may wait for its retry. */
   #retriesUntil = -Infinity;
   #known: { readonly head: Head; readonly due: Due } | null = null;
@@ -30,9 +32,18 @@ export class DueWork {
     this.active.add(key);
   }
 
+  /** An outcome may be delivered without a run, and an attempt may first need a grant. */
+  proposed(command: unknown): void {
+    this.#keysFor(command).add((command as { effect: string }).effect);
+  }
+
   answered(command: unknown, answer: unknown): void {
     if (answer !== undefined && retryDelayOf(answer) === undefined)
-      this.active.delete((command as { effect: string }).effect);
+      this.#keysFor(command).delete((command as { effect: string }).effect);
+  }
+
+  #keysFor(command: unknown): Set<string> {
+    return 'expire' in (command as object) ? this.#expiring : this.active;
   }
 
   evaluated({ steps }: EntryWithSteps): void {
@@ -51,7 +62,7 @@ export class DueWork {
         msg`${place.host} has no timer for ${work}, which is due ${Math.max(0, date - head.date)} ms after index ${ref.index(head.index)}`,
       );
     };
-    const effectAt = this.#effects.firstDueAt(place, this.active);
+    const effectAt = this.#effects.firstDueAt(place, this.active, this.#expiring.size > 0);
     const effect = check(['an effect', effectAt], this.#evaluation.effects.dueAt());
     if (effect !== null || !mayTick || place.host.paused?.includes('timers')) return effect;
 

@@ -23,7 +23,9 @@ import type { Checker } from '../checks/checker.ts';
 import { fixedDraw } from '../inputs/inputs.ts';
 import type { Progress } from '../progress.ts';
 import { effectLabel, showEffect } from '../view.ts';
-import { planFaultyRun, planQuickRun, type RunPlan } from './endings.ts';
+import { abandonmentIn, Terms } from './abandonment.ts';
+import { planFailure, planFaultyRun, planQuickRun, type RunPlan } from './endings.ts';
+import { isBuiltIn } from './tasks.ts';
 import type { Version } from './version.ts';
 
 interface Effect {
@@ -37,11 +39,14 @@ interface Effect {
   until: number;
   dueAt: number;
   readonly runs: DrawnRun[];
-  /**
-   * The log index at which `onResult` accepted a result, or 0, and how often that command failed.
-   */
+  /** This is set once the effect can be abandoned. */
+  terms?: Terms;
+  /** Whether all its attempts fail, until it reaches a bound. */
+  isDoomed?: boolean;
+  /** The log index at which a command took the outcome, or 0, and how often that command failed. */
   resultAt: number;
   failedResults: number;
+  hasEndedAbandoned?: boolean;
 }
 
 interface DrawnRun extends RunPlan {
@@ -52,11 +57,12 @@ interface DrawnRun extends RunPlan {
   end(): void;
 }
 
-/** A member, and the index of the last entry that changed its rows. */
+/** A member, and the index and date of the last entry that changed its rows. */
 export interface Place {
   readonly host: MachineHost;
   readonly version: Version;
   readonly index: number;
+  readonly date: number;
 }
 
 interface Parts {
@@ -117,7 +123,7 @@ export class Effects {
 
   /** Call this when a transaction is applied. `text` describes the transaction. */
   follow(task: Task, kept: Outcome, place: Place, text: () => string): void {
-    const { index, host } = place;
+    const { index } = place;
     if (task.kind === 'bookkeeping' && task.name === 'pause' && !this.isPausedAt(index))
       this.#pauses.push({ from: index, until: Infinity });
     const isResumed = (task.subject as Partial<EffectsRequest>)?.effects?.[0] === 'resume';
@@ -132,15 +138,31 @@ export class Effects {
       const known = this.#all.get(key);
       const row = bytes && (decodeWritten(decodeStored(bytes).value) as EffectRow);
       if (row === null) this.#onEnd(known!, index);
-      else if (known !== undefined) known.dueAt = row.dueAt;
-      else {
-        const effect = this.#add(key, row, place);
-        host.note(effectLabel(key), () => `${text()} commits, and emits ${showEffect(effect)}`);
-      }
+      else this.#onWrite(known ?? this.#add(key, row, place, text), row, task, place, text);
     }
   }
 
-  #add(key: string, row: EffectRow, { index, version }: Place): Effect {
+  #onWrite(effect: Effect, row: EffectRow, task: Task, place: Place, text: () => string): void {
+    const { index, host, version } = place;
+    effect.dueAt = row.dueAt;
+    if (row.attempts === undefined) return;
+    effect.terms ??= new Terms(
+      showEffect(effect),
+      version.spec.effects.get(row.name)!,
+      row.emittedAt,
+    );
+    if (row.abandoned !== undefined && effect.terms.abandonedAt === Infinity) {
+      const [label, { reason }] = [effectLabel(effect.key), row.abandoned];
+      host.note(label, () =>
+        reason === 'cancelled'
+          ? `${text()} commits, and cancels the effect ${label}`
+          : `the effect ${label} has reached its ${reason}, and is abandoned`,
+      );
+    }
+    effect.terms.follow(row, index, task.time, !isBuiltIn(task));
+  }
+
+  #add(key: string, row: EffectRow, { index, version, host }: Place, text: () => string): Effect {
     const { name, input, owner = '', dueAt } = row;
     const effect: Effect = {
       key,
@@ -158,17 +180,23 @@ export class Effects {
     this.#all.set(key, effect);
     this.#unfinished.add(effect);
     this.#parts.progress.emitted(name, version.isEarlier);
+    host.note(effectLabel(key), () => `${text()} commits, and emits ${showEffect(effect)}`);
     return effect;
   }
 
-  #onResult(effect: Effect, { name }: Task, kept: Outcome, { host, index }: Place): void {
+  #onResult(effect: Effect, { name, call }: Task, kept: Outcome, place: Place): void {
+    const { host, index, version } = place;
     const { returned, failure } = kept;
+    const abandoned = effect.terms ? abandonmentIn(call!.call) : null;
+    const outcome = abandoned ? 'the abandonment' : 'a result';
     const label = effectLabel(effect.key);
     const note = (fate: string): void =>
-      host.note(label, () => `a result of the effect ${label} ${fate} at index ${index}`);
+      host.note(label, () => `${outcome} of the effect ${label} ${fate} at index ${index}`);
     if (failure !== null) {
       effect.failedResults += 1;
       note('makes its command fail');
+      if (abandoned && !version.isEarlier)
+        version.effects.checkAbandonment(this.#parts.checker, effect, abandoned);
       // Other failures are findings. A duplicate key may be transient, so it gets only a warning.
       if (answerOf(kept)[1] === 'DUPLICATE_KEY') {
         this.#parts.checker.watch.warn(
@@ -184,16 +212,19 @@ export class Effects {
         const places = msg`at index ${ref.index(effect.resultAt)}, and another at ${ref.index(index)}`;
         throw new BrokenRule(
           'S30.result',
-          msg`${showEffect(effect)}, has had one result ${places}`,
+          msg`${showEffect(effect)}, has had one outcome ${places}`,
         );
       }
       effect.resultAt = index;
+      effect.hasEndedAbandoned = abandoned !== null;
+      if (abandoned) effect.terms!.checkDelivery(abandoned, effect.runs.length, index);
     }
   }
 
   #onEnd(effect: Effect, index: number): void {
     effect.until = index;
     this.#unfinished.delete(effect);
+    if (effect.hasEndedAbandoned) return;
     const succeeded = effect.runs.filter(({ ending, hasEnded }) => hasEnded && ending === 'result');
     if (succeeded.some(({ hasCommand }) => !hasCommand || effect.resultAt > 0)) return;
     const lack =
@@ -206,11 +237,12 @@ export class Effects {
     );
   }
 
-  /** Takes the place of the handler of an effect. */
-  perform(given: Run, place: Place, done: (ending: Ending) => void): void {
+  /** Takes the place of the handler of an effect. Returns the function that aborts the run. */
+  perform(given: Run, place: Place, done: (ending: Ending) => void): () => void {
     const { host, version, index } = place;
     const effect = this.#checkStart(given, place);
     const { name, key, input, runs } = effect;
+    effect.terms?.checkStart(given, host, index, place.date);
     const stream = this.#parts.randomness.own('effect', hash64(key).lo >>> 0, runs.length);
     const { result, misfit } = version.effects.resultOf(name, input, () =>
       fixedDraw(stream.between(1, 0xffff)),
@@ -255,10 +287,29 @@ export class Effects {
     runs.push(run);
     this.#running.add(run);
     host.after(plan.delay, run.end);
+    return () => {
+      this.#running.delete(run);
+      host.note(label, () => `the run of the effect ${label} on ${host.name} is aborted`);
+    };
   }
 
-  #plan({ name, runs }: Effect, { spec }: Version, stream: Stream): RunPlan {
+  /** Call this after a member has applied an entry. */
+  checkAborts({ host, index }: Place): void {
+    for (const { host: where, effect } of this.#running) {
+      if (where !== host || effect.terms?.abandonedAt !== index) continue;
+      throw new BrokenRule(
+        'S30.bound',
+        msg`${host} goes on running ${showEffect(effect)}, after it was abandoned at index ${ref.index(index)}`,
+      );
+    }
+  }
+
+  #plan(effect: Effect, { spec }: Version, stream: Stream): RunPlan {
+    const { name, runs, terms } = effect;
     const { timeout } = spec.effects.get(name)!;
+    if (!this.#isHealed && terms?.isNear(this.#parts.date()))
+      effect.isDoomed ??= stream.chance(this.#trouble / 2);
+    if (effect.isDoomed) return planFailure(stream, timeout);
     const mayBeTroubled = !this.#isHealed && runs.length < MAX_TROUBLED_RUNS;
     return mayBeTroubled && stream.chance(this.#trouble)
       ? planFaultyRun(stream, timeout, this.#parts.untilTimer)
@@ -299,7 +350,7 @@ export class Effects {
    * An owner must not get a further slot while another one has none, and waits with a due effect.
    * `active` are the keys of the member's effects whose outcomes are not answered yet.
    */
-  checkTurn({ key }: Run, { host, index }: Place, date: number, active: ReadonlySet<string>): void {
+  checkTurn({ key }: Run, { host, index, date }: Place, active: ReadonlySet<string>): void {
     const effect = this.#all.get(key)!;
     const { name, owner } = effect;
     const isEarlierRun = ({ effect: other, host: where }: DrawnRun): boolean =>
@@ -309,7 +360,8 @@ export class Effects {
     const served = new Set([...active].map((one) => this.#all.get(one)!.owner));
     for (const other of this.#unfinished) {
       if (other.name !== name || other.from > index || other.dueAt > date) continue;
-      if (served.has(other.owner)) continue;
+      // An abandoned effect needs no slot.
+      if (served.has(other.owner) || (other.terms?.abandonedAt ?? Infinity) < Infinity) continue;
       throw new BrokenRule(
         'S30.turn',
         msg`${host} runs ${showEffect(effect)}, beside another run of its owner, while ${showEffect(other)}, waits`,
@@ -318,14 +370,16 @@ export class Effects {
   }
 
   /**
-   * The earliest date at which a member could start an effect. `active` are the keys of its runs.
+   * The earliest date at which a member could start or abandon an effect. `active` are the keys of
+   * its runs, and `isExpiring` tells whether it waits for an expiry that it has proposed.
    */
-  firstDueAt({ index, version }: Place, active: ReadonlySet<string>): number {
+  firstDueAt({ index, version }: Place, active: ReadonlySet<string>, isExpiring: boolean): number {
     if (this.isPausedAt(index)) return Infinity;
     const runsOf = (name: string): number =>
       [...active].filter((key) => this.#all.get(key)!.name === name).length;
     let first = Infinity;
-    for (const { key, name, from, dueAt } of this.#unfinished) {
+    for (const { key, name, from, dueAt, terms } of this.#unfinished) {
+      if (terms && from <= index && !isExpiring) first = Math.min(first, terms.expiresAt);
       if (from > index || dueAt >= first || active.has(key)) continue;
       if (runsOf(name) < (version.spec.effects.get(name)?.concurrency ?? 1)) first = dueAt;
     }

@@ -1,10 +1,13 @@
 /** Picks a random outcome for each run of an effect. The effect's real handler is never called. */
 
-import { type Operation, parseInput, type Schema, type Spec } from '#machine';
+import { type Operation, parseInput, type Run, type Schema, type Spec } from '#machine';
 import type { Stream } from '#simulator';
 import { FIRST_DATE, isRecord, withSubstitutes } from '#simulator';
+import type { Checker } from '../checks/checker.ts';
 import type { Draw, Sources } from '../inputs/dice.ts';
 import { type Inputs, inputsOf } from '../inputs/inputs.ts';
+import { showEffect } from '../view.ts';
+import type { Abandoned } from './abandonment.ts';
 import { clocksAt, seeded } from './seeded.ts';
 import { mayUseKey } from './uses-key.ts';
 
@@ -25,6 +28,11 @@ const RESULT_ATTEMPTS = 1000;
 export const planQuickRun = (stream: Stream, timeout: number): RunPlan => ({
   ending: 'result',
   delay: stream.below(Math.min(QUICK, timeout)),
+});
+
+export const planFailure = (stream: Stream, timeout: number): RunPlan => ({
+  ending: stream.below(2) === 0 ? 'unreached' : 'failed',
+  delay: stream.below(Math.min(FAILURE, timeout)),
 });
 
 /** `untilTimer` gives the ms until the next timer of the machine is due, or Infinity. */
@@ -112,6 +120,23 @@ export class DrawnEffects {
     const misfit = this.#misfitOfInput(name, input);
     if (misfit !== null || onResult === undefined) return misfit;
     return refusalOf(onResult, this.#spec.commands.get(onResult)!.input, { input, result });
+  }
+
+  /** Reports it if the current version cannot take an abandonment, so that the effect never ends. */
+  checkAbandonment(
+    checker: Checker,
+    effect: Pick<Run, 'key' | 'name' | 'input'> & { readonly isOfEarlier: boolean },
+    abandoned: Abandoned,
+  ): void {
+    const { name, input, isOfEarlier } = effect;
+    const command = this.#spec.effects.get(name)?.onAbandoned;
+    const misfit =
+      command === undefined
+        ? `this version has no effects.${name}.onAbandoned`
+        : refusalOf(command, this.#spec.commands.get(command)!.input, { input, ...abandoned });
+    const operation = (): string => showEffect(effect);
+    const rest = { isOfEarlier, isAbandoned: true, repeat: null, mayRepeat: true };
+    checker.call('onEffect', { name, operation, misfit, ...rest });
   }
 
   #misfitOfInput(name: string, input: unknown): string | null {

@@ -29,7 +29,7 @@ import { type ListedRows, stateOf } from './rows.ts';
 import { isSameAnswer, isSameWrites } from './same.ts';
 import { hadNoTime } from './slow-handlers.ts';
 import { type CommittedStep, evaluateRule, hasRunHandler } from './step-rules.ts';
-import { isOfOtherVersion, isStateLimit, named, taskText } from './tasks.ts';
+import { isHeldBack, isOfOtherVersion, named, taskText } from './tasks.ts';
 import type { Conditions, Version } from './version.ts';
 
 /** A task that a member has run. */
@@ -123,7 +123,7 @@ export class Judge {
     const isOrdinary =
       failure.kind !== 'error' ||
       hadNoTime(thrown) ||
-      isStateLimit(thrown) ||
+      isHeldBack(thrown) ||
       isOfOtherVersion(version, task) ||
       (isCall && thrown instanceof Rejection && limit === null);
     if (isOrdinary || (thrown as Record<symbol, unknown> | null)?.[EXPECTED] === true) return;

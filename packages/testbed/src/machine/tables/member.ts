@@ -29,8 +29,9 @@ import {
   type MachineHost,
   msg,
 } from '#simulator';
-import { showEffect } from '../view.ts';
+import { effectLabel, showEffect } from '../view.ts';
 import { EMPTY_READ } from '../workload.ts';
+import { abandonmentIn } from './abandonment.ts';
 import { DueWork } from './due-work.ts';
 import type { Effects, Place } from './effects.ts';
 import type { Ran } from './judge.ts';
@@ -115,12 +116,16 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
           'S30.result',
           msg`${this.#host} runs ${showEffect(run)}, again, although its own earlier run has returned`,
         );
-      effects.perform(run, this.#place, (ending) => {
+      const abort = effects.perform(run, this.#place, (ending) => {
         if ('result' in ending) this.#returnedEffects.add(run.key);
         done(ending);
       });
       this.#due.started(run.key);
-      effects.checkTurn(run, this.#place, this.rows.head.date, this.#due.active);
+      effects.checkTurn(run, this.#place, this.#due.active);
+      return () => {
+        abort();
+        this.#due.active.delete(run.key);
+      };
     };
     this.executor.around = (task, run) =>
       this.#slow?.around(task, () => this.#around(task, run)) ?? this.#around(task, run);
@@ -151,6 +156,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
         const [number, change] = numbered as [number, unknown];
         reference.follow(number, change, index, this.#host);
         write(change, index);
+        effects.checkAborts(this.#place);
         this.#ledAtChange = this.#ledFor();
         if (live.size === 0) return;
         this.#subscribers.written(change as unknown[]);
@@ -191,14 +197,22 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
         host.wake();
       },
       propose: (command, done) => {
-        // A kept result is delivered without a run.
-        this.#due.started((command as { effect: string }).effect);
+        if (isCall(command)) this.#checkDelivery(command);
+        this.#due.proposed(command);
         host.propose(command, (answer) => {
           this.#due.answered(command, answer);
           done(answer);
         });
       },
     });
+  }
+
+  #checkDelivery({ call, effect }: Call): void {
+    if (!this.#returnedEffects.has(effect!) || abandonmentIn(call) === null) return;
+    throw new BrokenRule(
+      'S30.abandon',
+      msg`${this.#host} abandons the effect ${effectLabel(effect!)}, although its own run has returned`,
+    );
   }
 
   runnable(index: number, servesQueries: boolean): string | null {
@@ -229,7 +243,8 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   }
 
   get #place(): Place {
-    return { host: this.#host, version: this.#version, index: this.rows.head.index };
+    const { index, date } = this.rows.head;
+    return { host: this.#host, version: this.#version, index, date };
   }
 
   get #changedIndexes(): ReadonlySet<string> {

@@ -34,6 +34,7 @@ import {
   outputFromJson,
   outputToJson,
 } from '../view.ts';
+import { cancellationOf } from './abandonment.ts';
 import { clocksAt, seeded } from './seeded.ts';
 import { hadNoTime } from './slow-handlers.ts';
 import type { EntryInput, Moment, TimerRun } from './timeline.ts';
@@ -41,7 +42,7 @@ import type { EntryInput, Moment, TimerRun } from './timeline.ts';
 /** A model must match only the code of these rejections, not their message. */
 const BUILT_IN = ['DUPLICATE_KEY', 'MACHINE_ERROR'];
 /** These codes mean that the operation had no effect, so the model is not asked about them. */
-const NOT_RUN = ['TRY_AGAIN', 'STATE_LIMIT', 'TOO_MANY_KEYS', 'COMMANDS_PAUSED'];
+const NOT_RUN = ['TRY_AGAIN', 'STATE_LIMIT', 'TOO_MANY_KEYS', 'COMMANDS_PAUSED', 'LEVEL_TOO_LOW'];
 /**
  * During an upgrade these codes are not checked, since a model cannot know which version answered.
  * Without an upgrade, only a handler can have returned them.
@@ -116,7 +117,7 @@ export function tableModelOf(spec: Spec, { model, timed = false }: DefinitionCon
   if (isModel(model)) return adaptedModel(spec, model, timed);
   if (model === undefined) return null;
   const simpler = specificationOf(spec, model as AnySpecification);
-  if (!isTransactional(simpler)) return simplerModel(simpler, spec.effects.keys());
+  if (!isTransactional(simpler)) return simplerModel(simpler, [...spec.effects.keys()]);
   throw new UsageError('model: its state cannot hold a table. Use a Map');
 }
 
@@ -124,10 +125,21 @@ export function tableModelOf(spec: Spec, { model, timed = false }: DefinitionCon
  * Builds a model from the user's simpler machine. Its commands are transactional too, and its
  * timers run when the real ones did. It accepts any result for a query that it lacks.
  */
-function simplerModel(spec: Spec, effects: Iterable<string>): Model<Uint8Array> {
+function simplerModel(spec: Spec, effects: readonly string[]): Model<Uint8Array> {
   const builtIns = new BuiltIns();
   // `emit` does nothing, since the results of the real effects appear as commands in the history.
   const emit = Object.fromEntries(Array.from(effects, (name) => [name, (): void => {}]));
+
+  /** A model has no pending effects, so `cancel` returns what it has returned to the real handler. */
+  function cancelFor({ cancelled = [] }: Partial<Moment>): object {
+    let left = cancelled;
+    const cancel = (name: string, key: unknown): number => {
+      const [{ length }, own] = [left, cancellationOf(name, key)];
+      left = left.filter((one) => one !== own);
+      return length - left.length;
+    };
+    return Object.fromEntries(effects.map((name) => [name, (key: unknown) => cancel(name, key)]));
+  }
 
   function runTimer(state: object, moment: Moment, real?: TimerRun): boolean {
     const due = [...spec.timers]
@@ -143,6 +155,7 @@ function simplerModel(spec: Spec, effects: Iterable<string>): Model<Uint8Array> 
     const context = {
       time: moment.time,
       emit,
+      cancel: cancelFor(moment),
       get key(): unknown {
         unreadRow = undefined;
         return key;
@@ -179,7 +192,7 @@ function simplerModel(spec: Spec, effects: Iterable<string>): Model<Uint8Array> 
   function run(bytes: Uint8Array, operation: Operation): { state: object; returned: unknown } {
     const { f } = operation;
     const { input, time, caller } = inputOf(operation);
-    const context = { caller: callerFromJson(caller), emit };
+    const context = { caller: callerFromJson(caller), emit, cancel: cancelFor(inputOf(operation)) };
     const state = before(bytes, operation);
     const request = encodeRequest(f, inputFromJson(spec, f, input));
     try {

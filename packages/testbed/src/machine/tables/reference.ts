@@ -24,6 +24,7 @@ import type { Checker } from '../checks/checker.ts';
 import type { ReferenceStep } from '../checks/hooks.ts';
 import { NEAR } from '../look-ahead.ts';
 import type { Progress } from '../progress.ts';
+import { cancelledBy } from './abandonment.ts';
 import type { RunParts } from './application.ts';
 import type { Effects } from './effects.ts';
 import type { GuidedCalls } from './guided-calls.ts';
@@ -39,7 +40,7 @@ import {
   hasNotCompleted,
   isBuiltIn,
   isDeferred,
-  isStateLimit,
+  isHeldBack,
   named,
   taskText,
 } from './tasks.ts';
@@ -102,7 +103,7 @@ export class TableReference {
   #shown = { position: -1, state: {} };
   /** The latest step of each operation. */
   readonly #latest = new Map<string, ReferenceStep>();
-  /** Until this date, a timer for which the state had no room may be waiting for its retry. */
+  /** Until this date, a timer that the cluster has held back may be waiting for its retry. */
   #timersWaitUntil = -Infinity;
 
   constructor(parts: Parts) {
@@ -147,7 +148,7 @@ export class TableReference {
     this.#last = { index, date, version };
 
     if (
-      steps.some(({ ran, kept }) => ran.task.kind === 'timer' && isStateLimit(kept.failure?.thrown))
+      steps.some(({ ran, kept }) => ran.task.kind === 'timer' && isHeldBack(kept.failure?.thrown))
     )
       this.#timersWaitUntil = date + MAX_TIMER_RETRY;
     const mayLeaveTimers = isBehind || judge.lacksTimers(version) || date <= this.#timersWaitUntil;
@@ -163,7 +164,7 @@ export class TableReference {
       const text = (): string => named(taskText(task), version);
       if (!isDeferred(kept)) {
         keys.follow(task, kept, index, text);
-        effects.follow(task, kept, { host, version, index }, text);
+        effects.follow(task, kept, { host, version, index, date }, text);
       }
       judge.checkTimer(version, task, kept);
       const before = this.#rows.at();
@@ -332,14 +333,15 @@ export class TableReference {
     const { timeline, progress, hasNotRun, onApplied } = this.#parts;
     const { version, index, date: time } = this.#last;
     countTask(progress, version, task, kept);
-    if (task.kind === 'timer' && kept.failure === null) timeline.timer(task, seed);
+    if (task.kind === 'timer' && kept.failure === null) timeline.timer(task, kept, seed);
     if (task.kind !== 'command' || isBuiltIn(task)) return;
     const answer = answerOf(kept);
     const isVoid =
       hasNotCompleted(version, task, kept) ||
       hasNotRun(answer[1]) ||
       this.judge.isExcused(version, task, kept);
-    timeline.command({ request: task.subject as Request, call: task.call, answer, seed, isVoid });
+    const request = task.subject as Request;
+    timeline.command({ request, call: task.call, answer, seed, isVoid, ...cancelledBy(kept) });
     const command = task.call ?? task.subject;
     onApplied?.({ index, time, command, answer, trailing: timeline.commandsLeft });
   }

@@ -19,8 +19,9 @@ import { seededSchema } from './endings.ts';
 import { hadNoTime } from './slow-handlers.ts';
 import type { Version } from './version.ts';
 
-export const isStateLimit = (thrown: unknown): boolean =>
-  thrown instanceof Rejection && thrown.code === 'STATE_LIMIT';
+/** Whether the cluster has refused a transaction, for lack of room or of a feature level. */
+export const isHeldBack = (thrown: unknown): boolean =>
+  thrown instanceof Rejection && ['STATE_LIMIT', 'LEVEL_TOO_LOW'].includes(thrown.code);
 
 export const named = (operation: string, { isEarlier }: Version): string =>
   isEarlier ? `${operation} of the earlier version` : operation;
@@ -34,7 +35,7 @@ export const isBuiltIn = ({ kind, subject }: Task): boolean =>
   kind === 'bookkeeping' || (kind === 'command' && !isRequest(subject));
 
 /**
- * Whether the task delivers an effect's result that this version cannot accept, because a member of
+ * Whether the task delivers an effect's outcome that this version cannot accept, because a member of
  * the other version ran the effect. The effect then runs again.
  */
 export function isOfOtherVersion({ spec }: Version, { call }: Task): boolean {

@@ -6,6 +6,7 @@ import {
   decodeWritten,
   encodeRequest,
   inputOf,
+  type Outcome,
   type Request,
   type Spec,
   type Task,
@@ -21,6 +22,7 @@ import {
   type Sent,
   sentFromJson,
 } from '../view.ts';
+import { cancelledBy } from './abandonment.ts';
 import type { QueryReadings } from './query-readings.ts';
 import { type Seed, type Seeds, withReading } from './seeded.ts';
 
@@ -29,6 +31,8 @@ export interface Moment {
   readonly time: number;
   readonly seed: Seed;
   readonly isBehind: boolean;
+  /** The effects that the real handler has cancelled; see `cancellationOf`. */
+  readonly cancelled?: readonly string[];
 }
 
 export interface TimerRun extends Moment {
@@ -37,8 +41,13 @@ export interface TimerRun extends Moment {
   readonly row?: string;
 }
 
-export function timerRunOf({ name, time, row }: Task, seed: Seed, isBehind: boolean): TimerRun {
-  return { name, seed, time, isBehind, ...(row && { row: row.id }) };
+export function timerRunOf(
+  { name, time, row }: Task,
+  outcome: Outcome,
+  seed: Seed,
+  isBehind: boolean,
+): TimerRun {
+  return { name, seed, time, isBehind, ...(row && { row: row.id }), ...cancelledBy(outcome) };
 }
 
 /** The input of an operation in a history. */
@@ -53,7 +62,7 @@ export interface EntryInput extends Moment, Sent {
   readonly isVoid?: true;
 }
 
-export interface Command {
+export interface Command extends Pick<Moment, 'cancelled'> {
   readonly request: Request;
   readonly call: Call | undefined;
   readonly answer: Answer;
@@ -100,23 +109,30 @@ export class Timeline {
     this.#entries.push({ ...entry, commands: [], timers: this.#last.timers });
   }
 
-  timer(task: Task, seed: Seed): void {
+  timer(task: Task, outcome: Outcome, seed: Seed): void {
     const entry = this.#last;
-    entry.timers = [...entry.timers, timerRunOf(task, seed, entry.isBehind)];
+    entry.timers = [...entry.timers, timerRunOf(task, outcome, seed, entry.isBehind)];
   }
 
   command(command: Command): void {
     const entry = this.#last;
     entry.commands.push({ ...command, timers: entry.timers });
     if (command.isVoid) return;
-    const { request, call, answer, seed } = command;
+    const { request, call, answer, seed, cancelled } = command;
     if (call?.effect !== undefined) {
       const { index, time, isBehind, timers } = entry;
       const [f] = request;
       const input = inputToJson(this.#spec, f, inputOf(request));
       this.internalCommands.push({
         f,
-        input: { input, time, isBehind, seed, timers } satisfies EntryInput,
+        input: {
+          input,
+          time,
+          isBehind,
+          seed,
+          timers,
+          ...(cancelled && { cancelled }),
+        } satisfies EntryInput,
         output: outputToJson(decodeAnswer(answer)),
         index,
       });
@@ -156,8 +172,8 @@ export class Timeline {
     if (command === undefined || command.isVoid) return { ...unrun, logged, isVoid: true };
     // The caller comes from the entry, since equal commands with unknown outcomes may be swapped.
     const { caller: _, ...anonymous } = unrun;
-    const { seed, timers, call } = command;
+    const { seed, timers, call, cancelled } = command;
     const caller = call?.caller && { caller: toJson(decodeWritten(call.caller)) };
-    return { ...anonymous, ...caller, seed, timers, logged };
+    return { ...anonymous, ...caller, seed, timers, logged, ...(cancelled && { cancelled }) };
   }
 }

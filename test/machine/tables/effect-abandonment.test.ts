@@ -1,0 +1,276 @@
+/** Proves: an effect that is cancelled or reaches a bound stops, and exactly one command is told. */
+import { defineMachine, reject, table } from 'seedraft';
+import { afterEach, expect, test, vi } from 'vitest';
+import { encodeRequest } from '#machine';
+import { anything, handlers, START } from './alone.ts';
+import { Leading } from './leading.ts';
+
+afterEach(() => vi.useRealTimers());
+
+const DOWN = { thrown: new Error('down') };
+const CANCELLABLE = { cancelBy: (input) => input, onAbandoned: 'abandoned' };
+
+function definitionOf(effect = CANCELLABLE, outside = {}) {
+  const taking = (name) => ({
+    internal: true,
+    input: anything,
+    run({ outcomes }, { input, ...outcome }, { cancel }) {
+      if (outside.broken === name) throw new Error('a bug');
+      outcomes.set(outcomes.size, outside.cancelsOwn ? cancel.call(input) : outcome);
+    },
+  });
+  return defineMachine({
+    state: () => ({ outcomes: table(), alarm: null }),
+    effects: {
+      call: { input: anything, run() {}, onResult: 'called', concurrency: 1, ...effect },
+      other: { run() {} },
+    },
+    commands: {
+      ...handlers({
+        emit: (_, input, { emit }) => emit.call(input),
+        cancel: (_, key, { cancel }) => cancel.call(key),
+        cancelOther: (_, key, { cancel }) => cancel.other(key),
+        regret: (_, key, { cancel }) => reject('NO', cancel.call(key)),
+        replace(_, key, { emit, cancel }) {
+          emit.call(key);
+          const counts = [cancel.call(key), cancel.call(key)];
+          emit.call(key);
+          return counts;
+        },
+        alarm: (state) => void Object.assign(state, { alarm: START + 5 }),
+      }),
+      called: taking('called'),
+      abandoned: taking('abandoned'),
+    },
+    queries: { outcomes: ({ outcomes }) => [...outcomes.values()] },
+    timers: {
+      ring: {
+        at: ({ alarm }) => alarm ?? undefined,
+        run(state, { cancel }) {
+          state.alarm = null;
+          cancel.call(1);
+        },
+      },
+    },
+  });
+}
+
+/** Returns a leader with one pending effect, whose input is 1. */
+function emitted(...parts) {
+  const leader = new Leading(definitionOf(...parts));
+  leader.command('emit', 1);
+  return leader;
+}
+
+/** Commits all that the leader proposes, and returns the attempts that it starts. */
+function settle(leader, milliseconds = 0) {
+  leader.date += milliseconds;
+  const runs = leader.begin();
+  while (leader.proposed.length > 0) {
+    leader.end();
+    runs.push(...leader.begin());
+  }
+  return runs;
+}
+
+/** Returns the outcomes that the commands have taken, once no effect is pending. */
+function outcomesOf(leader) {
+  expect([settle(leader), leader.listed]).toEqual([[], []]);
+  return leader.query('outcomes');
+}
+
+const ended = (reason, mayHaveRun) => [{ reason, mayHaveRun }];
+
+test('an effect that is cancelled before its first attempt has not run', () => {
+  const leader = emitted();
+  expect(leader.command('regret', 1)).toEqual({ rejected: 'NO', details: 1 });
+  expect(['1', [1], 1, 1].map((key) => leader.command('cancel', key))).toEqual([0, 0, 1, 0]);
+  expect(leader.listed).toMatchObject([{ abandoned: { reason: 'cancelled' } }]);
+  expect(outcomesOf(leader)).toEqual(ended('cancelled', false));
+});
+
+test('cancel finds the effects of its own transaction, but none that it emits later', () => {
+  const leader = emitted();
+  expect(leader.command('replace', 1)).toEqual([2, 0]);
+  expect(settle(leader)).toHaveLength(1);
+  expect(leader.query('outcomes')).toEqual(Array(2).fill(ended('cancelled', false)[0]));
+});
+
+test('a timer cancels a running attempt, which is aborted and frees its slot', () => {
+  const leader = emitted();
+  const [run] = settle(leader);
+  leader.command('emit', 2);
+  leader.command('alarm');
+  leader.tick(5);
+  expect(leader.aborted).toEqual([run.key]);
+  expect(settle(leader)).toMatchObject([{ input: 2 }]);
+  expect(leader.query('outcomes')).toEqual(ended('cancelled', true));
+});
+
+test('an attempt that is granted does not start after a cancellation', () => {
+  const leader = emitted();
+  leader.begin();
+  leader.end();
+  leader.command('cancel', 1);
+  expect(outcomesOf(leader)).toEqual(ended('cancelled', true));
+});
+
+test('the signal is aborted, and a run that waits for its turn is not called', async () => {
+  vi.useFakeTimers();
+  const signals = [];
+  const run = (_, { signal }) => new Promise(() => signals.push(signal));
+  const leader = new Leading(definitionOf({ ...CANCELLABLE, run }), true);
+  for (const wait of [1, 0]) {
+    leader.command('emit', 1);
+    settle(leader);
+    if (wait > 0) await vi.advanceTimersByTimeAsync(wait);
+    leader.command('cancel', 1);
+    await vi.advanceTimersByTimeAsync(60_000);
+  }
+  expect(signals.map(({ reason }) => reason.name)).toEqual(['AbortError']);
+  expect(outcomesOf(leader)).toHaveLength(2);
+});
+
+test.each(['on its way', 'refused'])('a result that is %s wins over a cancellation', (state) => {
+  const outside = { broken: 'called' };
+  const leader = emitted(CANCELLABLE, outside);
+  settle(leader)[0].done({ result: 'paid' });
+  if (state === 'refused') settle(leader);
+  expect(leader.command('cancel', 1)).toBe(1);
+  outside.broken = null;
+  expect([outcomesOf(leader), leader.aborted]).toEqual([[{ result: 'paid' }], []]);
+});
+
+test('an earlier leader may have run the effect, and its late result is ignored', () => {
+  const leader = emitted();
+  const [run] = settle(leader);
+  leader.restart();
+  leader.command('cancel', 1);
+  settle(leader);
+  leader.end(run, { result: 'late' });
+  expect(outcomesOf(leader)).toEqual(ended('cancelled', true));
+});
+
+test('after a restore, effects may have run until those that are emitted after the resume', () => {
+  const leader = emitted();
+  leader.isRestored = true;
+  leader.tick(1);
+  leader.isRestored = false;
+  leader.date += 1;
+  leader.command('emit', 2);
+  leader.send({ effects: ['resume'] });
+  leader.date += 1;
+  leader.command('emit', 3);
+  for (const key of [1, 2, 3]) {
+    leader.date += 1;
+    leader.command('cancel', key);
+  }
+  expect(outcomesOf(leader).map(({ mayHaveRun }) => mayHaveRun)).toEqual([true, true, false]);
+});
+
+test('maxAttempts counts failed attempts and those of lost leaders, also after a retry', () => {
+  const leader = emitted({ maxAttempts: 3, onAbandoned: 'abandoned' });
+  const [first] = settle(leader);
+  leader.restart();
+  const [second] = settle(leader);
+  // The late report of the first attempt says nothing about the second.
+  leader.end(first, DOWN);
+  expect(leader.listed).toMatchObject([{ attempts: 2, failures: 0 }]);
+  leader.end(second, DOWN);
+  leader.send({ effects: ['retry', [first.key]] });
+  const [third] = settle(leader);
+  expect([first, second, third].map(({ attempt }) => attempt)).toEqual([1, 2, 3]);
+  leader.end(third, DOWN);
+  expect(outcomesOf(leader)).toEqual(ended('maxAttempts', true));
+});
+
+test.each(['leader', 'grant'])('one attempt stays one if its %s is lost', (lost) => {
+  const leader = emitted({ maxAttempts: 1, onAbandoned: 'abandoned' });
+  if (lost === 'leader') {
+    expect(settle(leader)).toHaveLength(1);
+    leader.restart();
+  } else {
+    leader.begin();
+    const [{ command, done }] = leader.proposed.splice(0);
+    leader.send(command);
+    done(undefined);
+  }
+  leader.date += 100;
+  expect(outcomesOf(leader)).toEqual(ended('maxAttempts', true));
+});
+
+test('maxAge ends a running attempt, and an effect that waits for a slot', () => {
+  const leader = emitted({ maxAge: 5000, onAbandoned: 'abandoned' });
+  const [run] = settle(leader);
+  leader.command('emit', 2);
+  expect([settle(leader, 4999), leader.machine.effects.dueAt]).toEqual([[], START + 5000]);
+  leader.date += 1;
+  const mayHaveRun = outcomesOf(leader).map((outcome) => `${outcome.reason} ${outcome.mayHaveRun}`);
+  expect([mayHaveRun.sort(), leader.aborted]).toEqual([['maxAge false', 'maxAge true'], [run.key]]);
+});
+
+test('an abandonment whose command fails is retried, also by code that lacks the command', () => {
+  const leader = emitted(CANCELLABLE, { broken: 'abandoned' });
+  leader.command('cancel', 1);
+  settle(leader);
+  leader.restart(definitionOf({}));
+  expect([settle(leader, 1000), leader.listed]).toMatchObject([
+    [],
+    [{ failures: 2, error: expect.stringContaining('effects.call.onAbandoned') }],
+  ]);
+  leader.restart(definitionOf());
+  leader.date += 2000;
+  expect(outcomesOf(leader)).toEqual(ended('cancelled', false));
+});
+
+test('a result that cannot be sent does not hold back the abandonment', () => {
+  const leader = emitted();
+  leader.end(settle(leader)[0], { result: new Response() });
+  expect([settle(leader, 1000), leader.listed]).toMatchObject([[], [{ failures: 2 }]]);
+  leader.command('cancel', 1);
+  expect(outcomesOf(leader)).toEqual(ended('cancelled', true));
+});
+
+test('a result command does not cancel its own effect', () => {
+  const leader = emitted(CANCELLABLE, { cancelsOwn: true });
+  leader.end(settle(leader)[0], { result: 'paid' });
+  expect(outcomesOf(leader)).toEqual([0]);
+});
+
+test('an effect without bounds counts its attempts too, and needs no grant', () => {
+  const leader = emitted({});
+  const attempts = [1, 2, 3].map(() => {
+    const [run] = leader.begin();
+    leader.end(run, DOWN);
+    leader.send({ effects: ['retry', [run.key]] });
+    return run.attempt;
+  });
+  expect(attempts).toEqual([1, 2, 3]);
+});
+
+test('below feature level 6 cancel is refused, and bounds apply once the level has risen', () => {
+  const leader = new Leading(definitionOf({ ...CANCELLABLE, maxAttempts: 2 }));
+  leader.level = 5;
+  leader.command('emit', 1);
+  for (let left = 3; left > 0; left -= 1) leader.end(settle(leader, 10_000)[0], DOWN);
+  expect(Object.keys(leader.listed[0]).sort().join()).toBe(
+    'dueAt,emittedAt,error,failures,input,key,name',
+  );
+  const keyed = { call: encodeRequest('cancel', 1), key: ['', 'k'] };
+  expect(leader.send(keyed)).toEqual({
+    rejected: 'LEVEL_TOO_LOW',
+    details: expect.stringContaining('npx seedraft level raise'),
+  });
+
+  leader.level = 6;
+  expect(leader.send(keyed)).toBe(0);
+  leader.end(settle(leader, 10_000)[0], DOWN);
+  expect(outcomesOf(leader)).toEqual(ended('maxAttempts', true));
+});
+
+test('a wrong use of cancel names its remedy', () => {
+  const leader = emitted();
+  expect(leader.command('cancelOther', 1).details).toContain('add cancelBy and onAbandoned');
+  expect(leader.command('cancel', {}).details).toContain('the key of cancel.call must be');
+  expect(leader.command('emit', {}).details).toContain('the key of effects.call.cancelBy must be');
+});
