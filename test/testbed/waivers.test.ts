@@ -139,6 +139,11 @@ test('seeds that search a machine make a full campaign sooner', () => {
   expect([7, 8].map((seeds) => strictnessOf(seeds, scenarios, {}))).toEqual(['short', 'full']);
 });
 
+test('a scenario that rare ones replace needs more seeds for a full campaign', () => {
+  const scenarios = [{ name: 'a' }, { name: 'mixed', hasRare: true }];
+  expect([255, 256].map((seeds) => strictnessOf(seeds, scenarios, {}))).toEqual(['short', 'full']);
+});
+
 test('a waiver needs a reason', () => {
   expect(validateWaivers({ 'command redeem': 'why' })).toBeNull();
   expect(validateWaivers(['command redeem'])).toContain('a reason for each name');

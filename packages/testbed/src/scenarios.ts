@@ -247,6 +247,7 @@ export function judgedScenarios(
       ...(waive && { waive }),
       isOneOfShipped,
       hasSearch: hasSearch(scenario, planOptions(config)),
+      hasRare: planOptions(config).programs?.rare?.insteadOf === name,
     };
   });
 }

@@ -9,10 +9,14 @@ import { type Exercised, MOST_OPERATIONS, type Untested } from './untested.ts';
 export const FULL_SEEDS = 64;
 /** A seed with a search without a cluster makes many times the calls of any other. */
 export const FULL_SEEDS_WITH_SEARCH = 8;
+/** `fuzz members` runs each long scenario for one seed in twenty, so 64 seeds often miss one. */
+const FULL_SEEDS_WITH_RARE = 256;
 
 /** With this many seeds of each scenario, every untested part fails a campaign. */
-export const fullSeedsOf = (scenarios: readonly JudgedScenario[]): number =>
-  scenarios.some(({ hasSearch }) => hasSearch) ? FULL_SEEDS_WITH_SEARCH : FULL_SEEDS;
+export function fullSeedsOf(scenarios: readonly JudgedScenario[]): number {
+  if (scenarios.some(({ hasRare }) => hasRare)) return FULL_SEEDS_WITH_RARE;
+  return scenarios.some(({ hasSearch }) => hasSearch) ? FULL_SEEDS_WITH_SEARCH : FULL_SEEDS;
+}
 
 /**
  * - `none`: no part fails, as in a shard, where the other shards may have tested it.
@@ -41,6 +45,8 @@ export interface JudgedScenario extends Pick<Scenario, 'name' | 'waive'> {
   /** The scenario comes with seedraft and runs among others. Users cannot correct its faults. */
   readonly isOneOfShipped?: boolean | undefined;
   readonly hasSearch?: boolean | undefined;
+  /** For some seeds, a costly scenario takes the place of this one. */
+  readonly hasRare?: boolean | undefined;
 }
 
 /** What the runs are held to. */

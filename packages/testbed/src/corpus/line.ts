@@ -290,7 +290,7 @@ const campaign = z
         z.strictObject({
           name: z.string(),
           waive,
-          ...each(['isOneOfShipped', 'hasSearch'] as const, z.boolean().optional()),
+          ...each(['isOneOfShipped', 'hasSearch', 'hasRare'] as const, z.boolean().optional()),
         }),
       )
       .exactOptional(),
