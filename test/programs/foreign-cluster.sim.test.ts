@@ -320,7 +320,7 @@ describe('split writes', () => {
   test('are turned off by shrink for any other failure', async () => {
     const text = await seedraft(
       project('() => { throw new Error(); }'),
-      'shrink calm --seed 1 --runs 15 --verbose',
+      'shrink calm --seed 1 --runs 15 --for 10m --verbose',
     );
     expect(text).toContain('splitWrites: false');
     expect(text).not.toContain('needs split writes');

@@ -25,7 +25,7 @@ function machine(seed = 1) {
 
 const put = (key, value = SMALL) => ({ deletes: [], puts: [{ key, value }] });
 
-test('a crash at any step keeps each synced batch, and any batch whole or not at all', () => {
+test('a crash at any step keeps each synced batch, and any batch whole or not at all', async () => {
   const write = fc.record({ sync: fc.boolean(), isLarge: fc.boolean(), steps: fc.nat(4) });
   const life = fc.record({
     writes: fc.array(write, { minLength: 3, maxLength: 8 }),
@@ -67,7 +67,7 @@ test('a crash at any step keeps each synced batch, and any batch whole or not at
     expect(halves('\x80')).toEqual(halves('\xff'));
     expect(halves('\x80')).toEqual(expect.arrayContaining(durable));
   });
-  fc.assert(property, { numRuns: 100, seed: 1 });
+  await fc.assert(property, { numRuns: 100, seed: 1 });
   expect(interrupted).toBeGreaterThan(20);
 });
 

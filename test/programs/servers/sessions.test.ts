@@ -116,7 +116,7 @@ test.each([1, 7, 10_000])('Redis, in pieces of %i bytes', (size) => {
   ]);
 });
 
-test('no bytes make a decoder throw', () => {
+test('no bytes make a decoder throw', async () => {
   const noise = fc.string({ unit: 'binary-ascii', maxLength: 12 });
   const piece = fc.oneof(
     noise,
@@ -126,7 +126,7 @@ test('no bytes make a decoder throw', () => {
       .map(([type, n]) => `${type}${n}\r\n`),
   );
   const stream = fc.array(piece, { minLength: 1 }).map((pieces) => `${pieces.join('')} `);
-  fc.assert(
+  await fc.assert(
     fc.property(stream, stream, (requests, replies) => {
       decoded(new PostgresSession(), message('', int32(196_608)) + requests, replies, 9);
       decoded(new RedisSession(), requests, replies, 9);
