@@ -8,4 +8,4 @@ export const STAYS_DUE = describeStaysDue('it');
 
 /** This form is for reports that have already named the timer and its row. */
 export const ROW_STAYS_DUE =
-  "it stays due after it has run. The timer's run() must delete the row, or move or clear its deadline";
+  "it stays due after it has run. The timer's run() must delete the row, or move or clear its deadline. To run again soon, set the deadline to time + 1";

@@ -17,11 +17,9 @@ export interface Timer<State, Context = HandlerContext> {
   readonly table?: undefined;
 }
 
-/** The names of the indexes whose keys are numbers, or tuples that begin with a number. */
+/** The names of the indexes whose keys are numbers. */
 type DeadlineIndexes<Indexes> = {
-  [Name in keyof Indexes]: Indexes[Name] extends number | readonly [number, ...unknown[]]
-    ? Name
-    : never;
+  [Name in keyof Indexes]: Indexes[Name] extends number ? Name : never;
 }[keyof Indexes];
 
 /** Runs once for each row of a table whose deadline has come. */
@@ -29,7 +27,7 @@ export type RowTimer<State, Context = HandlerContext> = {
   [Name in keyof State]-?: State[Name] extends Table<infer K, infer Row, infer Indexes>
     ? {
         readonly table: Name;
-        /** An index of that table, whose key is the deadline, or a tuple that begins with it. */
+        /** An index of that table, whose key is the deadline. */
         readonly index: DeadlineIndexes<Indexes>;
         /** A transaction of its own. It must delete the row, or move or clear the deadline. */
         readonly run: (
@@ -60,15 +58,9 @@ export function timerOf(path: string, value: unknown): TimerSpec {
   const firstDeadline = (state: object): number | undefined => {
     const { by } = (state as Record<string, Table<Key, unknown, Record<string, Key>>>)[table]!;
     const [first] = by[index]!.indexKeys({ limit: 1 });
-    return first === undefined ? undefined : (deadlineIn(first) ?? -Infinity);
+    return first === undefined ? undefined : typeof first === 'number' ? first : -Infinity;
   };
   return { at: firstDeadline, run: functionOf(`${path}.run`, run), rows: { table, index } };
-}
-
-/** Returns null for an index key that is no deadline. Its row is due at once, and fails. */
-export function deadlineIn(indexKey: Key): number | null {
-  const first = typeof indexKey === 'object' ? indexKey[0] : indexKey;
-  return typeof first === 'number' ? first : null;
 }
 
 /** Refuses a timer that runs row by row, for a definition or model that has no tables. */

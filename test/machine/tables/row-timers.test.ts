@@ -13,7 +13,6 @@ function start(tuning = {}) {
     finish: (state, key) => state.jobs.delete(key),
     throw: () => JSON.parse('{'),
     stay() {},
-    again: (_, __, row, time) => Object.assign(row, { at: time, does: 'finish' }),
     compute(state) {
       alone.clock += 100;
       alone.cpuTime += 100;
@@ -33,10 +32,10 @@ function start(tuning = {}) {
       work: {
         table: 'jobs',
         index: 'due',
-        run(state, { key, row }, { time }) {
+        run(state, { key, row }) {
           runs.push(key);
           state.done.set(key, (state.done.get(key) ?? 0) + 1);
-          actions[row.does](state, key, row, time);
+          actions[row.does](state, key);
         },
       },
     },
@@ -86,25 +85,31 @@ test('a new leader tries a failing row at once', () => {
   expect(pass(0)).toEqual(['bad']);
 });
 
-test('a row may ask to run again at once, also on the dot', () => {
+test('a run that leaves its row due is undone, also on the dot', () => {
   const { alone, pass } = start();
-  alone.command('add', [
-    ['late', START + 1, 'again'],
-    ['punctual', START + 2, 'again'],
-  ]);
-  expect(pass(2)).toEqual(['late', 'late', 'punctual', 'punctual']);
-  expect([alone.failures, alone.query('left')]).toEqual([[], []]);
+  alone.command('add', [['punctual', START + 2, 'stay']]);
+  expect([pass(2), alone.query('done')]).toEqual([['punctual'], []]);
 });
 
-test('a deadline may begin a tuple, and a row with another key fails alone', () => {
+test('a command cannot store a deadline that the timer would not see', () => {
+  const { alone } = start();
+  expect(alone.command('add', [['text', 'tomorrow']])).toMatchObject({
+    details: expect.stringMatching(/deadline of the timer work, so it must be milliseconds/),
+  });
+});
+
+test('after a discarded entry, the search past many failed rows is spread over entries', () => {
   const { alone, pass } = start();
-  alone.command('add', [
-    ['text', 'tomorrow'],
-    ['low', [START + 1, 2]],
-    ['high', [START + 1, 1]],
-  ]);
-  expect(pass(1)).toEqual(['high', 'low']);
-  expect(alone.failures).toEqual([expect.stringMatching(/"text".*jobs\.due is no deadline/)]);
+  alone.command(
+    'add',
+    Array.from({ length: 2500 }, (_, key) => [key, START + 1, 'stay']),
+  );
+  alone.command('add', [['good', START + 2]]);
+  expect(pass(1).length).toBe(2500);
+  alone.discard(0);
+  alone.tick(1);
+  expect(alone.query('done')).toEqual([]);
+  expect(pass(0)).toEqual(['good']);
 });
 
 test('a backlog shares entries, and commands go on between them', () => {

@@ -43,7 +43,7 @@ export function declarationsOf(
   const tables = all.flatMap(([property, value]) =>
     value instanceof Table ? declare(property, storedNameOf(property, renamed), value) : [],
   );
-  assertIndexesOfTimers(timers, tables);
+  markIndexesOfTimers(timers, tables);
   const initialFields = encodeRow(Object.fromEntries(fields), Infinity, () => 'state')!;
   const names = fields.map(([name]) => name);
   for (const [earlier, current] of renamed) {
@@ -125,7 +125,8 @@ export function stateFor({ tables, fields }: Declarations, running: () => Transa
   return Object.preventExtensions(state);
 }
 
-function assertIndexesOfTimers(timers: Spec['timers'], tables: readonly TableDeclaration[]): void {
+/** Throws TypeError if a timer names a table or an index that the state lacks. */
+function markIndexesOfTimers(timers: Spec['timers'], tables: readonly TableDeclaration[]): void {
   const namesOf = (all: readonly { readonly property: string }[]): string =>
     all.map(({ property }) => property).join(', ');
   for (const [name, { rows }] of timers) {
@@ -135,7 +136,11 @@ function assertIndexesOfTimers(timers: Spec['timers'], tables: readonly TableDec
       throw new TypeError(
         `timers.${name}.table must name a table of the state: ${namesOf(tables)}`,
       );
-    if (table.indexes.some(({ property }) => property === rows.index)) continue;
+    const index = table.indexes.find(({ property }) => property === rows.index);
+    if (index !== undefined) {
+      index.timer = name;
+      continue;
+    }
     const others = table.indexes.length > 0 ? `, or use one of ${namesOf(table.indexes)}` : '';
     throw new TypeError(
       `timers.${name}.index names an index that ${rows.table} lacks. Declare it with .index('${rows.index}', (row) => row.${rows.index})${others}`,

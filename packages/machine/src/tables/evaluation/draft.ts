@@ -30,7 +30,7 @@ import type { Quota } from './quota.ts';
 import * as tasks from './tasks.ts';
 import type { Job, Timed } from './time/job.ts';
 import type { DueRow, NextRow } from './timers/due-rows.ts';
-import { deletesEntry, failsAlone, type RowTimers } from './timers/row-timers.ts';
+import { failsAlone, type RowTimers } from './timers/row-timers.ts';
 
 export interface DraftStep {
   readonly task: Task;
@@ -237,13 +237,14 @@ export class Draft {
     const refusal = this.#context.quota.refusalFor(task, outcome, this.#context.view);
     if (refusal !== null) return refused(refusal);
     if (failure !== null || task.kind !== 'timer') return outcome;
-    const { row, time } = task;
-    // A row may set its deadline to `time`, which changes nothing if it has run on the dot.
-    if (row !== undefined && row.deadline !== time && !deletesEntry(row, writes))
-      return refused(new Error(ROW_STAYS_DUE));
+    const { row } = task;
+    if (row !== undefined) {
+      const hasMoved = writes.some(([name, value]) => value === null && name === row.entry);
+      return hasMoved ? outcome : refused(new Error(ROW_STAYS_DUE));
+    }
     // A timer's `at` cannot see effects, so a timer that only emits would stay due forever.
     return writes.every(([name]) => isWrittenByEmit(name))
-      ? refused(new Error(row === undefined ? STAYS_DUE : ROW_STAYS_DUE))
+      ? refused(new Error(STAYS_DUE))
       : outcome;
   }
 
@@ -280,7 +281,8 @@ export class Draft {
       if (next.at < earliest.at) [first, earliest] = [name, next];
     }
     this.dueAt = earliest.at;
-    return earliest.at <= time ? { name: first, row: earliest.row } : null;
+    const isSearching = this.#readyTimers.has(first) && earliest.row === undefined;
+    return earliest.at > time || isSearching ? null : { name: first, row: earliest.row };
   }
 
   #nextRunOf(name: string): NextRow {

@@ -22,6 +22,8 @@ export interface IndexDeclaration {
   readonly isUnique: boolean;
   /** Whether `keyOf` returns a list of keys. */
   readonly isMulti: boolean;
+  /** The timer that takes its deadlines from this index, whose keys must then be numbers. */
+  timer?: string;
 }
 
 export interface TableDeclaration {

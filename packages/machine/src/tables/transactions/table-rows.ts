@@ -355,8 +355,19 @@ export class TableRows {
     return entries;
   }
 
-  #encodeEntry({ prefix }: IndexDeclaration, owner: string, id: string, key: unknown): string {
+  #encodeEntry(
+    { prefix, timer }: IndexDeclaration,
+    owner: string,
+    id: string,
+    key: unknown,
+  ): string {
     if (!isKey(key)) assertKey(key, `the key of ${this.pathOf(id)} in ${owner}`);
+    // Other keys sort after all numbers, where the timer would not see them.
+    if (timer !== undefined && typeof key !== 'number') {
+      throw new TypeError(
+        `the key of ${this.pathOf(id)} in ${owner} is a deadline of the timer ${timer}, so it must be milliseconds, or undefined for none`,
+      );
+    }
     return prefix + this.#encodeKey(key, owner);
   }
 

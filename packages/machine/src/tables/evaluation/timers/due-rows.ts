@@ -5,7 +5,6 @@
  * All of this is in memory. A new leader, which may have corrected code, tries every row at once.
  */
 import { Heap } from '#codec';
-import { deadlineIn } from '../../../timer-spec.ts';
 import { AFTER, decodeKey, endOfKey } from '../../rows/keys.ts';
 import type { RowView, Write } from '../../rows/layout.ts';
 import { type Backoff, LONGEST_DELAY, nextBackoff } from './backoff.ts';
@@ -16,16 +15,23 @@ import { type Backoff, LONGEST_DELAY, nextBackoff } from './backoff.ts';
  */
 const FIRST_ATTEMPTS_PER_RETRY = 1000;
 
+/** One search passes this many failed rows, so that it cannot use up the time of a job. */
+const MAX_PASSED = 1000;
+const STILL_SEARCHING = Symbol('still searching');
+
 export interface DueRow {
   /** The name of the row's entry in the timer's index. */
   readonly entry: string;
   /** The row's encoded key. */
   readonly id: string;
-  /** Null if the row's key in the index is no deadline. */
+  /** Null if the index has another key than a number, from before it had a timer. */
   readonly deadline: number | null;
 }
 
-/** The date at which the timer next has work. `row` is set if that date has come. */
+/**
+ * The date at which the timer next has work. `row` is set if that date has come, unless the
+ * search for the row must go on in a further call.
+ */
 export interface NextRow {
   readonly at: number;
   readonly row?: DueRow;
@@ -65,6 +71,7 @@ export class DueRows {
 
   next(view: RowView, time: number): NextRow {
     const entry = this.#firstUntried(view);
+    if (entry === STILL_SEARCHING) return { at: time };
     const row = entry === undefined ? undefined : this.rowAt(entry);
     const at = row === undefined ? Infinity : (row.deadline ?? -Infinity);
     const retry = this.#firstRetry(view);
@@ -85,18 +92,20 @@ export class DueRows {
 
   rowAt(entry: string): DueRow {
     const start = this.#prefix.length;
-    const deadline = deadlineIn(decodeKey(entry, start));
+    const key = decodeKey(entry, start);
+    const deadline = typeof key === 'number' ? key : null;
     return { entry, id: entry.slice(endOfKey(entry, start)), deadline };
   }
 
-  #firstUntried(view: RowView): string | undefined {
+  #firstUntried(view: RowView): string | undefined | typeof STILL_SEARCHING {
     for (const late = this.#lateEntries; late.first !== undefined; late.removeFirst())
       if (view.get(late.first) !== undefined && !this.#retries.has(late.first)) return late.first;
-    for (;;) {
+    for (let passed = 0; passed < MAX_PASSED; passed += 1) {
       const entry = view.seek(this.#searchFrom, this.#prefix + AFTER, false);
       if (entry === undefined || !this.#retries.has(entry)) return entry;
       this.#searchFrom = `${entry}\0`;
     }
+    return STILL_SEARCHING;
   }
 
   #firstRetry(view: RowView): Retry | undefined {

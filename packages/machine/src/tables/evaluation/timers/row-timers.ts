@@ -5,12 +5,9 @@ import { type DueRow, DueRows } from './due-rows.ts';
 
 /** The row for which a timer's task runs. */
 export interface TimerRow extends DueRow {
-  /** Whether, after these writes, the row or a new one is due no later than the row was. */
+  /** Whether these writes make a row due no later than the row was. */
   leavesWork(writes: readonly Write[]): boolean;
 }
-
-export const deletesEntry = ({ entry }: DueRow, writes: readonly Write[]): boolean =>
-  writes.some(([name, value]) => value === null && name === entry);
 
 /** Whether only the task's row has to wait. An index that is not built holds the whole timer. */
 export const failsAlone = ({ row }: Task, { failure }: Outcome): boolean =>
@@ -35,9 +32,7 @@ export class RowTimers {
         if (rows.holds(name) && rows.rowAt(name).deadline! <= deadline!) return true;
       return false;
     };
-    const leavesWork = (writes: readonly Write[]): boolean =>
-      !deletesEntry(row, writes) || writes.some(isDueAsEarly);
-    return { entry, id, deadline, leavesWork };
+    return { entry, id, deadline, leavesWork: (writes) => writes.some(isDueAsEarly) };
   }
 
   /** Call this for each step of the leader, when the step has ended. */
