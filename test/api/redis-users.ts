@@ -252,8 +252,9 @@ function sessionsUser(client: Sentinel, at: string): RedisUser {
 
 function cacheUser(client: Sentinel, at: string): RedisUser {
   const store = new KeyvRedis(client as never, { throwOnErrors: true });
-  const keyv = new Keyv({ store, namespace: `cache:${at}`, throwOnErrors: true });
-  keyv.on('error', () => {});
+  const keyv = new Keyv({ store, namespace: `cache:${at}` });
+  // The client's errors arrive here too, and a call throws only if nothing listens.
+  store.removeAllListeners('error');
   const register = new Register();
   let n = 0;
   return {

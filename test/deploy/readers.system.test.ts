@@ -78,12 +78,12 @@ interface Manifest {
 }
 type Model = new (manifest: Manifest) => { validate(): void };
 
-test.each(['kubernetes.yaml', 'fuzz-job.yaml'])("Kubernetes' schemas: %s", (name) => {
+test.each(['kubernetes.yaml', 'fuzz-job.yaml'])("Kubernetes' schemas: %s", async (name) => {
   const documents = parseAllDocuments(text(`deploy/${name}`)).map((one) => one.toJS() as Manifest);
   expect(documents.length).toBeGreaterThan(0);
   for (const manifest of documents) {
     const { apiVersion, kind } = manifest;
-    const models = require(`kubernetes-models/${apiVersion}/${kind}`) as Record<string, Model>;
+    const models: Record<string, Model> = await import(`kubernetes-models/${apiVersion}/${kind}`);
     expect(() => new models[kind]!(manifest).validate(), kind).not.toThrow();
   }
 });

@@ -42,6 +42,7 @@ export {
   type Range,
   RejectedError,
   type Rejection,
+  type RowTimer,
   type RunningNode,
   raftifyConfig,
   reject,

@@ -25,6 +25,7 @@ export {
   type Range,
   RejectedError,
   type Rejection,
+  type RowTimer,
   reject,
   type Table,
   type TableDefinition,

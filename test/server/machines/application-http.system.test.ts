@@ -44,7 +44,8 @@ async function follow(node, route, options, body) {
     ...(body && { method: 'POST', body: JSON.stringify(body) }),
   });
   expect(response.headers.get('content-type')).toBe('text/event-stream');
-  return eventsOf(response.body);
+  // Node cancels a body that has no reader when it collects the response.
+  return eventsOf(response.body.values());
 }
 
 test('a key gives its first answer again, at any member and under a new leader, to its own caller only', async () => {

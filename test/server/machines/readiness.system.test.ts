@@ -41,7 +41,7 @@ async function plan() {
 }
 
 test('a nearly full disk accepts only deletions, and a full one is not ready', async () => {
-  const volume = { bsize: 1e6, blocks: 3600, bavail: 3000 };
+  const volume = { bsize: 1e6, frsize: 1e6, blocks: 3600, bavail: 3000 };
   const { statfsSync } = fs;
   const spy = vi
     .spyOn(fs, 'statfsSync')

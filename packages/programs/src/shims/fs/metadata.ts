@@ -100,6 +100,7 @@ export function* statfs(caller: Caller, path: unknown, options?: unknown): Steps
   return {
     type: whole(EXT4),
     bsize: whole(BLOCK_BYTES),
+    frsize: whole(BLOCK_BYTES),
     blocks: whole(all / BLOCK_BYTES),
     bfree: available,
     bavail: available,
