@@ -77,7 +77,7 @@ test('effects are cancelled and reach their bounds while leaders change', () => 
   });
 });
 
-test('the search and fast-check reach every kind of abandonment', () => {
+test('the search and fast-check reach every kind of abandonment', async () => {
   const seen = new Set();
   expect(search(shop({ seen }), { size: 100 })).toMatchObject(PASS);
   expect(seen.size).toBe(5);
@@ -85,7 +85,7 @@ test('the search and fast-check reach every kind of abandonment', () => {
   seen.clear();
   const config = shop({ seen });
   const passes = (steps) => void runCommands(config, steps);
-  fc.assert(fc.property(machineCommands(config), passes), { seed: 1, numRuns: 30 });
+  await fc.assert(fc.property(machineCommands(config), passes), { seed: 1, numRuns: 30 });
   expect(seen).toContain('maxAttempts true');
 });
 

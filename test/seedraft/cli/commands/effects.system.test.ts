@@ -71,6 +71,29 @@ test('list and retry select in the same way, and remove nothing', async () => {
   expect(await text('effects resume')).toBe('Effects run.\n');
 });
 
+test('the list shows the owner of an effect, and that it is abandoned', async () => {
+  const machine = defineMachine({
+    state: () => ({ rows: table() }),
+    effects: {
+      mail: { run() {}, owner: () => 'acme', cancelBy: () => 1, maxAge: 1, onAbandoned: 'gone' },
+    },
+    commands: {
+      regret: (_, __, { emit, cancel }) => emit.mail() ?? cancel.mail(1),
+      gone: { internal: true, input: z.any(), run() {} },
+    },
+  });
+  const { node, json, text } = await terminalWithMember({ machine });
+  // A pause keeps the effect from ending.
+  await text('pause effects');
+  await node.commands.regret();
+  expect(await text('effects list')).toContain(
+    'mail()  for acme\n  abandoned (cancelled), has not run, and waits for its command',
+  );
+  expect((await json('effects list --json')).effects).toMatchObject([
+    { owner: 'acme', attempts: 0, expiresAt: expect.stringMatching(/Z$/) },
+  ]);
+});
+
 test('an unknown key is an error, and the other keys are still dropped', async () => {
   const { seedraft, text, waiting } = await withEffects(...ALL);
   const [first, second, ...rest] = await waiting();
