@@ -14,9 +14,11 @@ export interface TimerContext<Effects = unknown> extends HandlerContext {
   };
   /**
    * Cancels the pending effects whose `cancelBy` has returned this key, and returns their number.
-   * That too happens only if this transaction commits.
+   * That too happens only if this transaction commits. `limit` is the most effects to cancel.
    */
-  readonly cancel: { readonly [Name in keyof Effects]: (key: Key) => number };
+  readonly cancel: {
+    readonly [Name in keyof Effects]: (key: Key, options?: { readonly limit?: number }) => number;
+  };
 }
 
 /** Why an effect has ended without a result. */

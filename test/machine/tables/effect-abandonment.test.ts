@@ -29,6 +29,7 @@ function definitionOf(effect = CANCELLABLE, outside = {}) {
       ...handlers({
         emit: (_, input, { emit }) => emit.call(input),
         cancel: (_, key, { cancel }) => cancel.call(key),
+        cancelTwo: (_, key, { cancel }) => cancel.call(key, { limit: 2 }),
         cancelOther: (_, key, { cancel }) => cancel.other(key),
         regret: (_, key, { cancel }) => reject('NO', cancel.call(key)),
         replace(_, key, { emit, cancel }) {
@@ -273,4 +274,44 @@ test('a wrong use of cancel names its remedy', () => {
   expect(leader.command('cancelOther', 1).details).toContain('add cancelBy and onAbandoned');
   expect(leader.command('cancel', {}).details).toContain('the key of cancel.call must be');
   expect(leader.command('emit', {}).details).toContain('the key of effects.call.cancelBy must be');
+});
+
+test('an input that onAbandoned could not take is refused when it is emitted', () => {
+  const leader = new Leading(definitionOf({ maxAge: 1, onAbandoned: 'abandoned' }));
+  const nested = (depth) => Array.from({ length: depth }).reduce((inner) => [inner], 0);
+  expect(leader.command('emit', nested(256))).toMatchObject({
+    details: expect.stringMatching(/nested/),
+  });
+  leader.command('emit', nested(255));
+  settle(leader, 1);
+  expect(leader.query('outcomes')).toMatchObject([{ reason: 'maxAge' }]);
+});
+
+test('a result that cannot be sent uses up the attempts, without another run', () => {
+  const leader = emitted({ maxAttempts: 3, onAbandoned: 'abandoned' });
+  leader.end(settle(leader)[0], { result: new Response() });
+  expect([settle(leader, 300_000), settle(leader, 300_000)]).toEqual([[], []]);
+  expect(leader.query('outcomes')).toEqual([{ reason: 'maxAttempts', mayHaveRun: true }]);
+});
+
+test("one owner's refused results hold back only that owner, until they are accepted", () => {
+  const outside = { broken: 'called' };
+  const leader = new Leading(definitionOf({ owner: (input) => input }, outside));
+  const startedInputs = (milliseconds) =>
+    settle(leader, milliseconds).map((attempt) => {
+      leader.end(attempt, { result: 'x'.repeat(outside.broken ? 1_000_000 : 1) });
+      return attempt.input;
+    });
+  for (let count = 0; count < 35; count += 1) leader.command('emit', 'noisy');
+  for (let count = 0; count < 34; count += 1) expect(startedInputs()).toEqual(['noisy']);
+  leader.command('emit', 'quiet');
+  expect([startedInputs(), startedInputs()]).toEqual([['quiet'], []]);
+  outside.broken = undefined;
+  expect(startedInputs(2000)).toEqual(['noisy']);
+});
+
+test('cancel takes a limit, so that any number of effects can be cancelled', () => {
+  const leader = emitted();
+  for (const _ of [2, 3]) leader.command('emit', 1);
+  expect([1, 2, 3].map(() => leader.command('cancelTwo', 1))).toEqual([2, 1, 0]);
 });

@@ -15,7 +15,8 @@ const plansOf = (scenario) => Array.from({ length: 60 }, (_, seed) => planOf(sce
 test.each(['all', 'machine'])('swarm: %s draws every limit, the real ones, and drills', (swarm) => {
   const plans = plansOf({ swarm });
   const drawn = new Set(plans.flatMap(({ tables = {} }) => Object.keys(tables)));
-  expect([...drawn, 'isAudited'].sort()).toEqual(Object.keys(TUNING).sort());
+  // A timer's row that fails is a finding, so a run never gets to `failedRows`.
+  expect([...drawn, 'isAudited', 'failedRows'].sort()).toEqual(Object.keys(TUNING).sort());
   expect(plans.some(({ tables }) => tables === undefined)).toBe(true);
   for (const { snapshot } of plans.filter(({ drill }) => drill))
     expect(snapshot.storedBytes).toBeGreaterThanOrEqual(500_000);

@@ -49,14 +49,23 @@ const hasNoAttemptLeft = ({ attempts = 0, maxAttempts = Infinity }: EffectRow): 
  */
 export function cancelEffects(
   transaction: Transaction,
-  { name, handle, ending }: { name: string; handle: string; ending: string | undefined },
+  {
+    name,
+    handle,
+    ending,
+    limit,
+  }: { name: string; handle: string; ending: string | undefined; limit: number },
   time: number,
 ): number {
   // A scan of the index would recompute the keys of all effects that the transaction has read.
   const prefix = HANDLE + encodeKey([name, handle]);
   const next = (from: string): string | undefined => transaction.seekStored(from, prefix + AFTER);
   let count = 0;
-  for (let entry = next(prefix); entry !== undefined; entry = next(`${entry}\0`)) {
+  for (
+    let entry = next(prefix);
+    entry !== undefined && count + 1 <= limit;
+    entry = next(`${entry}\0`)
+  ) {
     const key = decodeKey(entry, prefix.length) as string;
     const row = effectsIn(transaction).get(key)!;
     if (key === ending || row.abandoned !== undefined) continue;

@@ -45,11 +45,16 @@ export function abandonmentDelivery(spec: Spec, key: string, row: EffectRow): De
       row,
       `this version has no effects.${name}.onAbandoned: add it again`,
     );
-  return callFor(
-    key,
-    row,
-    encodeRequest(onAbandoned, { input: decodeWritten(input), ...abandoned }),
-  );
+  try {
+    return callFor(
+      key,
+      row,
+      encodeRequest(onAbandoned, { input: decodeWritten(input), ...abandoned }),
+    );
+  } catch (thrown) {
+    // An effect that was emitted without `onAbandoned` may have an input that is nested too deeply.
+    return failureDelivery(key, row, thrown);
+  }
 }
 
 export const isFailure = (delivery: Delivery): delivery is Required<EndOfRun> =>

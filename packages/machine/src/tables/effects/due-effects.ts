@@ -7,6 +7,7 @@
  */
 import { decodeDueEntry, dueEntriesOf } from '../built-in/effects.ts';
 import type { RowView } from '../rows/layout.ts';
+import type { KeptResults } from './kept-results.ts';
 import { Line } from './line.ts';
 import { Turns } from './turns.ts';
 
@@ -15,17 +16,18 @@ const ENTRIES_PER_LOAD = 2000;
 
 export class DueEffects {
   /** The effects whose `run` must be called. */
-  readonly turns = new Turns<string>();
+  readonly turns: Turns<string>;
   /** The effects whose outcome is known, and only has to be delivered to its command. */
   readonly deliveries = new Line<string>();
   readonly #name: string;
-  readonly #hasResult: (key: string) => boolean;
+  readonly #kept: KeptResults;
   /** The entries before this name have been read. */
   #unread: string;
 
-  constructor(name: string, hasResult: (key: string) => boolean) {
+  constructor(name: string, kept: KeptResults) {
+    this.turns = new Turns((owner) => kept.isFullFor(name, owner));
     this.#name = name;
-    this.#hasResult = hasResult;
+    this.#kept = kept;
     this.#unread = dueEntriesOf(name).from;
   }
 
@@ -44,7 +46,7 @@ export class DueEffects {
   add(entry: string): void {
     if (entry >= this.#unread) return;
     const { key, owner, isRetry, isAbandoned } = decodeDueEntry(entry);
-    if (isAbandoned || this.#hasResult(key)) this.deliveries.add(entry);
+    if (isAbandoned || this.#kept.get(key) !== undefined) this.deliveries.add(entry);
     else this.turns.add(owner, isRetry, entry);
   }
 

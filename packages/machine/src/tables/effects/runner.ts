@@ -117,7 +117,8 @@ export class EffectRunner {
 
   /** Drops the result of an effect whose row is gone, and any result that is still to come. */
   #forget(key: string): void {
-    this.#kept.delete(key);
+    const holder = this.#kept.delete(key);
+    if (holder !== undefined) this.#due.get(holder.name)?.turns.reconsider(holder.owner);
     const started = this.#started.get(key);
     if (started !== undefined) started.isGone = true;
     this.#abort(key);
@@ -190,15 +191,17 @@ export class EffectRunner {
       const row = effectsIn(transaction).get(key);
       const mayRun =
         row?.attempts === granted && !row.abandoned && this.#date < (row.expiresAt ?? Infinity);
-      if (mayRun) this.#run(key, row, started);
-      else this.#end(key, started);
+      const kept = this.#kept.get(key);
+      if (!mayRun) this.#end(key, started);
+      else if (kept === undefined) this.#run(key, row, started);
+      else this.#propose(key, started, repeated(kept, row));
     }
   }
 
   #dueOf(name: string): DueEffects {
     let due = this.#due.get(name);
     if (due !== undefined) return due;
-    due = new DueEffects(name, (key) => this.#kept.get(key) !== undefined);
+    due = new DueEffects(name, this.#kept);
     this.#due.set(name, due);
     for (const [, started] of [...this.#started, ...this.#ended])
       if (started.name === name && started.hasSlot) due.turns.countRunning(started.owner, 1);
@@ -243,7 +246,9 @@ export class EffectRunner {
     this.#started.set(key, started);
     if (hasSlot) this.#dueOf(name).turns.countRunning(owner, 1);
 
-    if (kept !== undefined) this.#propose(key, started, repeated(kept, row));
+    // A result that cannot be sent uses up the attempts, although `run` is not called again.
+    const isCounted = kept !== undefined && isFailure(kept) && attempts !== undefined;
+    if (kept !== undefined && !isCounted) this.#propose(key, started, repeated(kept, row));
     else if (abandoned) this.#propose(key, started, abandonmentDelivery(this.#spec(), key, row));
     else if (attempts === undefined) this.#run(key, row, started);
     else this.#propose(key, started, { effect: key, begin: attempts + 1 });
@@ -293,7 +298,8 @@ export class EffectRunner {
       else if ('begin' in command && decodeAnswer(answer) === true) started.granted = command.begin;
       else {
         this.#end(key, started);
-        if (started.hasReturned && !started.isGone) this.#kept.set(key, started.name, command);
+        if (started.hasReturned && !started.isGone && !('begin' in command))
+          this.#kept.set(key, started, command);
       }
     });
   }

@@ -23,6 +23,16 @@ export class Turns<Item> {
   /** The owners that have due items: those without a running attempt, and the others. */
   readonly #idle = new Line<Share<Item>>();
   readonly #busy = new Set<Share<Item>>();
+  readonly #isHeld: (owner: Owner) => boolean;
+
+  /** An owner gets no turn while `isHeld`. Call `reconsider` when that changes. */
+  constructor(isHeld: (owner: Owner) => boolean = () => false) {
+    this.#isHeld = isHeld;
+  }
+
+  reconsider(owner: Owner): void {
+    this.#place(this.#shareOf(owner));
+  }
 
   add(owner: Owner, isRetry: boolean, item: Item): void {
     const share = this.#shareOf(owner);
@@ -77,9 +87,10 @@ export class Turns<Item> {
 
   #place(share: Share<Item>): void {
     const isWaiting = Boolean(share.firstAttempts?.size || share.retries?.size);
-    if (isWaiting && share.running === 0) this.#idle.add(share);
+    const mayStart = isWaiting && !this.#isHeld(share.owner);
+    if (mayStart && share.running === 0) this.#idle.add(share);
     else this.#idle.delete(share);
-    if (isWaiting && share.running > 0) this.#busy.add(share);
+    if (mayStart && share.running > 0) this.#busy.add(share);
     else this.#busy.delete(share);
     if (!isWaiting && share.running === 0) this.#shares.delete(share.owner);
   }

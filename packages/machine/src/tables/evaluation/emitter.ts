@@ -6,6 +6,7 @@ import type { EffectSpec } from '../../effect-spec.ts';
 import { formatBytes } from '../../format-limit.ts';
 import type { Spec } from '../../spec.ts';
 import { decodeWritten, inThisRealm } from '../../values/cbor.ts';
+import { assertStorable } from '../../values/storable.ts';
 import { boundsOf, cancelEffects } from '../built-in/abandonment.ts';
 import {
   addEffects,
@@ -21,6 +22,8 @@ import type { Transaction } from '../transactions/transaction.ts';
 import { LEVEL_TOO_LOW } from './answers.ts';
 import { pinInput } from './effect-input.ts';
 import { handleOf, namedOwner, storedOwner } from './effect-labels.ts';
+
+type Cancel = (key: unknown, options?: { readonly limit?: number }) => number;
 
 const NONE = Object.freeze({});
 
@@ -40,7 +43,7 @@ export function withTimerContext(
 
 export class Emitter {
   readonly emit: Readonly<Record<string, (input: unknown) => void>> = NONE;
-  readonly cancel: Readonly<Record<string, (key: unknown) => number>> = NONE;
+  readonly cancel: Readonly<Record<string, Cancel>> = NONE;
   readonly #spec: Spec;
   readonly #transaction: Transaction;
   readonly #time: number;
@@ -59,10 +62,10 @@ export class Emitter {
     this.#call = call;
     if (spec.effects.size === 0) return;
     const emit: Record<string, (input: unknown) => void> = {};
-    const cancel: Record<string, (key: unknown) => number> = {};
+    const cancel: Record<string, Cancel> = {};
     for (const [name, effect] of spec.effects) {
       emit[name] = (given) => this.#emit(name, effect, given);
-      cancel[name] = (key) => this.#cancel(name, effect, key);
+      cancel[name] = (key, { limit = Infinity } = {}) => this.#cancel(name, effect, key, limit);
     }
     this.emit = emit;
     this.cancel = cancel;
@@ -87,6 +90,8 @@ export class Emitter {
       return;
     }
 
+    // The command that ends the effect gets the input one level deeper.
+    assertStorable({ input }, 'input');
     const key = effect.cancelBy?.(parsed.value) ?? undefined;
     const handle = key === undefined ? undefined : handleOf(key, `effects.${name}.cancelBy`);
     const bounds = boundsOf(effect, this.#time);
@@ -99,7 +104,9 @@ export class Emitter {
     else others.push(emitted);
   }
 
-  #cancel(name: string, { cancelBy }: EffectSpec, key: unknown): number {
+  #cancel(name: string, { cancelBy }: EffectSpec, key: unknown, limit: number): number {
+    if (!(limit >= 0))
+      throw new TypeError(`the limit of cancel.${name} must be 0 or more, not ${limit}`);
     if (cancelBy === undefined)
       throw new TypeError(
         `cancel.${name} needs a key for each effect: add cancelBy and onAbandoned to effects.${name}`,
@@ -109,9 +116,9 @@ export class Emitter {
     transaction.assertOpen();
     if (transaction.context.level < EFFECT_OWNERS_LEVEL) transaction.fail(LEVEL_TOO_LOW);
 
-    const unstored = this.#cancellable?.get(handle + name)?.splice(0) ?? [];
+    const unstored = this.#cancellable?.get(handle + name)?.splice(0, limit) ?? [];
     for (const one of unstored) one.abandoned = { reason: 'cancelled', mayHaveRun: false };
-    const stored = { name, handle, ending: this.#call?.effect };
+    const stored = { name, handle, ending: this.#call?.effect, limit: limit - unstored.length };
     return unstored.length + cancelEffects(transaction, stored, this.#time);
   }
 
