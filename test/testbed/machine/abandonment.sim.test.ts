@@ -18,7 +18,7 @@ const id = z.int().min(1).max(30);
 const anyReason = z.enum(['cancelled', 'maxAttempts', 'maxAge']);
 
 /** `seen` collects the abandonments. With `isHasty`, an order counts as void once it is cancelled. */
-function shop({ seen = new Set(), reason = anyReason, isHasty = false } = {}) {
+function shop({ seen = new Set(), reason = anyReason, isHasty = false, effect = {} } = {}) {
   const commands = {
     buy({ orders }, key, { emit }) {
       if (orders.has(key)) return reject('EXISTS');
@@ -61,6 +61,7 @@ function shop({ seen = new Set(), reason = anyReason, isHasty = false } = {}) {
         cancelBy: (key) => key,
         onResult: 'charged',
         onAbandoned: 'abandoned',
+        ...effect,
       },
     },
   });
@@ -75,6 +76,12 @@ test('effects are cancelled and reach their bounds while leaders change', () => 
       seen.has(kind),
     );
   });
+});
+
+test('an owner that becomes due while a slot waits for its grant raises no alarm', () => {
+  const config = shop({ effect: { owner: (key) => key % 8, concurrency: 16 } });
+  const busy = { ...CHANGES, workload: { clients: 8, rate: 600, for: '2s' } };
+  expect(simulate(config, busy, 1)).toMatchObject(PASS);
 });
 
 test('the search and fast-check reach every kind of abandonment', async () => {

@@ -346,11 +346,15 @@ export class Effects {
     );
   }
 
+  needsGrant(key: string): boolean {
+    return this.#all.get(key)!.terms !== undefined;
+  }
+
   /**
    * An owner must not get a further slot while another one has none, and waits with a due effect.
    * `active` are the keys of the member's effects whose outcomes are not answered yet.
    */
-  checkTurn({ key }: Run, { host, index, date }: Place, active: ReadonlySet<string>): void {
+  checkTurn(key: string, { host, index, date }: Place, active: ReadonlySet<string>): void {
     const effect = this.#all.get(key)!;
     const { name, owner } = effect;
     const isEarlierRun = ({ effect: other, host: where }: DrawnRun): boolean =>

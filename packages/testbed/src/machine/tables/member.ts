@@ -121,7 +121,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
         done(ending);
       });
       this.#due.started(run.key);
-      effects.checkTurn(run, this.#place, this.#due.active);
+      if (!effects.needsGrant(run.key)) effects.checkTurn(run.key, this.#place, this.#due.active);
       return () => {
         abort();
         this.#due.active.delete(run.key);
@@ -198,7 +198,11 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
       },
       propose: (command, done) => {
         if (isCall(command)) this.#checkDelivery(command);
+        // An attempt that the log must grant takes its slot when it first asks for the grant.
+        const { effect: key, begin } = command as { effect: string; begin?: number };
+        const takesSlot = begin !== undefined && !this.#due.active.has(key);
         this.#due.proposed(command);
+        if (takesSlot) this.#effects.checkTurn(key, this.#place, this.#due.active);
         host.propose(command, (answer) => {
           this.#due.answered(command, answer);
           done(answer);
