@@ -124,7 +124,7 @@ export function reportClientError(
   const ca = caFile(flags);
   const trusted = ca === undefined ? '' : `; trusted: ${ca}`;
   note(`error: ${text}${caveat} (asked: ${endpoints.join(', ')}${trusted})`);
-  return EXIT.refused;
+  return code === 'BAD_REQUEST' ? EXIT.usage : EXIT.refused;
 }
 
 /** Token and trusted CA from flags and environment. */
