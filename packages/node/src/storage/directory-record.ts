@@ -3,7 +3,7 @@
  * file, `directory-ID-COPIES-INDEX`, holds the id of the directory in which the file was created. A
  * copy of the directory has a different id.
  */
-import { readdirSync, statSync } from 'node:fs';
+import { chmodSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import type { DataDirectory, RecoveredMember } from '#replica';
 import { DurableFiles } from '#store/level';
@@ -16,8 +16,22 @@ export function directoryIdOf(directory: string): string {
   return `${ino}-${birthtimeNs === ctimeNs ? 0 : birthtimeNs}`;
 }
 
+/**
+ * A fast copy ends within one tick of the file system's clock. Its birth time would then seem
+ * unknown at the first start, and known at the second, which would take it for another copy.
+ */
+function advanceChangeTime(directory: string): void {
+  const { birthtimeNs, ctimeNs, mode } = statSync(directory, { bigint: true });
+  try {
+    if (birthtimeNs === ctimeNs) chmodSync(directory, Number(mode));
+  } catch {
+    // Only the directory's owner may do that.
+  }
+}
+
 /** Reads the directory's marker file, or writes a new one if it is missing or was copied here. */
 export function recordDirectory(directory: string, { core }: RecoveredMember): DataDirectory {
+  advanceChangeTime(directory);
   const id = directoryIdOf(directory);
   const records = readdirSync(directory).flatMap((name) => {
     const [, owner, copies, at] = NAME.exec(name) ?? [];
