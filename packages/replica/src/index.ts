@@ -26,6 +26,7 @@ export { ArrivalMeter } from './arrival-meter.ts';
 export { type BackupMetrics, type BackupProblem, isUpToDate } from './backups/report.ts';
 export { BackupScheduler } from './backups/scheduler.ts';
 export { ClientWatches } from './client-watches.ts';
+export { SPARE_BYTES } from './clients/state-limits.ts';
 export type { ReplicaOptions } from './components.ts';
 export type {
   ArchiveAnswer,

@@ -7,7 +7,7 @@
  */
 
 import type { Effects, Index, Message, Reply } from '#core';
-import type { AskedRequest, ReadMode, Replica } from '#replica';
+import { type AskedRequest, type ReadMode, type Replica, SPARE_BYTES } from '#replica';
 import type { Submission } from '../../clients/connection.ts';
 import type { HostedMachine } from '../../machine/application.ts';
 import { BOUNDS } from '../../violations/checks.ts';
@@ -36,7 +36,7 @@ export class WakeUps {
   /** The open requests, by their ids. */
   readonly #reads = new Map<number, OpenRead>();
   readonly #switches = new Set<number>();
-  readonly #writes = new Set<number>();
+  readonly #writes = new Map<number, AskedRequest['request']>();
   readonly #snapshots = new Set<number>();
   /** The reads of this input that have not reached the core. They do so in order. */
   readonly #unasked = new Set<number>();
@@ -71,7 +71,8 @@ export class WakeUps {
         index: isStale ? 0 : Infinity,
       });
       if (!isStale) this.#unasked.add(requestId);
-    } else (request.type === 'Snapshot' ? this.#snapshots : this.#writes).add(requestId);
+    } else if (request.type === 'Snapshot') this.#snapshots.add(requestId);
+    else this.#writes.set(requestId, request);
   }
 
   answered(requestId: number): void {
@@ -207,7 +208,19 @@ export class WakeUps {
       this.#committed = this.#committed.filter((index) => index > appliedIndex);
     const { proposals, transfers } = this.#core;
     const underWay = proposals.size - this.#openTicks() + transfers.size + this.#committed.length;
-    return this.#writes.size > underWay ? "a write or an operator's request" : null;
+    if (this.#writes.size <= underWay) return null;
+    return underWay > 0 && this.#mayLackMemory() ? null : "a write or an operator's request";
+  }
+
+  /** Writes that could together exceed the memory wait until an earlier one is answered. */
+  #mayLackMemory(): boolean {
+    let bytes = 0;
+    for (const request of this.#writes.values()) {
+      if (request.type !== 'Command' && request.type !== 'Batch') continue;
+      const commands = request.type === 'Command' ? [request.command] : request.commands;
+      bytes += this.#member.machine!.mostBytesOf?.(commands) ?? 0;
+    }
+    return bytes > SPARE_BYTES;
   }
 
   #ofReads(isTicking: boolean, awaitsDisk: boolean): string | null {
