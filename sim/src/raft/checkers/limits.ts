@@ -12,6 +12,7 @@ import type { Part } from '../../violations/text.ts';
 import { msg } from '../../violations/text.ts';
 import { Violation } from '../../violations/violation.ts';
 import type { SimMember } from '../member.ts';
+import { mayLackMemory } from './request-memory.ts';
 
 type Request = AskedRequest['request'] | Submission['request'];
 
@@ -51,7 +52,10 @@ const GROWING: ReadonlySet<unknown> = new Set([
 interface Arrival {
   /** The number of open requests, including this one. */
   readonly open: number;
+  readonly request: AskedRequest['request'];
   readonly stateBytes: number;
+  /** Whether it may wait for memory, and then be admitted or refused at another size of the state. */
+  readonly mayWait: boolean;
   /** The names of its commands, also of those in transactions. */
   readonly names: readonly unknown[];
 }
@@ -72,7 +76,16 @@ export class Limits {
   asked(requestId: number, request: Request, open: number): void {
     if (this.#arrivals === null) return;
     const stateBytes = this.#member.machine!.size?.() ?? 0;
-    this.#arrivals.set(requestId, { open, stateBytes, names: namesIn(request) });
+    const asked = request as AskedRequest['request'];
+    const others = Array.from(this.#arrivals.values(), (one) => one.request);
+    const mayWait = mayLackMemory(this.#member, [...others, asked]);
+    this.#arrivals.set(requestId, {
+      open,
+      request: asked,
+      stateBytes,
+      mayWait,
+      names: namesIn(request),
+    });
   }
 
   /** Checks a reply. `open` is the number of unanswered requests, including this one. */
@@ -90,6 +103,7 @@ export class Limits {
         msg`is OVERLOADED by ${open} requests, and allows ${maxOpenRequests}`,
       );
     }
+    if (arrival.mayWait) return;
     if (code === 'STATE_LIMIT') this.#checkRefusal(names, stateBytes);
     else if (reply.type === 'Ok') this.#checkAccepted(names, stateBytes);
   }

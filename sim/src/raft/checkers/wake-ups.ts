@@ -7,7 +7,7 @@
  */
 
 import type { Effects, Index, Message, Reply } from '#core';
-import { type AskedRequest, type ReadMode, type Replica, SPARE_BYTES } from '#replica';
+import type { AskedRequest, ReadMode, Replica } from '#replica';
 import type { Submission } from '../../clients/connection.ts';
 import type { HostedMachine } from '../../machine/application.ts';
 import { BOUNDS } from '../../violations/checks.ts';
@@ -16,6 +16,7 @@ import { violated } from '../../violations/violation.ts';
 import type { Order, SimMember } from '../member.ts';
 import type { MemberHost } from '../member-host.ts';
 import { CoreWork } from './core-work.ts';
+import { mayLackMemory } from './request-memory.ts';
 
 interface OpenRead {
   readonly asked: Submission | Order;
@@ -209,18 +210,9 @@ export class WakeUps {
     const { proposals, transfers } = this.#core;
     const underWay = proposals.size - this.#openTicks() + transfers.size + this.#committed.length;
     if (this.#writes.size <= underWay) return null;
-    return underWay > 0 && this.#mayLackMemory() ? null : "a write or an operator's request";
-  }
-
-  /** Writes that could together exceed the memory wait until an earlier one is answered. */
-  #mayLackMemory(): boolean {
-    let bytes = 0;
-    for (const request of this.#writes.values()) {
-      if (request.type !== 'Command' && request.type !== 'Batch') continue;
-      const commands = request.type === 'Command' ? [request.command] : request.commands;
-      bytes += this.#member.machine!.mostBytesOf?.(commands) ?? 0;
-    }
-    return bytes > SPARE_BYTES;
+    return underWay > 0 && mayLackMemory(this.#member, this.#writes.values())
+      ? null
+      : "a write or an operator's request";
   }
 
   #ofReads(isTicking: boolean, awaitsDisk: boolean): string | null {
