@@ -37,7 +37,10 @@ export function exercisedBy(
   const isKnown = knownEntryOf(known, result.identity) !== undefined;
   const endedEarly = (result.verdict !== 'pass' && !isKnown) || plan.expect !== 'pass';
   const isCutShort = isKnown && result.simulatedMicros < plan.duration;
-  const writtenFaults = written.flatMap(({ id, fault, at, parameters }): FaultCount[] => {
+  const writtenFaults = written.flatMap(({ id, fault, at }): FaultCount[] => {
+    // The plan has numbers in place of the names of a user's members and hosts.
+    const line = scenario.faults.find((one, position) => (one.id ?? position) === id);
+    const target = line?.parameters.target;
     const reason = missedFaults.find((one) => one.id === id)?.reason;
     const isAhead = reason === 'not due' || reason === 'waiting';
     if (endedEarly && isAhead) return [];
@@ -49,7 +52,7 @@ export function exercisedBy(
         id,
         fault,
         at,
-        ...(typeof parameters.target === 'string' && { target: parameters.target }),
+        ...(typeof target === 'string' && { target }),
         struck: 1 - missed,
         missed,
         notDue,
