@@ -152,3 +152,25 @@ test('the window grows again after the round trip has become longer', () => {
   for (now = 400; now <= 5 * 400; now += 400) flow.onReceipt(written);
   expect(flow.backlog).toBe(0);
 });
+
+test('a receipt that will soon be due follows a reply, and is not sent again', () => {
+  let now = 0;
+  const written = [];
+  const flow = new Flow(
+    bytePort(
+      () => now,
+      (frame) => written.push(frame),
+    ),
+  );
+  const receiptsAt = (time, action) => {
+    now = time;
+    written.length = 0;
+    action();
+    return written.length;
+  };
+  flow.agree();
+  flow.onBytes(600);
+  expect(receiptsAt(10, () => flow.reportEarly())).toBe(0);
+  expect(receiptsAt(30, () => flow.reportEarly())).toBe(1);
+  expect(receiptsAt(60, () => flow.onBytes(600))).toBe(0);
+});
