@@ -103,10 +103,14 @@ async function build() {
     execFileSync('tar', ['-x'], { cwd: partial, input: archive() });
     const quietly = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'];
     run(partial, 'npm', 'ci', '--omit=dev', ...quietly);
-    // This checkout's compiler and types will do, because a release needs no second type check.
+    // This checkout's compiler will do, because a release needs no second type check. But its
+    // declarations can be written only with the types of Node that the release was made for.
+    const { devDependencies } = JSON.parse(readFileSync(path.join(partial, 'package.json')));
+    const nodeTypes = `@types/node@${devDependencies['@types/node']}`;
+    run(partial, 'npm', 'install', '--prefix', '.types', nodeTypes, ...quietly);
     const types = path.join(partial, 'node_modules/@types');
     rmSync(types, { recursive: true, force: true });
-    symlinkSync(path.join(root, 'node_modules/@types'), types);
+    symlinkSync(path.join(partial, '.types/node_modules/@types'), types);
     const compiler = path.join(root, 'node_modules/@typescript/native/bin/tsc');
     run(partial, process.execPath, compiler, '-b', '--noCheck', 'packages/seedraft');
     rmSync(types);
