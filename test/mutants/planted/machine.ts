@@ -67,9 +67,9 @@ export const machine: readonly Mutant[] = [
     id: 'M33',
     title: 'which deadlines are forgotten depends on the order in a heap',
     file: 'packages/kv/src/storage/expiry.ts',
-    find: '    this.#heap.add(entry.deadline);\n',
+    find: '    const { expires } = namespace.expiring![0]!;\n',
     replace:
-      '    if (this.#heap.length > 3) this.#heap.removeFirst();\n    this.#heap.add(entry.deadline);\n',
+      '    if (namespace.expiring!.length > 3) place(namespace.expiring!, namespace.expiring!.pop()!, 0);\n    const { expires } = namespace.expiring![0]!;\n',
     expectedRule: 'S20',
     scenarios: ['snapshots/expiring'],
     source:

@@ -44,10 +44,10 @@ export const unobserved: readonly Mutant[] = [
   },
   {
     id: 'HASH-ORDER-KEPT',
-    title: 'the order of keys by hash is kept when keys come and go',
+    title: 'the order of keys by hash keeps a key that was removed',
     file: 'packages/kv/src/storage/memory-table.ts',
-    find: '  namespace.hashed = null;',
-    replace: '  namespace.hashed ??= null;',
+    find: '    namespace.orders?.byHash.remove(key);\n',
+    replace: '',
     expectedRule: 'S22',
     scenarios: [],
     source: 'a cache that a write does not invalidate',

@@ -42,7 +42,7 @@ function holds([namespace, key, expected]: KvGuard, keys: Keyspace): boolean {
     case 'keys': {
       const [, from, before, limit, digest] = expected;
       const inRange: string[] = [];
-      for (const found of keys.table.byHash(namespace, from, limit, before)) {
+      for (const found of keys.table.byHash(namespace, from, limit)) {
         if (found.hash >= before) break;
         if (inRange.push(found.key) > limit) return false;
       }

@@ -1,55 +1,80 @@
 /**
- * Finds the entry that expires next. Deletion is lazy: the deadline of a replaced entry stays in
- * the heap until it reaches the top or until stale deadlines outnumber live ones, so a put or
- * delete never searches the heap. The values themselves are released at once. Entries with equal
+ * Finds the entry that expires next. Each namespace has a binary heap of its expiring entries, and
+ * the queue has a heap of those namespaces, so a namespace leaves with all its deadlines at once.
+ * Every item knows its place in its heap, so no step searches or sweeps one. Entries with equal
  * times may leave in any order.
  */
-import { Heap } from '#codec';
-import { type Deadline, isLive, type MemoryEntry } from './memory-entry.ts';
+import type { Expiring, MemoryEntry, Namespace } from './memory-entry.ts';
+import { NEVER } from './table.ts';
 
 export class ExpiryQueue {
-  readonly #heap = new Heap<Deadline>((a, b) => a.expires < b.expires);
-  /**
-   * Heap size at which stale deadlines are dropped: twice the size after the last cleanup, at least
-   * 64.
-   */
-  #limit = 64;
+  readonly #namespaces: Namespace[] = [];
+
+  /** The entry that expires first, or null. */
+  first(): MemoryEntry | null {
+    return this.#namespaces[0]?.expiring?.[0] ?? null;
+  }
 
   add(entry: MemoryEntry): void {
-    if (this.#heap.length >= this.#limit) this.#dropStale();
-    entry.deadline = { expires: entry.expires, entry };
-    this.#heap.add(entry.deadline);
+    const { namespace } = entry;
+    if (namespace.expiring === null) {
+      namespace.expiring = [entry];
+      namespace.expires = entry.expires;
+      place(this.#namespaces, namespace, this.#namespaces.length);
+    } else {
+      place(namespace.expiring, entry, namespace.expiring.length);
+      this.#update(namespace);
+    }
   }
 
-  /** The live entry that expires first, or null. */
-  first(): MemoryEntry | null {
-    if (this.#limit === 0) this.#dropStale();
-    while (this.#heap.first !== undefined && !isCurrent(this.#heap.first)) this.#heap.removeFirst();
-    return this.#heap.first?.entry ?? null;
+  remove(entry: MemoryEntry): void {
+    const { namespace } = entry;
+    takeOut(namespace.expiring!, entry);
+    if (namespace.expiring!.length === 0) this.drop(namespace);
+    else this.#update(namespace);
   }
 
-  /** Whether the queue holds exactly these live entries, and none before its first deadline. */
+  /** Removes all entries of a namespace. */
+  drop(namespace: Namespace): void {
+    if (namespace.expiring !== null) takeOut(this.#namespaces, namespace);
+    namespace.expiring = null;
+  }
+
+  /** Whether the queue holds exactly these entries, and none before its first deadline. */
   holds(entries: readonly MemoryEntry[]): boolean {
-    const queued = new Set(this.#heap.items.filter(isCurrent).map(({ entry }) => entry));
-    const isQueued = (entry: MemoryEntry): boolean =>
-      queued.has(entry) && entry.expires >= this.#heap.first!.expires;
+    const queued = new Set(this.#namespaces.flatMap(({ expiring }) => expiring!));
+    const first = this.first()?.expires ?? NEVER;
+    const isQueued = (entry: MemoryEntry): boolean => queued.has(entry) && entry.expires >= first;
     return queued.size === entries.length && entries.every(isQueued);
   }
 
-  /**
-   * Makes the next use drop stale deadlines. Call it after dropping a namespace, since one deadline
-   * of its keys would keep all of them in memory.
-   */
-  scheduleCleanup(): void {
-    this.#limit = 0;
-  }
-
-  #dropStale(): void {
-    this.#heap.keep(isCurrent);
-    this.#limit = Math.max(64, 2 * this.#heap.length);
+  #update(namespace: Namespace): void {
+    const { expires } = namespace.expiring![0]!;
+    if (expires === namespace.expires) return;
+    namespace.expires = expires;
+    place(this.#namespaces, namespace, namespace.heapIndex);
   }
 }
 
-function isCurrent({ entry }: Deadline): boolean {
-  return entry !== null && isLive(entry);
+function takeOut<Item extends Expiring>(heap: Item[], item: Item): void {
+  const last = heap.pop()!;
+  if (last !== item) place(heap, last, item.heapIndex);
+}
+
+/** Puts an item into a heap, starting at a free place and moving up or down as needed. */
+function place<Item extends Expiring>(heap: Item[], item: Item, free: number): void {
+  let at = free;
+  for (;;) {
+    let next = (at - 1) >> 1;
+    if (at === 0 || heap[next]!.expires <= item.expires) {
+      next = 2 * at + 1;
+      if (next + 1 < heap.length && heap[next + 1]!.expires < heap[next]!.expires) next += 1;
+      if (next >= heap.length || heap[next]!.expires >= item.expires) break;
+    }
+    heap[at] = heap[next]!;
+    heap[at]!.heapIndex = at;
+    at = next;
+  }
+  heap[at] = item;
+  item.heapIndex = at;
 }

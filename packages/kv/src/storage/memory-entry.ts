@@ -1,30 +1,48 @@
 /** Entries of the table in memory, and estimates of their size. */
+import type { KvType } from '../contract/command.ts';
+import type { KeyOrder } from './key-order.ts';
 import { heapBytesOfTree } from './page-tree.ts';
 import { PAGE_BYTES, type Pages, pagesIn } from './pages.ts';
-import type { Entry, HashedKey, Seed } from './table.ts';
+import { type Content, type Entry, hashOfEntry, NEVER, type Seed } from './table.ts';
 
-export interface Namespace extends Seed {
+/** An item of a heap of the expiry queue. */
+export interface Expiring {
+  readonly expires: number;
+  heapIndex: number;
+}
+
+/** The keys of a namespace in the order of scans, and in that of cursors. */
+export interface Orders {
+  readonly byText: KeyOrder;
+  readonly byHash: KeyOrder;
+}
+
+export interface Namespace extends Seed, Expiring {
   readonly name: string;
   readonly entries: Map<string, MemoryEntry>;
   /** Position in the order of creation. */
   readonly position: number;
-  /** Sorted keys; null after keys were added or removed, until they are asked for. */
-  sorted: readonly string[] | null;
-  /** Keys in the order of their hashes; null likewise. */
-  hashed: readonly HashedKey[] | null;
+  /** Null while the namespace is small, until its keys are listed. */
+  orders: Orders | null;
   /** The namespace's share of digest and size, so that it can be dropped in constant time. */
   hi: number;
   lo: number;
   size: number;
   heapBytes: number;
-  /** Whether one of its keys has ever had an expiry. */
-  hasDeadlines: boolean;
-  /** False once the namespace was dropped with all its entries. */
-  live: boolean;
+  /** The heap of its entries that expire, or null if none does. */
+  expiring: MemoryEntry[] | null;
+  /** When the first of `expiring` expires. */
+  expires: number;
 }
 
-export interface MemoryEntry extends Entry {
+export class MemoryEntry implements Entry, Expiring {
   readonly namespace: Namespace;
+  readonly key: string;
+  readonly type: KvType;
+  readonly bytes: Uint8Array;
+  readonly pages: Pages | null;
+  readonly revision: number;
+  readonly expires: number;
   /** Position of its key in the order of insertion within the namespace. */
   readonly position: number;
   /** Number of versions that had been frozen when the entry was created. */
@@ -32,30 +50,38 @@ export interface MemoryEntry extends Entry {
   /** Signed 32-bit integers: V8 stores them in the object, without a box. */
   readonly hi: number;
   readonly lo: number;
-  /**
-   * False once the entry was replaced. It stays true when the whole namespace was dropped: see
-   * `isLive`.
-   */
-  live: boolean;
-  /** Its item in the expiry queue, or null if the key does not expire. */
-  deadline: Deadline | null;
-}
+  heapIndex = 0;
 
-/** An item of the expiry queue, which may outlive the entry. */
-export interface Deadline {
-  readonly expires: number;
-  /** The entry, or null once it was replaced. */
-  entry: MemoryEntry | null;
-}
-
-export function isLive(entry: MemoryEntry): boolean {
-  return entry.live && entry.namespace.live;
+  constructor(
+    namespace: Namespace,
+    key: string,
+    content: Content,
+    revision: number,
+    expires: number,
+    position: number,
+    generation: number,
+  ) {
+    const hash = hashOfEntry(namespace, key, content, revision, expires);
+    this.namespace = namespace;
+    this.key = key;
+    this.type = content.type;
+    this.bytes = content.bytes;
+    this.pages = content.pages;
+    this.revision = revision;
+    // Entries share the box of the constant, and would each get a new one for the argument.
+    if (expires === NEVER) this.expires = NEVER;
+    else this.expires = expires;
+    this.position = position;
+    this.generation = generation;
+    this.hi = hash.hi | 0;
+    this.lo = hash.lo | 0;
+  }
 }
 
 /**
- * Bytes of an entry besides its key and value: the entry, its place in the map, and the array
- * object around its bytes. Measured with maps of 100,000 to 500,000 keys in Node 20, 22 and 24, and
- * including the half-empty map after it doubles.
+ * Bytes of an entry besides its key and value: the entry, its places in the map and the two
+ * orders, and the array object around its bytes. Measured with 100,000 to 500,000 keys, including
+ * the half-empty map after it doubles.
  */
 const ENTRY_OVERHEAD = 300;
 /** V8 keeps arrays up to this size on its heap, each with its own buffer object. */

@@ -1,9 +1,8 @@
 /**
  * The table in memory: a Map for each namespace, so that a write is one Map operation. Scans and
- * cursors sort a namespace's keys again after any key was added or removed, which is slow for large
- * namespaces that change all the time.
+ * cursors read two orders of its keys, which change only when a key is added or removed.
  *
- * Apart from `live` and `deadline`, an entry never changes: a put creates a new one. So freezing a
+ * Apart from `heapIndex`, an entry never changes: a put creates a new one. So freezing a
  * version costs nothing: it walks the live maps and takes the entries that are older than itself,
  * while every change hands it the entry that it replaces, if the walk has not reached that yet.
  * This is exact for two reasons: a key keeps its position in a Map while it exists, and a key that
@@ -12,24 +11,21 @@
  * Invariants: a frozen version yields every entry that existed at the freeze exactly once; equal
  * contents have equal digests whatever their history.
  */
-import { firstFrom } from '#codec';
-import { MAX_SCAN_LIMIT } from '../contract/command.ts';
 import { Deletions } from './deletions.ts';
 import { ExpiryQueue } from './expiry.ts';
+import { KeyOrder } from './key-order.ts';
 import {
   bytesBesideHeapOf,
   heapBytesOf,
   heapBytesOfNamespace,
-  isLive,
-  type MemoryEntry,
+  MemoryEntry,
   type Namespace,
+  type Orders,
 } from './memory-entry.ts';
 import {
   addsUp,
   type Content,
-  compareHashes,
   type HashedKey,
-  hashOfEntry,
   hashOfKey,
   NEVER,
   seedOf,
@@ -38,6 +34,8 @@ import {
 
 /** A few namespaces belong to the fixed memory of a member, so a small state has the size of its keys. */
 const UNCOUNTED_NAMESPACE_BYTES = 8192;
+/** From this many keys on, a namespace has its orders before anybody lists its keys. */
+const MIN_ORDERED_KEYS = 256;
 
 export class MemoryTable implements Table {
   readonly deletions = new Deletions();
@@ -76,43 +74,36 @@ export class MemoryTable implements Table {
   }
 
   put(name: string, key: string, content: Content, revision: number, expires: number): MemoryEntry {
-    const { type, bytes, pages } = content;
     const namespace = this.#namespaces.get(name) ?? this.#open(name);
     const old = namespace.entries.get(key);
-    if (old === undefined) forgetOrder(namespace);
-    else this.#displace(old);
+    if (old !== undefined) this.#displace(old);
 
-    const hash = hashOfEntry(namespace, key, content, revision, expires);
-    const entry: MemoryEntry = {
+    const entry = new MemoryEntry(
       namespace,
-      // Reuses the old string, which has already left V8's young generation.
-      key: old?.key ?? key,
-      type,
-      bytes,
-      pages,
+      // Reuses the old string, which the orders hold too.
+      old?.key ?? key,
+      content,
       revision,
       expires,
-      position: old === undefined ? ++this.#positions : old.position,
-      generation: this.#generation,
-      hi: hash.hi | 0,
-      lo: hash.lo | 0,
-      live: true,
-      deadline: null,
-    };
-
+      old?.position ?? ++this.#positions,
+      this.#generation,
+    );
     namespace.entries.set(key, entry);
+    if (old === undefined) addToOrders(namespace, key);
     this.#account(entry, 1);
-    if (expires === NEVER) return entry;
-    this.#expiry.add(entry);
-    namespace.hasDeadlines = true;
+    if (expires !== NEVER) this.#expiry.add(entry);
     return entry;
   }
 
   remove(entry: MemoryEntry): void {
-    const { namespace } = entry;
+    const { namespace, key } = entry;
+    if (this.get(namespace.name, key) !== entry) {
+      throw new Error(`invariant broken: ${key} is removed twice`);
+    }
     this.#displace(entry);
-    namespace.entries.delete(entry.key);
-    forgetOrder(namespace);
+    namespace.entries.delete(key);
+    namespace.orders?.byText.remove(key);
+    namespace.orders?.byHash.remove(key);
     if (namespace.entries.size === 0) this.#close(namespace);
   }
 
@@ -121,13 +112,12 @@ export class MemoryTable implements Table {
     const namespace = this.#namespaces.get(name);
     if (namespace === undefined) return 0;
     this.#close(namespace);
-    namespace.live = false;
     this.#hi = (this.#hi - namespace.hi) | 0;
     this.#lo = (this.#lo - namespace.lo) | 0;
     this.#size -= namespace.size;
     this.#heapBytes -= namespace.heapBytes;
     for (const version of this.#versions) version.dropped(namespace);
-    if (namespace.hasDeadlines) this.#expiry.scheduleCleanup();
+    this.#expiry.drop(namespace);
     return namespace.entries.size;
   }
 
@@ -138,28 +128,19 @@ export class MemoryTable implements Table {
   *inOrder(name: string, prefix: string, after: string | null): Iterable<MemoryEntry> {
     const namespace = this.#namespaces.get(name);
     if (namespace === undefined) return;
-    namespace.sorted ??= [...namespace.entries.keys()].sort();
-    const { entries, sorted } = namespace;
     const from = after !== null && after > prefix ? after : prefix;
-    let at = firstFrom(sorted.length, (i) => sorted[i]! < from);
-    if (sorted[at] === after) at += 1;
-    for (; at < sorted.length && sorted[at]!.startsWith(prefix); at += 1) {
-      yield entries.get(sorted[at]!)!;
+    for (const key of ordersOf(namespace).byText.from(0, from)) {
+      if (!key.startsWith(prefix)) return;
+      if (key !== after) yield namespace.entries.get(key)!;
     }
   }
 
-  *byHash(name: string, cursor: number, limit: number, before?: number): Iterable<HashedKey> {
+  *byHash(name: string, cursor: number): Iterable<HashedKey> {
     const namespace = this.#namespaces.get(name);
     if (namespace === undefined) return;
-    // Every member checks a guard at the same time, so a short range must not sort all keys.
-    if (namespace.hashed === null && before !== undefined && limit <= MAX_SCAN_LIMIT) {
-      yield* sortedByHash(namespace, cursor, before);
-      return;
+    for (const key of ordersOf(namespace).byHash.from(cursor - HASH_OFFSET, '')) {
+      yield { key, hash: hashOfKey(key) };
     }
-    namespace.hashed ??= sortedByHash(namespace, 0, Infinity);
-    const { hashed } = namespace;
-    let at = firstFrom(hashed.length, (i) => hashed[i]!.hash < cursor);
-    for (; at < hashed.length; at += 1) yield hashed[at]!;
   }
 
   get nextDeadline(): number {
@@ -194,10 +175,8 @@ export class MemoryTable implements Table {
   audit(): string | null {
     const expiring: MemoryEntry[] = [];
     for (const namespace of this.#namespaces.values()) {
-      const { name, entries, sorted, hashed } = namespace;
-      const isStale = (keys?: readonly string[] | null): boolean =>
-        !!keys && (keys.length !== entries.size || keys.some((key) => !entries.has(key)));
-      if (isStale(sorted) || isStale(hashed?.map(({ key }) => key)))
+      const { name, entries, orders } = namespace;
+      if (orders !== null && !(orders.byText.holds(entries) && orders.byHash.holds(entries)))
         return `the order of the keys of ${JSON.stringify(name)}`;
       const shares = Array.from(entries.values(), (entry) => {
         if (entry.expires !== NEVER) expiring.push(entry);
@@ -218,14 +197,14 @@ export class MemoryTable implements Table {
       entries,
       position,
       ...seedOf(name),
-      sorted: null,
-      hashed: null,
+      orders: null,
       hi: 0,
       lo: 0,
       size: 0,
       heapBytes: 0,
-      hasDeadlines: false,
-      live: true,
+      expiring: null,
+      expires: 0,
+      heapIndex: 0,
     };
     this.#namespaces.set(name, namespace);
     this.#namespaceBytes += heapBytesOfNamespace(name);
@@ -238,9 +217,7 @@ export class MemoryTable implements Table {
   }
 
   #displace(entry: MemoryEntry): void {
-    if (!isLive(entry)) throw new Error(`invariant broken: ${entry.key} is displaced twice`);
-    entry.live = false;
-    if (entry.deadline !== null) entry.deadline.entry = null;
+    if (entry.expires !== NEVER) this.#expiry.remove(entry);
     this.#account(entry, -1);
     if (this.#versions.size > 0) for (const version of this.#versions) version.displaced(entry);
   }
@@ -263,18 +240,25 @@ export class MemoryTable implements Table {
   }
 }
 
-function sortedByHash({ entries }: Namespace, from: number, before: number): HashedKey[] {
-  const found: HashedKey[] = [];
-  for (const key of entries.keys()) {
-    const hash = hashOfKey(key);
-    if (hash >= from && hash < before) found.push({ key, hash });
-  }
-  return found.sort(compareHashes);
+/** Makes a hash a signed 32-bit integer, which V8 handles without a box. */
+const HASH_OFFSET = 0x8000_0000;
+const rankByHash = (key: string): number => (hashOfKey(key) - HASH_OFFSET) | 0;
+const sameRank = (): number => 0;
+
+function ordersOf(namespace: Namespace): Orders {
+  namespace.orders ??= {
+    byText: new KeyOrder(sameRank, namespace.entries.keys()),
+    byHash: new KeyOrder(rankByHash, namespace.entries.keys()),
+  };
+  return namespace.orders;
 }
 
-function forgetOrder(namespace: Namespace): void {
-  namespace.sorted = null;
-  namespace.hashed = null;
+/** Call it after the key was added to the map. */
+function addToOrders(namespace: Namespace, key: string): void {
+  const { orders, entries } = namespace;
+  orders?.byText.add(key);
+  orders?.byHash.add(key);
+  if (entries.size >= MIN_ORDERED_KEYS) ordersOf(namespace);
 }
 
 /** A frozen version, read entry by entry, in no defined order. */

@@ -70,9 +70,9 @@ export interface Table {
   /**
    * The keys in order of their hashes, from the hash `cursor` on. Yields the keys of at least
    * `limit + 1` hashes if that many exist. Insertion order would differ on a member that was
-   * restored from a snapshot. The keys from the hash `before` on may be left out.
+   * restored from a snapshot.
    */
-  byHash(namespace: string, cursor: number, limit: number, before?: number): Iterable<HashedKey>;
+  byHash(namespace: string, cursor: number, limit: number): Iterable<HashedKey>;
   /**
    * Entries that expire at or before `time`: all, or a limited number from disk. Each must be
    * removed before the next is taken.
