@@ -26,8 +26,9 @@ export function nextGroup(waiting: Fifo<Call>, { maxCommands, maxBytes }: Batchi
   if (first === undefined) return [];
 
   const group = [first];
+  if (waiting.length === 0 || maxCommands <= 1) return group;
   const firstKeys = keysOf(first);
-  if (firstKeys === null || maxCommands <= 1) return group;
+  if (firstKeys === null) return group;
 
   const touched = new Set(firstKeys);
   let bytes = sizeOf(first);
