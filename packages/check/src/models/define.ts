@@ -73,7 +73,8 @@ export class ModelError extends Error {
 export function defineModel<S>(definition: Definition<S>): Model<Box<S>> {
   const rules = new Map(Object.entries(definition.operations));
   const { name, partition, show, key = canonical } = definition;
-  // Caches keys, which also reveals a state that was mutated after it was first seen.
+  // Caches the keys of objects, which also reveals a state that was mutated after it was first seen.
+  // Other states stay out, since each entry of a WeakMap burdens the garbage collector.
   const keys = new WeakMap<Box<S>, string>();
   const isChanged = (box: Box<S>): boolean =>
     typeof box.state === 'object' && keys.has(box) && keys.get(box) !== key(box.state);
@@ -106,6 +107,7 @@ export function defineModel<S>(definition: Definition<S>): Model<Box<S>> {
         return outcome === null ? undefined : (outcome.output ?? null);
       }),
     key: (box) => {
+      if (typeof box.state !== 'object') return guarded(name, 'its state', () => key(box.state));
       const known = keys.get(box);
       if (known !== undefined) return known;
       const text = guarded(name, 'its state', () => key(box.state));

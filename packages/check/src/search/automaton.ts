@@ -87,8 +87,9 @@ export class Automaton<S = unknown> {
       cell = (cell + 1) & this.mask;
     }
 
-    const after = this.model.step(this.states[state]!, this.representatives[kind]!);
-    const successor = after === null ? IMPOSSIBLE : this.stateId(after);
+    const before = this.states[state]!;
+    const after = this.model.step(before, this.representatives[kind]!);
+    const successor = after === null ? IMPOSSIBLE : after === before ? state : this.stateId(after);
     if (this.cached * 2 > this.mask) this.grow();
     this.insert(state, kind, successor);
     this.cached += 1;

@@ -108,7 +108,9 @@ function entries(scanner: Scanner): (readonly [Node, Node])[] {
   const place = scanner.place;
   const items = forms(scanner, '}');
   if (items.length % 2 === 1) throw scanner.fault('this map has a key without a value', place);
-  return Array.from({ length: items.length / 2 }, (_, at) => [items[at * 2]!, items[at * 2 + 1]!]);
+  const pairs: (readonly [Node, Node])[] = [];
+  for (let at = 0; at < items.length; at += 2) pairs.push([items[at]!, items[at + 1]!]);
+  return pairs;
 }
 
 function dispatch(scanner: Scanner): Node {
@@ -143,6 +145,8 @@ function unicode(name: string): string {
 
 function atom(scanner: Scanner): Node {
   const place = scanner.place;
+  const integer = scanner.smallInteger(DELIMITERS);
+  if (integer !== null) return { kind: 'literal', value: integer, place };
   const text = word(scanner, 'a form');
   if (text === 'nil') return { kind: 'literal', value: null, place };
   if (text === 'true' || text === 'false')

@@ -47,6 +47,8 @@ function value(scanner: Scanner): Node {
     case '"':
       return { kind: 'literal', value: scanner.string(), place };
     default: {
+      const integer = scanner.smallInteger(WORD_ENDS);
+      if (integer !== null) return { kind: 'literal', value: integer, place };
       const word = scanner.takeUntil(WORD_ENDS);
       if (Object.hasOwn(WORDS, word)) return { kind: 'literal', value: WORDS[word]!, place };
       if (!NUMBER.test(word)) {

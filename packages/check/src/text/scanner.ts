@@ -9,6 +9,12 @@ import { exactNumber } from './number.ts';
 /** Deeper nesting is refused, before it can exhaust the stack. */
 const MAX_DEPTH = 200;
 const NEWLINE = 10;
+const ZERO = 48;
+/** So many digits always fit a double. */
+const MAX_EXACT_DIGITS = 15;
+/** The slots for recent words, a power of two, and the length of the longest word that is kept. */
+const WORD_SLOTS = 256;
+const MAX_KEPT_LENGTH = 16;
 const ESCAPES: Readonly<Record<string, string>> = {
   '"': '"',
   '\\': '\\',
@@ -37,6 +43,11 @@ export class Scanner {
   private line = 1;
   private lineStart = 0;
   private depth = 0;
+  /**
+   * Recent words by their hash. Names such as `process` and `invoke` come in every event. One string
+   * for each saves memory, and V8 looks up a string faster if it has seen that string before.
+   */
+  private readonly words = new Array<string>(WORD_SLOTS).fill('');
 
   constructor(text: string) {
     // A byte order mark is not part of the text.
@@ -73,13 +84,40 @@ export class Scanner {
   takeUntil(set: Characters): string {
     const { text, at: begin } = this;
     let at = begin;
+    let hash = 0;
     for (; at < text.length; at += 1) {
       const code = text.charCodeAt(at);
       if (set[code] === 1) break;
       if (code === NEWLINE) this.newLine(at + 1);
+      hash = (hash * 31 + code) & (WORD_SLOTS - 1);
     }
     this.at = at;
-    return text.slice(begin, at);
+    if (at - begin > MAX_KEPT_LENGTH) return text.slice(begin, at);
+    const recent = this.words[hash]!;
+    if (recent.length === at - begin && text.startsWith(recent, begin)) return recent;
+    const word = text.slice(begin, at);
+    this.words[hash] = word;
+    return word;
+  }
+
+  /**
+   * Takes the commonest kind of number: a few digits without a leading zero, which one of `ends`
+   * follows. Returns null, and takes nothing, for anything else.
+   */
+  smallInteger(ends: Characters): number | null {
+    const { text, at: begin } = this;
+    let at = begin;
+    let value = 0;
+    for (; at < text.length; at += 1) {
+      const digit = text.charCodeAt(at) - ZERO;
+      if (digit < 0 || digit > 9) break;
+      value = 10 * value + digit;
+    }
+    const digits = at - begin;
+    if (digits === 0 || digits > MAX_EXACT_DIGITS || ends[text.charCodeAt(at)] !== 1) return null;
+    if (digits > 1 && text.charCodeAt(begin) === ZERO) return null;
+    this.at = at;
+    return value;
   }
 
   expect(character: string, inside: string): void {
