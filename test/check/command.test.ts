@@ -6,7 +6,8 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { afterAll, describe, expect, test } from 'vitest';
+import { checkLinearizability, register } from 'seedraft/check';
+import { afterAll, describe, expect, test, vi } from 'vitest';
 import { checkHistory } from '../../packages/testbed/src/histories/check.ts';
 import { findHistory } from '../../packages/testbed/src/histories/find.ts';
 import { chooseModel } from '../../packages/testbed/src/histories/models.ts';
@@ -25,7 +26,8 @@ function fileOf(text) {
 
 async function check(text, model, assumed = {}) {
   const parsed = readHistory(fileOf(text));
-  const { verdict, notes } = checkHistory(parsed, await chooseModel(model), assumed);
+  const { verdict, ...result } = checkHistory(parsed, await chooseModel(model), assumed);
+  const notes = [...result.notes, ...(result.findHints?.() ?? [])];
   const explanation = verdict.verdict === 'unknown' ? [verdict.reason, ...notes] : notes;
   return { verdict: verdict.verdict, explanation: explanation.join('\n'), leftOut: parsed.leftOut };
 }
@@ -341,6 +343,80 @@ describe('the initial state', () => {
       'illegal',
       expect.stringContaining('No other initial state'),
     ]);
+  });
+});
+
+describe('a long history', () => {
+  const writesAndReads = (count) =>
+    Array.from({ length: count }, (_, n) => [
+      [0, 'write', n + 1, n + 1],
+      [1, 'read', null, n + 1],
+    ]).flat();
+  const addsAndReads = (count, initial) =>
+    Array.from({ length: count }, (_, n) => [
+      [0, 'add', 1, 1],
+      [1, 'read', null, initial + n + 1],
+    ]).flat();
+
+  /** The hints, and how often they ask the model about an operation. */
+  async function hintsOf(name, all) {
+    const choice = await chooseModel(name);
+    let calls = 0;
+    const make = (initial) => {
+      const model = choice.make(initial);
+      const refuses = (operation) => {
+        calls += 1;
+        return model.refuses(operation);
+      };
+      return { ...model, refuses };
+    };
+    const parsed = readHistory(fileOf(operations(...all)));
+    const { verdict, findHints } = checkHistory(parsed, { ...choice, make }, {});
+    expect(verdict.verdict).toBe('illegal');
+    calls = 0;
+    return { hints: findHints().join(), searches: calls / all.length };
+  }
+
+  test('is not searched again for a wrong read after writes', async () => {
+    const all = [[1, 'read', null, null], ...writesAndReads(1000), [1, 'read', null, 1]];
+    const { hints, searches } = await hintsOf('register', all);
+    expect(hints).toContain('No other initial state');
+    expect(searches).toBeLessThan(0.5);
+  });
+
+  test('is not searched for each initial state that its beginning refutes', async () => {
+    const all = [...addsAndReads(2000, 0), [1, 'read', null, 1]];
+    const { hints, searches } = await hintsOf('counter', all);
+    expect(hints).toContain('No other initial state');
+    expect(searches).toBeLessThan(3);
+  });
+
+  test('still gets the hint that explains it', async () => {
+    const early = await hintsOf('register', [[1, 'read', null, 0], ...writesAndReads(1000)]);
+    expect(early.hints).toContain('--initial 0.');
+    const late = await hintsOf('register', [...writesAndReads(1000), [1, 'read', null, null]]);
+    expect(late.hints).toContain('record such reads as info');
+  });
+
+  test('without a budget for its window is not copied for each operation', () => {
+    let reads = 0;
+    const all = Array.from({ length: 2000 }, (_, n) => ({
+      process: 0,
+      f: n < 1999 ? 'write' : 'read',
+      input: n,
+      output: n < 1999 ? n : -1,
+      invoked: 2 * n,
+      returned: 2 * n + 1,
+    }));
+    const { filter } = Array.prototype;
+    const spy = vi.spyOn(Array.prototype, 'filter').mockImplementation(function (...given) {
+      reads += this.length;
+      return filter.apply(this, given);
+    });
+    const { verdict } = checkLinearizability(all, register(), { windowSteps: 0 });
+    spy.mockRestore();
+    expect(verdict).toBe('illegal');
+    expect(reads).toBeLessThan(20 * all.length);
   });
 });
 

@@ -71,7 +71,7 @@ function distinct(values: readonly unknown[]): unknown[] {
 
 /**
  * Runs small searches under a shared budget. Once it is spent, nothing more is proven and shrinking
- * ends.
+ * ends. Preparing a search costs as much as it has operations, so a loop must ask `affords` first.
  */
 class BudgetedSearch {
   private readonly automaton: Automaton;
@@ -82,6 +82,11 @@ class BudgetedSearch {
     this.automaton = automaton;
     this.remaining = budget;
     automaton.room = { left: ROOM_PER_STEP * budget };
+  }
+
+  /** Whether the rest of the budget pays for a search of this many operations. */
+  affords(size: number): boolean {
+    return this.remaining >= size;
   }
 
   isIllegal(starts: readonly number[], full: readonly Operation[], relaxed: readonly Operation[]) {
@@ -105,7 +110,7 @@ class BudgetedSearch {
     relaxed: readonly Operation[],
   ): { progress: Progress; search: Search | null } {
     const size = full.length + relaxed.length;
-    if (this.remaining < size) return { progress: 'running', search: null };
+    if (!this.affords(size)) return { progress: 'running', search: null };
     const operations = [...full, ...relaxed.map((operation) => this.relax(operation))];
     try {
       const search = new Search(this.automaton, layOut(this.automaton, operations), starts);
@@ -137,6 +142,7 @@ function chooseCut(
   const deepest = search.deepest;
   if (deepest >= MIN_RETURNS_TO_CUT) {
     for (let distance = FIRST_CUT; distance < deepest; distance *= CUT_FACTOR) {
+      if (!budgeted.affords(distance)) break;
       const rank = deepest - distance;
       const cut = cutAt(problem, rank, deepest, search.statesAt(rank));
       if (budgeted.isIllegal(cut.starts, cut.full, cut.relaxed)) return cut;
@@ -172,6 +178,7 @@ function shrink(cut: Cut, blocking: Operation, budgeted: BudgetedSearch): readon
   while (chunk >= 1) {
     let shrunk = false;
     for (let at = 0; at < full.length;) {
+      if (!budgeted.affords(sizeOf(cut))) return full;
       const rest = full.filter(
         (operation, index) => index < at || index >= at + chunk || operation === blocking,
       );
@@ -196,14 +203,18 @@ function background(
 ): readonly Operation[] {
   const pool = without(cut, full);
   const needed = new Set<Operation>();
-  const parts = full.map((one) => ({ one, rest: full.filter((other) => other !== one) }));
-  const legalParts = parts.filter(({ one, rest }) => {
+  const legalParts: { readonly one: Operation; readonly rest: readonly Operation[] }[] = [];
+  for (const one of full) {
+    if (!budgeted.affords(sizeOf(cut))) break;
+    const rest = full.filter((other) => other !== one);
     const taken = budgeted.takenWhenLegal(cut.starts, rest, [...pool, one]);
-    for (const operation of taken ?? []) if (operation !== one) needed.add(operation);
-    return taken !== null;
-  });
+    if (taken === null) continue;
+    legalParts.push({ one, rest });
+    for (const operation of taken) if (operation !== one) needed.add(operation);
+  }
 
   for (const operation of [...needed]) {
+    if (!budgeted.affords(full.length + needed.size - 1)) break;
     needed.delete(operation);
     const isStillLegal = legalParts.every(
       ({ one, rest }) => budgeted.takenWhenLegal(cut.starts, rest, [...needed, one]) !== null,
@@ -211,6 +222,10 @@ function background(
     if (!isStillLegal) needed.add(operation);
   }
   return [...needed];
+}
+
+function sizeOf({ full, relaxed }: Cut): number {
+  return full.length + relaxed.length;
 }
 
 function without(cut: Cut, full: readonly Operation[]): Operation[] {

@@ -32,6 +32,11 @@ export interface CheckResult {
   readonly model: Model;
   /** Notes on what was assumed, and on the verdict under other assumptions. */
   readonly notes: readonly string[];
+  /**
+   * Searches for assumptions under which an illegal history is legal, and returns further notes.
+   * That can take longer than the verdict did.
+   */
+  readonly findHints?: () => readonly string[];
 }
 
 /**
@@ -173,13 +178,13 @@ function checkOrder(
 
   if (verdict.verdict === 'unknown') notes.push(...otherModels(operations, model));
   if (verdict.verdict !== 'illegal') return { verdict, model, notes };
-  notes.push(...otherInterpretations(operations, choice, assumed));
   if (choice.keys === 'many') {
     notes.push(
       'Transactions are checked as single steps (strict serializability); for weaker levels of isolation use Elle.',
     );
   }
-  return { verdict, model, notes };
+  const findHints = (): string[] => otherInterpretations(operations, choice, assumed, verdict);
+  return { verdict, model, notes, findHints };
 }
 
 function otherModels(operations: readonly Operation[], { operations: known }: Model): string[] {

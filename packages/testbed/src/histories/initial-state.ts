@@ -10,11 +10,14 @@ import {
   type Operation,
   partitionOf,
 } from '#check';
+import { beginningOf } from './excerpts.ts';
 import type { ModelChoice } from './models.ts';
 
 const MAX_CANDIDATES = 24;
 const MAX_STEPS = 1_000_000;
 const MAX_TOTAL_STEPS = 20_000_000;
+/** What it costs to prepare an operation for a search, in steps. */
+const STEPS_PER_OPERATION = 20;
 
 /**
  * Creates the model with an initial state: one for all keys, or an object with a state per key.
@@ -32,7 +35,7 @@ export function findInitialState(choice: ModelChoice, operations: readonly Opera
   const isLegal = (model: Model, part: readonly Operation[]): boolean => {
     if (stepsLeft <= 0) return false;
     const checked = checkLinearizability(part, model, { maxSteps: MAX_STEPS, windowSteps: 0 });
-    stepsLeft -= checked.steps;
+    stepsLeft -= checked.steps + STEPS_PER_OPERATION * part.length;
     return checked.verdict === 'ok';
   };
 
@@ -47,7 +50,11 @@ export function findInitialState(choice: ModelChoice, operations: readonly Opera
   const found = new Map<string | null, unknown>();
   for (const [name, part] of parts) {
     if (isLegal(usual, part)) continue;
-    const initial = candidates(choice, part).find((one) => isLegal(choice.make(one), part));
+    const beginning = beginningOf(part);
+    const initial = candidates(choice, part).find((one) => {
+      const model = choice.make(one);
+      return isLegal(model, beginning) && isLegal(model, part);
+    });
     if (initial === undefined) return undefined;
     found.set(name, initial);
   }

@@ -6,6 +6,7 @@ import { checkLinearizability, mayHaveKeys, type Operation } from '#check';
 import { shellWord } from '#support/shell';
 import { arrange } from './arrange.ts';
 import type { Assumptions } from './check.ts';
+import { remainsFromAnyState, type Violation } from './excerpts.ts';
 import { findInitialState, modelWithInitial } from './initial-state.ts';
 import type { ModelChoice } from './models.ts';
 
@@ -30,6 +31,7 @@ export function otherInterpretations(
   operations: readonly Operation[],
   choice: ModelChoice,
   assumed: Assumptions,
+  violation: Violation,
 ): string[] {
   const isFree = assumed.keyed === undefined && choice.keys === 'beside';
   const mayChangeKeys = isFree && operations[0]?.key === undefined && mayHaveKeys(operations);
@@ -41,7 +43,7 @@ export function otherInterpretations(
   for (const size of [1, 2, 3]) {
     const notes = possible
       .filter((one) => sizeOf(one) === size)
-      .flatMap((one) => explanation(one, operations, choice, assumed) ?? []);
+      .flatMap((one) => explanation(one, operations, choice, assumed, violation) ?? []);
     if (notes.length > 0) return notes;
   }
 
@@ -55,6 +57,7 @@ function explanation(
   operations: readonly Operation[],
   choice: ModelChoice,
   assumed: Assumptions,
+  violation: Violation,
 ): string | null {
   const conditions: string[] = [];
   const flags: string[] = [];
@@ -75,6 +78,7 @@ function explanation(
     conditions.push('reads that returned null learned nothing');
   }
 
+  if (!hasOtherKeys && remainsFromAnyState(read, model, violation)) return null;
   if (hasOtherInitial) {
     const initial = findInitialState(choice, read);
     if (initial === undefined) return null;

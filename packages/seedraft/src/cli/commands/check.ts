@@ -95,16 +95,17 @@ async function check(given: string, flags: CheckFlags): Promise<number> {
 
   const file = findHistory(given);
   const parsed = readHistory(file);
-  const { verdict, model, notes } = checkHistory(parsed, choice, assumed);
+  const { verdict, model, notes, findHints = () => [] } = checkHistory(parsed, choice, assumed);
   const { leftOut } = parsed;
 
   if (flags.json) {
-    outObject({ file, model: flags.model, ...verdict, leftOut, notes });
+    outObject({ file, model: flags.model, ...verdict, leftOut, notes: [...notes, ...findHints()] });
   } else {
     const counts = Object.entries(leftOut).map(([what, count]) => `${what} (${count})`);
     const all = counts.length === 0 ? notes : [`Left out: ${counts.join(', ')}.`, ...notes];
     const text = [explain(verdict, model), ...all].join('\n');
     out(`${verdictLabel(verdict)}  ${file}\n${sanitize(text)}`);
+    for (const hint of findHints()) out(sanitize(hint));
   }
   return verdictExit(verdict);
 }
