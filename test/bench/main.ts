@@ -2,7 +2,8 @@
  * `npm run bench [-- --json] [simulator|programs|servers|check|store|client|machine]` measures
  * each speed beside another implementation or a baseline in the same run. It only prints, and never
  * fails for being slow. `campaigns`, `services`, `search`, `steps`, `protocols`, `tables`,
- * `archive`, `live`, `pages`, `start` and `failover` take minutes, and run only if they are named.
+ * `interfaces`, `archive`, `live`, `pages`, `start` and `failover` take minutes, and run only if
+ * they are named.
  */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
@@ -11,6 +12,7 @@ import { benchCampaigns, reportServices } from './campaigns/report.ts';
 import { benchSearch } from './campaigns/search.ts';
 import { benchClient } from './client.ts';
 import { benchFailover } from './failover.ts';
+import { benchInterfaces } from './interfaces/bench.ts';
 import { benchCheck } from './linearizability.ts';
 import { benchCounters, benchPauses } from './machine.ts';
 import { benchPages } from './pages.ts';
@@ -29,9 +31,12 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     json: { type: 'boolean' },
+    smoke: { type: 'boolean' },
     rounds: { type: 'string', default: '5' },
     build: { type: 'string' },
     only: { type: 'string' },
+    features: { type: 'string' },
+    seed: { type: 'string' },
     scale: { type: 'string' },
     rows: { type: 'string' },
     jobs: { type: 'string' },
@@ -57,6 +62,8 @@ if (positionals.includes('search')) report.search = await benchSearch(values, sa
 if (positionals.includes('steps')) report.steps = await benchSteps(values, say);
 if (positionals.includes('protocols')) report.protocols = await benchProtocols(values, say);
 if (positionals.includes('tables')) report.tables = await benchTables(rounds, values, say);
+if (positionals.includes('interfaces'))
+  report.interfaces = await benchInterfaces(rounds, values, say);
 if (positionals.includes('archive')) report.archive = await benchArchive(rounds, values, say);
 if (positionals.includes('live')) report.live = await benchLive(rounds, say);
 if (positionals.includes('pages')) report.pages = await benchPages(rounds, say);

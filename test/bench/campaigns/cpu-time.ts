@@ -4,13 +4,28 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 /** Linux counts CPU time in these, whatever the kernel's own tick is. */
 const TICKS_PER_SECOND = 100;
 
+/** Where user and system time begin in /proc/PID/stat, counted from the end of the process's name. */
+const OWN_FIELD = 12;
+const ENDED_CHILDREN_FIELD = 14;
+
+/** The time of this process's children that have ended, with their own children. */
+export const secondsOfEndedChildren = (): number => secondsIn('self', ENDED_CHILDREN_FIELD);
+
+/** The sum of the times from this field on. */
+function secondsIn(pid: string, field: number): number {
+  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+  const ticks = stat
+    .slice(stat.lastIndexOf(')'))
+    .split(' ')
+    .slice(field, ENDED_CHILDREN_FIELD + 2);
+  return ticks.reduce((sum, one) => sum + Number(one), 0) / TICKS_PER_SECOND;
+}
+
 /** Includes the children that it has waited for, and those that still run, such as esbuild. */
 export function secondsOfTree(pid: string): number {
   try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    const ticks = stat.slice(stat.lastIndexOf(')')).split(' ').slice(12, 16);
     const children = readdirSync(`/proc/${pid}/task`).flatMap((thread) => childrenOf(pid, thread));
-    const own = ticks.reduce((sum, one) => sum + Number(one), 0) / TICKS_PER_SECOND;
+    const own = secondsIn(pid, OWN_FIELD);
     return children.reduce((sum, child) => sum + secondsOfTree(child), own);
   } catch (error) {
     // A child may end at any time.

@@ -1,13 +1,16 @@
 /** A minimal gRPC and protobuf client for etcd, whose JSON API would send more bytes. */
-import { type ClientHttp2Session, connect, constants } from 'node:http2';
+import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2';
 import type { Socket } from 'node:net';
 
 /** Node's default HTTP/2 window of 64 KiB would throttle downloads at high latency. */
 const WINDOW_BYTES = 16 << 20;
 const PREFIX_BYTES = 5;
 
-type Field = bigint | Uint8Array;
-export type Message = Readonly<Record<number, Field | undefined>>;
+/** A list is a repeated field. Decoding gives only numbers and bytes, and the last of a list. */
+type Field = bigint | Uint8Array | string | Message | readonly Message[];
+export interface Message {
+  readonly [number: number]: Field | undefined;
+}
 
 function varint(value: bigint): Buffer {
   const bytes: number[] = [];
@@ -16,12 +19,54 @@ function varint(value: bigint): Buffer {
 }
 
 function encode(message: Message): Buffer {
-  const parts = Object.entries(message).flatMap(([number, value]) =>
-    typeof value === 'bigint'
-      ? [varint(BigInt(number) << 3n), varint(value)]
-      : [varint((BigInt(number) << 3n) | 2n), varint(BigInt(value!.length)), value!],
-  );
-  return Buffer.concat(parts);
+  const fields = Object.entries(message) as [string, Field][];
+  return Buffer.concat(fields.flatMap(([number, value]) => encodeField(BigInt(number), value)));
+}
+
+function encodeField(number: bigint, value: Field): Uint8Array[] {
+  if (typeof value === 'bigint') return [varint(number << 3n), varint(value)];
+  if (typeof value === 'string') return encodeField(number, Buffer.from(value));
+  if (Array.isArray(value)) return value.flatMap((one: Message) => encodeField(number, one));
+  const bytes = value instanceof Uint8Array ? value : encode(value);
+  return [varint((number << 3n) | 2n), varint(BigInt(bytes.length)), bytes];
+}
+
+function framed(message: Message): Buffer {
+  const body = encode(message);
+  const prefix = Buffer.alloc(PREFIX_BYTES);
+  prefix.writeUInt32BE(body.length, 1);
+  return Buffer.concat([prefix, body]);
+}
+
+/** A `method` without a package is one of etcd's main services. */
+function begin(session: ClientHttp2Session, method: string): ClientHttp2Stream {
+  return session.request({
+    ':method': 'POST',
+    ':path': method.includes('.') ? `/${method}` : `/etcdserverpb.${method}`,
+    'content-type': 'application/grpc',
+    te: 'trailers',
+  });
+}
+
+/** Sends one request, and passes on each message of the answer until the session ends. */
+export function openStream(
+  session: ClientHttp2Session,
+  method: string,
+  request: Message,
+  onMessage: (message: Message) => void,
+): void {
+  let unread = Buffer.alloc(0);
+  const stream = begin(session, method).on('error', () => {});
+  stream.on('data', (part: Buffer) => {
+    unread = Buffer.concat([unread, part]);
+    while (unread.length >= PREFIX_BYTES) {
+      const end = PREFIX_BYTES + unread.readUInt32BE(1);
+      if (unread.length < end) return;
+      onMessage(decode(unread.subarray(PREFIX_BYTES, end)));
+      unread = unread.subarray(end);
+    }
+  });
+  stream.write(framed(request));
 }
 
 export function decode(bytes: Uint8Array): Message {
@@ -64,12 +109,7 @@ export function call(
   timeout?: number,
 ): Promise<Message> {
   return new Promise((resolve, reject) => {
-    const stream = session.request({
-      ':method': 'POST',
-      ':path': `/etcdserverpb.${method}`,
-      'content-type': 'application/grpc',
-      te: 'trailers',
-    });
+    const stream = begin(session, method);
     if (timeout !== undefined) {
       const timer = setTimeout(() => {
         reject(new Error(`no answer within ${timeout} ms`));
@@ -89,9 +129,6 @@ export function call(
       else reject(new Error(String(outcome['grpc-message'] ?? 'the connection was closed')));
     });
 
-    const body = encode(request);
-    const prefix = Buffer.alloc(PREFIX_BYTES);
-    prefix.writeUInt32BE(body.length, 1);
-    stream.end(Buffer.concat([prefix, body]));
+    stream.end(framed(request));
   });
 }

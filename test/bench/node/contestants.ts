@@ -53,7 +53,7 @@ export function ours(
 export function firstMembers(
   folder: string,
   first: number,
-  flags: readonly string[],
+  flags: readonly string[] | ((id: number) => readonly string[]),
   profile: string | null = null,
   build = ROOT,
 ): MeasuredProcess[] {
@@ -63,7 +63,8 @@ export function firstMembers(
   return IDS.map((id) => {
     const founding = ['--bootstrap', '--cluster', 'bench', '--id', `${id}`, '--members', all];
     const port = first + 2 * id - 2;
-    return member(path.join(folder, `n${id}`), port, [...founding, ...flags], profile, build);
+    const own = typeof flags === 'function' ? flags(id) : flags;
+    return member(path.join(folder, `n${id}`), port, [...founding, ...own], profile, build);
   });
 }
 
@@ -121,47 +122,54 @@ export function etcd(
     operations: OPERATIONS.filter((operation) => operation !== 'lone puts'),
     load: { file: load, args: [] },
     connections: (clients) => Math.min(clients, ETCD_CONNECTIONS),
-    async members(folder, electionTimeoutMs) {
-      const first = await freePorts(2 * IDS.length);
-      const peer = (id: number): string => `http://127.0.0.1:${first + 2 * id - 2}`;
-      const client = (id: number): string => `http://127.0.0.1:${first + 2 * id - 1}`;
-      const all = IDS.map((id) => `n${id}=${peer(id)}`).join(',');
-      return IDS.map((id) => {
-        const home = path.join(folder, `n${id}`);
-        const args = [
-          '--name',
-          `n${id}`,
-          '--data-dir',
-          path.join(home, 'data'),
-          '--listen-peer-urls',
-          peer(id),
-          '--initial-advertise-peer-urls',
-          peer(id),
-          '--listen-client-urls',
-          client(id),
-          '--advertise-client-urls',
-          client(id),
-          '--initial-cluster',
-          all,
-          '--initial-cluster-state',
-          'new',
-          '--election-timeout',
-          `${electionTimeoutMs}`,
-          '--heartbeat-interval',
-          `${electionTimeoutMs / 10}`,
-          // It keeps every revision: with the default of 2 GB a long measurement would end in
-          // NOSPACE.
-          '--quota-backend-bytes',
-          `${64 * 2 ** 30}`,
-          '--log-level',
-          'error',
-          ...flags,
-        ];
-        const address = client(id).slice('http://'.length);
-        return new MeasuredProcess(address, { file: 'etcd', args }, home);
-      });
-    },
+    members: (folder, electionTimeoutMs) => etcdMembers(folder, electionTimeoutMs, flags),
   };
+}
+
+/** Three members of etcd, not yet started. */
+export async function etcdMembers(
+  folder: string,
+  electionTimeoutMs: number,
+  flags: readonly string[] = [],
+): Promise<MeasuredProcess[]> {
+  const first = await freePorts(2 * IDS.length);
+  const peer = (id: number): string => `http://127.0.0.1:${first + 2 * id - 2}`;
+  const client = (id: number): string => `http://127.0.0.1:${first + 2 * id - 1}`;
+  const all = IDS.map((id) => `n${id}=${peer(id)}`).join(',');
+  return IDS.map((id) => {
+    const home = path.join(folder, `n${id}`);
+    const args = [
+      '--name',
+      `n${id}`,
+      '--data-dir',
+      path.join(home, 'data'),
+      '--listen-peer-urls',
+      peer(id),
+      '--initial-advertise-peer-urls',
+      peer(id),
+      '--listen-client-urls',
+      client(id),
+      '--advertise-client-urls',
+      client(id),
+      '--initial-cluster',
+      all,
+      '--initial-cluster-state',
+      'new',
+      '--election-timeout',
+      `${electionTimeoutMs}`,
+      '--heartbeat-interval',
+      `${electionTimeoutMs / 10}`,
+      // It keeps every revision: with the default of 2 GB a long measurement would end in
+      // NOSPACE.
+      '--quota-backend-bytes',
+      `${64 * 2 ** 30}`,
+      '--log-level',
+      'error',
+      ...flags,
+    ];
+    const address = client(id).slice('http://'.length);
+    return new MeasuredProcess(address, { file: 'etcd', args }, home);
+  });
 }
 
 /** Returns the first line of its output, or null if it is not installed. */

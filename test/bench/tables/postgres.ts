@@ -1,9 +1,10 @@
 /** PostgreSQL with two standbys, either of which must have a commit before it is answered. */
 import { execFileSync } from 'node:child_process';
-import { chmodSync, mkdirSync, readdirSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { freePorts } from '../../node/free-ports.ts';
+import { secondsOfTree } from '../campaigns/cpu-time.ts';
 import { OPENING_BALANCE } from './bank.ts';
 import { CALLERS } from './members.ts';
 
@@ -20,6 +21,8 @@ const INSTALLED = '/usr/lib/postgresql';
 /** PostgreSQL gets as much cache as the default of `--state-cache`. */
 const CACHE = '128MB';
 type Transfer = (caller: number, accounts: { from: number; to: number }) => Promise<unknown>;
+
+export const hasPostgres = (): boolean => existsSync(INSTALLED);
 
 export async function startPostgres(folder: string, accounts: number) {
   const version = Math.max(...readdirSync(INSTALLED).map(Number));
@@ -52,8 +55,16 @@ export async function startPostgres(folder: string, accounts: number) {
   );
   await Promise.all(connections.map((one) => one.connect()));
   const admin = connections[0]!;
-  await admin.query(`CREATE TABLE accounts (id int PRIMARY KEY, balance bigint NOT NULL CHECK (balance >= 0), owner text);
-    INSERT INTO accounts SELECT n, ${OPENING_BALANCE}, 'owner ' || n FROM generate_series(0, ${accounts - 1}) n`);
+  await admin.query(
+    'CREATE TABLE accounts (id int PRIMARY KEY, balance bigint NOT NULL CHECK (balance >= 0), owner text)',
+  );
+  async function openAccounts(from: number, before: number): Promise<void> {
+    await admin.query(
+      `INSERT INTO accounts SELECT n, ${OPENING_BALANCE}, 'owner ' || n FROM generate_series(${from}, ${before - 1}) n`,
+    );
+    await admin.query('VACUUM ANALYZE');
+  }
+  await openAccounts(0, accounts);
   for (const name of ['first', 'second']) {
     run(
       'pg_basebackup',
@@ -73,7 +84,6 @@ export async function startPostgres(folder: string, accounts: number) {
   }
   await admin.query("ALTER SYSTEM SET synchronous_standby_names = 'ANY 1 (*)'");
   await admin.query('SELECT pg_reload_conf()');
-  await admin.query('VACUUM ANALYZE');
 
   const prepared = (caller: number, name: string, text: string, ...values: number[]) =>
     connections[caller]!.query({ name, text, values });
@@ -90,10 +100,18 @@ export async function startPostgres(folder: string, accounts: number) {
   const statement: Transfer = (caller, { from, to }) => prepared(caller, 'both', both, from, to);
   const balance = (caller: number, id: number) =>
     prepared(caller, 'balance', 'SELECT balance FROM accounts WHERE id = $1', id);
+  const sumOfPage =
+    'SELECT count(*), sum(balance) FROM (SELECT balance FROM accounts WHERE id >= $1 ORDER BY id LIMIT 2000) page';
+  const page = (caller: number, from: number) => prepared(caller, 'page', sumOfPage, from);
+
+  const pidOf = (name: string): string =>
+    readFileSync(path.join(folder, name, 'postmaster.pid'), 'utf8').split('\n')[0]!;
+  const cpuSeconds = (): number =>
+    started.reduce((sum, name) => sum + secondsOfTree(pidOf(name)), 0);
 
   async function stop(): Promise<void> {
     await Promise.all(connections.map((one) => one.end()));
     stopServers();
   }
-  return { version, transaction, statement, balance, stop };
+  return { version, transaction, statement, balance, page, openAccounts, cpuSeconds, stop };
 }
