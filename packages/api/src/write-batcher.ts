@@ -5,7 +5,7 @@
  * commands with small results are batched, since the results of an entry share a size limit. Each
  * client has one write in progress, so its writes keep their order.
  */
-import { smallWriteBytes } from '#kv';
+import { type KvResult, smallWriteBytes } from '#kv';
 import type { ClientReply } from '#replica';
 import type { GatewayRequest } from './gateway.ts';
 
@@ -42,7 +42,7 @@ export class WriteBatcher {
 
   ask(write: Write): Promise<ClientReply> {
     const commands = commandsOf(write);
-    const bytes = bytesOf(commands);
+    const bytes = write.type === 'Batch' && commands.some(hasGuards) ? Infinity : bytesOf(commands);
     if (bytes > MAX_BYTES) return this.#execute(write);
 
     if (this.#bytes + bytes > MAX_BYTES || this.#commands + commands.length > MAX_COMMANDS) {
@@ -87,6 +87,7 @@ export class WriteBatcher {
         write.type === 'Command'
           ? results[from]
           : results.slice(from, from + write.commands.length);
+      if (commandsOf(write).some(hasGuards) && isCrowdedOut(value)) return this.#execute(write);
       return { type: 'Ok', index: reply.index, value };
     }
     // The batch had no effect, so each write can be retried alone.
@@ -97,6 +98,16 @@ export class WriteBatcher {
 
 function commandsOf(write: Write): readonly unknown[] {
   return write.type === 'Command' ? [write.command] : write.commands;
+}
+
+function hasGuards(command: unknown): boolean {
+  return Array.isArray(command) && command[0] === 'transact' && command[1]?.length !== 0;
+}
+
+/** Whether a guard has failed, and other results have left no room for its item. */
+function isCrowdedOut(result: unknown): boolean {
+  const { status, code } = (result ?? {}) as Partial<Extract<KvResult, { status: 'refused' }>>;
+  return status === 'refused' && code === 'TOO_LARGE';
 }
 
 /** Approximate size; Infinity if one of the commands must not share an entry. */

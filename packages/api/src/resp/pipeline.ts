@@ -3,6 +3,8 @@
  * first write to the last one form one log entry. That includes the reads between them, which keeps
  * their order at the cost of replicating them.
  *
+ * Scripts and other optimistic plans share a commit too, with the simple commands between them.
+ *
  * If there are only reads, the first one confirms that this member is up to date, and the others
  * read its local state. This is linearizable: all commands had been sent when the first one began,
  * and a member's state never goes back.
@@ -17,7 +19,15 @@ import { bytesOfReply, Failure, type Reply, type RespVersion } from './codec/rep
 import type { Arguments } from './codec/request-parser.ts';
 import { bytesIn, dispatch } from './dispatch.ts';
 import { ClusterFailure, failureOf, isAboutCluster, notTried } from './kv/gateway-failure.ts';
-import { type BatchablePlan, type DeferredPlan, replyFor } from './plan.ts';
+import { MAX_SHARED_WORKS, type Work } from './optimistic/work.ts';
+import {
+  asFailure,
+  type BatchablePlan,
+  type DeferredPlan,
+  type OptimisticPlan,
+  replyFor,
+  workOf,
+} from './plan.ts';
 import type { RedisSession } from './session.ts';
 
 export interface ReplySink {
@@ -28,12 +38,14 @@ export interface ReplySink {
   drained(): Promise<boolean>;
 }
 
-interface PipelinedCommand {
-  readonly plan: BatchablePlan;
+interface PipelinedCommand<Kind = BatchablePlan> {
+  readonly plan: Kind;
   /** The protocol version at the time the command was planned. */
   readonly version: RespVersion;
   readonly readsStale: boolean;
 }
+
+type AnyCommand = PipelinedCommand<BatchablePlan | OptimisticPlan>;
 
 /** Maximum number of concurrent reads. It is small, because each reply may be large. */
 const MAX_CONCURRENT_READS = 16;
@@ -56,7 +68,7 @@ export class Pipeline {
     this.#isFresh = false;
     this.#failure = null;
 
-    let steps: PipelinedCommand[] = [];
+    let steps: AnyCommand[] = [];
     let bytes = 0;
     for (const args of commands) {
       const plan = dispatch(args, this.#session);
@@ -71,8 +83,7 @@ export class Pipeline {
       steps.push({ plan, version, readsStale });
       bytes += bytesIn(args) + (plan.kind === 'answer' ? bytesOfReply(plan.reply) : 0);
       if (this.#session.shouldClose) break;
-      const settles = plan.kind !== 'answer' && plan.isBarrier;
-      if (!settles && bytes < MAX_ENTRY_BYTES) continue;
+      if (!isBarrier(plan) && bytes < MAX_ENTRY_BYTES) continue;
       if (!(await this.#flush(steps))) return;
       steps = [];
       bytes = 0;
@@ -82,7 +93,43 @@ export class Pipeline {
   }
 
   /** Executes the steps and sends their replies. Returns false if the client has disconnected. */
-  async #flush(steps: readonly PipelinedCommand[]): Promise<boolean> {
+  async #flush(steps: readonly AnyCommand[]): Promise<boolean> {
+    for (let at = 0; at < steps.length;) {
+      const plain: PipelinedCommand[] = [];
+      for (let step = steps[at]; step !== undefined && isPlain(step); step = steps[++at]) {
+        plain.push(step);
+      }
+      if (plain.length === 0) at += await this.#commit(steps.slice(at, at + MAX_SHARED_WORKS));
+      if (!(await (plain.length === 0 ? this.#sink.drained() : this.#batch(plain)))) return false;
+    }
+    return true;
+  }
+
+  /**
+   * Executes the first step, which is optimistic, with as many of the others as can share its
+   * commit. Returns how many steps it has answered.
+   */
+  async #commit(steps: readonly AnyCommand[]): Promise<number> {
+    const { executor } = steps[0]!.plan as OptimisticPlan;
+    const replies =
+      this.#failure === null
+        ? await executor.execute(worksOf(steps), this.#session).catch(asReplies)
+        : [this.#failure];
+    for (const [at, reply] of replies.entries()) {
+      const { plan, version } = steps[at]!;
+      if (plan.kind === 'optimistic') plan.onReply?.(reply);
+      this.#noteFailure(reply);
+      this.#sink.write(plan.kind === 'answer' ? plan.reply : reply, version);
+    }
+    return replies.length;
+  }
+
+  #noteFailure(reply: Reply): void {
+    if (reply instanceof ClusterFailure)
+      this.#failure = reply.isOutcomeUnknown ? notTried() : reply;
+  }
+
+  async #batch(steps: readonly PipelinedCommand[]): Promise<boolean> {
     const first = steps.findIndex(({ plan }) => plan.kind === 'write');
     const last = steps.findLastIndex(({ plan }) => plan.kind === 'write');
     const isConnected = await this.#read(first < 0 ? steps : steps.slice(0, first));
@@ -92,10 +139,9 @@ export class Pipeline {
   }
 
   async #execute(plan: DeferredPlan, version: RespVersion): Promise<boolean> {
-    const reply = (plan.nested === null ? null : this.#failure) ?? (await plan.run());
-    if (plan.nested !== null && reply instanceof ClusterFailure) {
-      this.#failure = reply.isOutcomeUnknown ? notTried() : reply;
-    }
+    const needsCluster = plan.nested !== null && plan.nested.kind !== 'answer';
+    const reply = (needsCluster ? this.#failure : null) ?? (await plan.run());
+    if (needsCluster) this.#noteFailure(reply);
     this.#sink.write(reply, version);
     return await this.#sink.drained();
   }
@@ -193,6 +239,30 @@ export class Pipeline {
     if (isAboutCluster(reply)) this.#failure = reply.type === 'Unknown' ? notTried() : failure;
     return failure;
   }
+}
+
+/** The works of the first steps. The last one is optimistic, since plain ones need no guards. */
+function worksOf(steps: readonly AnyCommand[]): Work[] {
+  const works: Work[] = [];
+  let length = 0;
+  for (const step of steps.slice(0, steps.findLastIndex((one) => !isPlain(one)) + 1)) {
+    const work = isPlain(step) && step.readsStale ? null : workOf(step.plan);
+    if (work === null) break;
+    works.push(work);
+    if (!isPlain(step)) length = works.length;
+  }
+  return works.slice(0, length);
+}
+
+const asReplies = (thrown: unknown): readonly Reply[] => [asFailure(thrown)];
+
+function isPlain(step: AnyCommand): step is PipelinedCommand {
+  return step.plan.kind !== 'optimistic';
+}
+
+function isBarrier(plan: AnyCommand['plan']): boolean {
+  if (plan.kind === 'optimistic') return plan.onReply !== undefined;
+  return plan.kind !== 'answer' && plan.isBarrier;
 }
 
 function isLocal(plan: BatchablePlan): boolean {

@@ -6,8 +6,8 @@
 
 import type { KvCommand, KvQuery, KvResult } from '#kv';
 import { Failure, type Reply } from './codec/reply.ts';
-import type { TransactionState } from './optimistic/state.ts';
-import type { Work } from './optimistic/transaction.ts';
+import { isAboutKeys, keysOf, type TransactionState } from './optimistic/state.ts';
+import type { Work, WorkExecutor } from './optimistic/work.ts';
 
 /**
  * Converts results, in the order of the commands, to a reply. Throws a Failure for an error reply.
@@ -15,7 +15,7 @@ import type { Work } from './optimistic/transaction.ts';
  */
 export type ToReply = (results: readonly KvResult[], index: number) => Reply;
 
-export type Plan = BatchablePlan | DeferredPlan;
+export type Plan = BatchablePlan | OptimisticPlan | DeferredPlan;
 
 /** A plan that can share a log entry with others. */
 export type BatchablePlan =
@@ -41,11 +41,20 @@ export type BatchablePlan =
       readonly fallback?: () => Reply;
     });
 
+/** A plan whose writes depend on what it reads. It can share a commit with its neighbours. */
+export interface OptimisticPlan {
+  readonly kind: 'optimistic';
+  readonly work: Work;
+  readonly executor: WorkExecutor;
+  /** If set, later commands are planned only after the reply, which this function sees first. */
+  readonly onReply?: (reply: Reply) => void;
+}
+
 /** A plan that runs by itself, after all earlier commands are answered. */
 export interface DeferredPlan {
   readonly kind: 'deferred';
   /** Its form inside a transaction or script. Null if it is not allowed there. */
-  readonly nested: Work | BatchablePlan | null;
+  readonly nested: BatchablePlan | null;
   run(): Promise<Reply>;
 }
 
@@ -55,6 +64,10 @@ interface RequestPlanBase {
   readonly toReply: ToReply;
   /** True if later commands of the pipeline may be planned only after this one is answered. */
   readonly isBarrier: boolean;
+}
+
+export function isBatchable(plan: Plan): plan is BatchablePlan {
+  return plan.kind !== 'optimistic' && plan.kind !== 'deferred';
 }
 
 export function answer(reply: Reply): Plan {
@@ -100,11 +113,13 @@ export function deferred(
   run: () => Promise<Reply>,
   nested: DeferredPlan['nested'] = null,
 ): DeferredPlan {
-  const orFailed = (thrown: unknown): Failure => {
-    if (thrown instanceof Failure) return thrown;
-    throw thrown;
-  };
-  return { kind: 'deferred', nested, run: () => run().catch(orFailed) };
+  return { kind: 'deferred', nested, run: () => run().catch(asFailure) };
+}
+
+/** Returns a Failure that was thrown. Any other error is a bug, and passes. */
+export function asFailure(thrown: unknown): Failure {
+  if (thrown instanceof Failure) return thrown;
+  throw thrown;
 }
 
 /** Converts the results of a plan to its reply, which may be a Failure. */
@@ -112,13 +127,12 @@ export function replyFor(plan: BatchablePlan, results: readonly KvResult[], inde
   return plan.kind === 'answer' ? plan.reply : orFailure(() => plan.toReply(results, index));
 }
 
-/** Runs `work`, and returns a Failure that it throws. Any other error is a bug, and passes. */
+/** Runs `work`, and returns a Failure that it throws. */
 export function orFailure<T>(work: () => T): T | Failure {
   try {
     return work();
   } catch (thrown) {
-    if (thrown instanceof Failure) return thrown;
-    throw thrown;
+    return asFailure(thrown);
   }
 }
 
@@ -134,11 +148,22 @@ export function replyIn(
   refusal = NOT_ALLOWED,
 ): Reply | undefined {
   if (plan.kind === 'answer') return plan.reply;
+  if (plan.kind === 'optimistic') return plan.work.run(state);
   if (plan.kind === 'deferred') {
-    if (plan.nested === null) return new Failure(refusal);
-    return 'run' in plan.nested ? plan.nested.run(state) : replyIn(state, plan.nested, refusal);
+    return plan.nested === null ? new Failure(refusal) : replyIn(state, plan.nested, refusal);
   }
   const results = state.execute(plan.commands, plan.kind === 'read' ? plan.keyPrefix : undefined);
   if (results === undefined) return undefined;
   return results === null ? new Failure(refusal) : replyFor(plan, results);
+}
+
+/** The plan as a work, so that it can share the commit of the scripts around it; or else null. */
+export function workOf(plan: BatchablePlan | OptimisticPlan): Work | null {
+  if (plan.kind === 'optimistic') return plan.work;
+  const commands: readonly KvCommand[] = plan.kind === 'answer' ? [] : plan.commands;
+  // A commit would hold the whole value of an append.
+  const isFit = commands.every((command) => isAboutKeys(command) && command[0] !== 'append');
+  if (!isFit || (plan.kind !== 'answer' && plan.isBarrier)) return null;
+  const keys = commands.flatMap(keysOf);
+  return { keys, guards: [], isStale: false, run: (state) => replyIn(state, plan) };
 }

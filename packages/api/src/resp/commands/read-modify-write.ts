@@ -5,8 +5,8 @@
 import type { KvResult } from '#kv';
 import type { Reply } from '../codec/reply.ts';
 import type { TransactionCommand } from '../kv/results.ts';
-import type { Work } from '../optimistic/transaction.ts';
-import { deferred, orFailure, type Plan } from '../plan.ts';
+import type { Work } from '../optimistic/work.ts';
+import { orFailure, type Plan } from '../plan.ts';
 import type { RedisSession } from '../session.ts';
 
 const DATA_MISSING: unique symbol = Symbol('data missing');
@@ -35,5 +35,5 @@ export function readModifyWrite(
       }
     },
   };
-  return deferred(() => session.server.optimistic.execute(work, session), work);
+  return { kind: 'optimistic', work, executor: session.server.optimistic };
 }

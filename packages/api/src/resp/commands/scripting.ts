@@ -8,7 +8,7 @@ import { keyOf } from '../codec/redis-key.ts';
 import { OK } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';
 import type { TransactionState } from '../optimistic/state.ts';
-import type { Work } from '../optimistic/transaction.ts';
+import type { Work } from '../optimistic/work.ts';
 import { answer, deferred, NOT_ALLOWED, type Plan, replyIn } from '../plan.ts';
 import { type LuaValue, luaOf } from '../scripts/lua-values.ts';
 import type { Script } from '../scripts/scripts.ts';
@@ -83,7 +83,7 @@ function planEval(
       return scripts.run(script, (words) => callFromScript(words, caller));
     },
   };
-  return deferred(() => scripts.execute(work, session), work);
+  return { kind: 'optimistic', work, executor: scripts };
 }
 
 interface Caller {
@@ -149,8 +149,12 @@ function planScript(args: Arguments, { server, access }: RedisSession): Plan {
       flagsOf(source);
       return deferred(() => scripts.load(source));
     }
-    case 'EXISTS':
-      return answer(args.slice(2).map((sha) => Number(scripts.has(sha.toString().toLowerCase()))));
+    case 'EXISTS': {
+      const shas = args.slice(2).map((sha) => sha.toString().toLowerCase());
+      const exist = (): number[] => shas.map((sha) => Number(scripts.has(sha)));
+      // It waits for earlier scripts, since one that does not compile is forgotten.
+      return deferred(() => Promise.resolve(exist()), { kind: 'answer', reply: exist() });
+    }
     case 'KILL':
       if (!optimistic.isBusy) throw failure('NOTBUSY No scripts in execution right now.');
       if (!mayDo(access, 'write')) {

@@ -9,11 +9,11 @@ import { bytesOfReply, NULL_ARRAY, OK, type Reply } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';
 import { isIsolated } from '../kv/ask.ts';
 import { expectResult, type TransactionCommand } from '../kv/results.ts';
-import type { Work } from '../optimistic/transaction.ts';
+import type { Work } from '../optimistic/work.ts';
 import {
   answer,
   type BatchablePlan,
-  deferred,
+  isBatchable,
   type Plan,
   read,
   replyFor,
@@ -118,7 +118,7 @@ function planExec(session: RedisSession): Plan {
     );
   }
 
-  if (!plans.every((plan) => plan.kind !== 'deferred')) {
+  if (!plans.every(isBatchable)) {
     const redo = session.checkpoint();
     undo();
     return withScripts(plans, [...guards.values()], session, redo);
@@ -179,15 +179,12 @@ function withScripts(
   session: RedisSession,
   redo: () => void,
 ): Plan {
-  const works = plans.flatMap((plan) =>
-    plan.kind === 'deferred' ? [plan.nested as Work | null] : [],
-  );
-  if (works.includes(null)) {
+  if (plans.some(({ kind }) => kind === 'deferred')) {
     throw failure('EXECABORT a transaction may hold only commands on keys and scripts.');
   }
 
   const work: Work = {
-    keys: works.flatMap((one) => one!.keys),
+    keys: plans.flatMap((plan) => (plan.kind === 'optimistic' ? plan.work.keys : [])),
     guards,
     isStale: false,
     run: (state) => {
@@ -200,17 +197,17 @@ function withScripts(
       return replies;
     },
   };
-  return deferred(async () => {
-    const reply = await session.server.scripts.execute(work, session);
+  const onReply = (reply: Reply): void => {
     if (Array.isArray(reply)) redo();
-    return reply;
-  });
+  };
+  const mayChangeSession = plans.some(({ kind }) => kind === 'answer');
+  const executor = session.server.scripts;
+  return { kind: 'optimistic', work, executor, ...(mayChangeSession && { onReply }) };
 }
 
 /** Returns the simpler plan that some commands have inside a transaction. */
 function asNested(plan: Plan): Plan {
-  const nested = plan.kind === 'deferred' ? plan.nested : null;
-  return nested !== null && 'kind' in nested ? nested : plan;
+  return plan.kind === 'deferred' ? (plan.nested ?? plan) : plan;
 }
 
 function repliesOf(plans: readonly BatchablePlan[], results: readonly KvResult[]): Reply {

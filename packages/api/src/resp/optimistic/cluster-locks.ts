@@ -30,13 +30,19 @@ export class ClusterLocks {
     this.#gateway = gateway;
   }
 
+  /** Whether no other member holds a lock on these keys. */
+  areFree(keys: readonly string[]): boolean {
+    this.#watch();
+    if (this.#taken.size === 0) return true;
+    return !this.#taken.has(LOCK_OF_ALL) && !keys.some((key) => this.#taken.has(lockName(key)));
+  }
+
   /**
    * Waits until no other member holds a lock on these keys, or until the time `until`. Returns
    * whether it had to wait.
    */
   async waitUntilFree(keys: readonly string[], until: number): Promise<boolean> {
-    this.#watch();
-    if (this.#taken.size === 0) return false;
+    if (this.areFree(keys)) return false;
     const locks = [LOCK_OF_ALL, ...keys.map(lockName)];
     let hasWaited = false;
     while (locks.some((lock) => this.#taken.has(lock)) && performance.now() < until) {

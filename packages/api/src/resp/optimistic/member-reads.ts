@@ -37,7 +37,9 @@ export class MemberReads implements ReadData {
     return this.#isRefreshed && new Set(indexes).size <= 1;
   }
 
-  async readKeys(refs: readonly KeyRef[]): Promise<void> {
+  /** Reads those of the keys that it does not have yet. */
+  async readKeys(wanted: readonly KeyRef[]): Promise<void> {
+    const refs = wanted.filter((ref) => !this.found.has(keyId(ref)));
     for (const namespace of new Set(refs.map((ref) => ref.namespace))) {
       const keys = refs.filter((ref) => ref.namespace === namespace).map(({ key }) => key);
       for (let at = 0; at < keys.length; at += MAX_KEYS_PER_QUERY) {

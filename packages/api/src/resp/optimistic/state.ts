@@ -29,7 +29,7 @@ import {
   ringSize,
 } from '#kv';
 import type { Reply } from '../codec/reply.ts';
-import type { TransactionCommand } from '../kv/results.ts';
+import { expectResult, type TransactionCommand } from '../kv/results.ts';
 import { NamespaceReads } from './namespace-reads.ts';
 
 export interface KeyRef {
@@ -77,6 +77,8 @@ const MIN_GUESSES = 16;
 const WRITTEN = Number.MAX_SAFE_INTEGER;
 /** Marks keys whose expiry alone was changed, which is allowed even when the state is full. */
 const EXPIRY_CHANGED = WRITTEN - 1;
+/** The revision of a key that an earlier script of the same commit wrote. No guard has it. */
+const UNCOMMITTED = WRITTEN - 2;
 /** Queries over a whole namespace. */
 const NAMESPACE_QUERIES: ReadonlySet<string> = new Set(['keys', 'count']);
 const MULTI_KEY_COMMANDS: ReadonlySet<string> = new Set(['deleteMany', 'getMany', 'exists']);
@@ -126,6 +128,11 @@ export class TransactionState {
     return timeReplies[this.#timeCalls++]!;
   }
 
+  /** The cluster time of this run, or null if it is unknown. */
+  get time(): number | null {
+    return this.#options.time;
+  }
+
   /** The data that this run lacked. Unless it is null, the run's result must be discarded. */
   get missing(): MissingData | null {
     const { keys, queries, time } = this.#missing;
@@ -138,16 +145,7 @@ export class TransactionState {
    * those that begin with `keyPrefix`.
    */
   execute(commands: readonly KvCommand[], keyPrefix = ''): KvResult[] | null | undefined {
-    if (
-      !commands.every(
-        ([name]) =>
-          NAMESPACE_QUERIES.has(name) ||
-          MULTI_KEY_COMMANDS.has(name) ||
-          SINGLE_KEY_COMMANDS.has(name),
-      )
-    ) {
-      return null;
-    }
+    if (!commands.every((one) => NAMESPACE_QUERIES.has(one[0]) || isAboutKeys(one))) return null;
 
     this.#commands += 1;
     for (const ref of commands.flatMap(keysOf)) this.#use(ref);
@@ -200,8 +198,9 @@ export class TransactionState {
   #noteDeletion(found: ReadKey): void {
     if (found.known !== null) return;
     const created = this.#machine.query(describe(found.namespace, found.key));
-    if (created.status === 'described')
-      this.#passing.set(keyId(found), this.#stepTo(found, created));
+    if (created.status !== 'described') return;
+    const creation = this.#stepTo(found, created, this.#writtenItem(found, created));
+    this.#passing.set(keyId(found), creation);
   }
 
   /** Whether the command sets the expiry of a key whose value the script has not written. */
@@ -234,48 +233,64 @@ export class TransactionState {
     return { ...result, keys: result.cursor === 0 ? [...left, ...added()] : left };
   }
 
-  get guards(): KvGuard[] {
-    return [...this.#found.values()].map(({ namespace, key, known }) => [
-      namespace,
-      key,
-      known === null ? ['absent'] : ['revision', known.revision],
-    ]);
+  /** The ids of the keys that the script has declared or used. */
+  get keyIds(): string[] {
+    return [...this.#found.keys()];
   }
 
-  /** Commands that bring the keys into the state in which the script left them. */
-  steps(): TransactionCommand[] {
+  /** The guard that holds while one of these keys is as it was read. */
+  guardOf(id: string): KvGuard {
+    const { namespace, key, known } = this.#found.get(id)!;
+    return [namespace, key, known === null ? ['absent'] : ['revision', known.revision]];
+  }
+
+  /**
+   * The commands that bring the keys into the state in which the script left them, and the changed
+   * keys as a script that runs next would read them.
+   */
+  changes(): { readonly steps: TransactionCommand[]; readonly written: ReadKey[] } {
     const gone = new Map<string, string[]>();
     const creations: TransactionCommand[] = [];
     const steps: TransactionCommand[] = [];
-    for (const found of this.#found.values()) {
+    const written: ReadKey[] = [];
+    for (const [id, found] of this.#found) {
       const { namespace, key, known } = found;
       const left = this.#machine.query(describe(namespace, key));
       if (left.status !== 'described') {
-        const creation = this.#passing.get(keyId(found));
+        const creation = this.#passing.get(id);
         if (creation !== undefined) creations.push(creation);
         else if (known === null) continue;
         if (!gone.has(namespace)) gone.set(namespace, []);
         gone.get(namespace)!.push(key);
-      } else if (left.revision >= EXPIRY_CHANGED) steps.push(this.#stepTo(found, left));
+        written.push({ namespace, key, known: null, item: null });
+      } else if (left.revision >= EXPIRY_CHANGED) {
+        const item = this.#writtenItem(found, left);
+        steps.push(this.#stepTo(found, left, item));
+        const next = { type: left.type, revision: UNCOMMITTED, expires: left.expires };
+        written.push({ namespace, key, known: next, item: item ?? found.item });
+      }
     }
     const deletions = [...gone].map(([namespace, keys]) => removeMany(namespace, keys));
-    return [...creations, ...deletions, ...steps];
+    return { steps: [...creations, ...deletions, ...steps], written };
+  }
+
+  /** The item of a key whose value the script has written, or else null. */
+  #writtenItem({ namespace, key }: KeyRef, { type, revision }: KvDescribed): KvItem | null {
+    if (type !== 'value' || revision !== WRITTEN) return null;
+    return expectResult(this.#machine.query(get(namespace, key)), 'found').item;
   }
 
   #stepTo(
     { namespace, key, known }: ReadKey,
-    { type, expires, revision }: KvDescribed,
+    { expires }: KvDescribed,
+    item: KvItem | null,
   ): TransactionCommand {
     const ttl = expires === null ? null : Math.max(1, expires - this.#time);
-    const isValueNew = type === 'value' && revision === WRITTEN;
-    const result = isValueNew ? this.#machine.query(get(namespace, key)) : null;
-    if (result?.status !== 'found') {
-      return ttl === null ? persist(namespace, key) : expire(namespace, key, ttl);
-    }
+    if (item === null) return ttl === null ? persist(namespace, key) : expire(namespace, key, ttl);
 
     const isKept = known !== null && known.expires === expires && expires !== null;
     const expiry = isKept ? { keepTtl: true } : ttl === null ? {} : { ttl };
-    return put(namespace, key, result.item.value, { anyType: true, ...expiry });
+    return put(namespace, key, item.value, { anyType: true, ...expiry });
   }
 
   #restore(found: ReadKey): void {
@@ -301,7 +316,12 @@ export function keyId({ namespace, key }: KeyRef): string {
   return `${namespace}/${key}`;
 }
 
-function keysOf(command: KvCommand): KeyRef[] {
+/** Whether a private state can apply the command, once it has the keys that the command names. */
+export function isAboutKeys([name]: KvCommand): boolean {
+  return SINGLE_KEY_COMMANDS.has(name) || MULTI_KEY_COMMANDS.has(name);
+}
+
+export function keysOf(command: KvCommand): KeyRef[] {
   const [name, namespace, keys] = command;
   if (NAMESPACE_QUERIES.has(name)) return [];
   const all = MULTI_KEY_COMMANDS.has(name) ? (keys as readonly string[]) : [keys as string];

@@ -1,5 +1,6 @@
 /** Aborts a transaction that takes too long, that was killed, or whose client has disconnected. */
 import { Failure } from '../codec/reply.ts';
+import type { Client } from './work.ts';
 
 /** The limit for waiting and all runs together. It leaves a second for the commit. */
 const MAX_MS = 4000;
@@ -17,10 +18,10 @@ export class TimeLimit {
   readonly until = this.#began + MAX_MS;
   /** What `check` has thrown because the time is up, or null. */
   exceeded: Failure | null = null;
-  readonly #client: { readonly hasDisconnected: boolean };
+  readonly #client: Client;
   #isKilled = false;
 
-  constructor(client: { readonly hasDisconnected: boolean }) {
+  constructor(client: Client) {
     this.#client = client;
   }
 

@@ -3,54 +3,68 @@
  * state, and its changes are proposed as one transaction with a guard on each key that it read. If
  * one of them has changed, the work is repeated. So the result is the same as if no other client
  * existed, on every member.
+ *
+ * The work whose turn it is takes others along in its commit: the next ones of its pipeline, and
+ * those that wait for its keys. A later work that causes any trouble is left out, together with all
+ * after it, and has had no effect. So only the first work of a commit can fail alone or wait for a
+ * lock, and it does so within its own time limit.
  */
 import { count, type KvGuard, type KvTransact, MAX_LIST_LENGTH, meets, transact } from '#kv';
 import type { ReadMode } from '#replica';
 import type { Gateway } from '../../gateway.ts';
 import { Failure, NULL_ARRAY, type Reply } from '../codec/reply.ts';
 import { ask, isIsolated } from '../kv/ask.ts';
+import { ClusterFailure } from '../kv/gateway-failure.ts';
 import { expectResult } from '../kv/results.ts';
 import { ClusterClock } from './cluster-clock.ts';
 import { ALL_KEYS, ClusterLocks } from './cluster-locks.ts';
-import { LocalLocks } from './local-locks.ts';
+import { Commit, type Run } from './commit.ts';
+import { type Claim, KeyQueues } from './key-queues.ts';
 import { MemberReads } from './member-reads.ts';
-import { type KeyRef, keyId, TransactionState } from './state.ts';
+import { keyId, TransactionState } from './state.ts';
 import { TimeLimit } from './time-limit.ts';
+import { type Client, MAX_SHARED_WORKS, type Work, type WorkExecutor } from './work.ts';
 
-export interface Work {
-  /** Keys that the work probably reads. Work on the same keys runs one after another. */
-  readonly keys: readonly KeyRef[];
-  /**
-   * Additional guards, besides the keys that are read. If one fails, nothing is done, and the reply
-   * is a null list.
-   */
-  readonly guards: readonly KvGuard[];
-  /** True if work that writes nothing may return stale values. */
-  readonly isStale: boolean;
-  /**
-   * Does the work, and may be called repeatedly. Returns undefined if data must be read first. If
-   * it throws a Failure, nothing is changed.
-   */
-  run(state: TransactionState): Reply | undefined;
+/** One call of `execute`. */
+interface Request {
+  readonly works: readonly Work[];
+  readonly limit: TimeLimit;
+  resolve(replies: readonly Reply[]): void;
+  reject(thrown: unknown): void;
 }
 
-/** The result of one attempt: the reply, or the keys to lock after a conflict. */
-type Attempt = { readonly reply: Reply } | { readonly changed: readonly string[] };
+type Attempt = { readonly replies: readonly Reply[] } | Conflict;
+
+interface Conflict {
+  /** The keys to lock. */
+  readonly changed: readonly string[];
+  /** The most works for the next attempt. */
+  readonly maxWorks: number;
+}
 
 /** After this many conflicts, the keys are locked against other members. */
 const MAX_CONFLICTS = 2;
+/** After this many, the locks have not helped, and the first work goes on alone. */
+const MAX_SHARED_CONFLICTS = MAX_CONFLICTS + 2;
 /** Work that has been rerun this often for missing data can be killed. */
 const BUSY_RUNS = 8;
+/** A later work gets this many runs to find its keys, and this many further keys for each run. */
+const MAX_LATER_RUNS = 3;
+const MAX_LATER_KEYS = 1000;
+/** No later work runs after this many ms of an attempt, since the runs block the member. */
+const MAX_SHARED_MS = 20;
 const KEPT_CHANGING =
   'TRYAGAIN other clients kept changing the same keys: nothing was changed. Try again.';
 const TOO_MANY_KEYS = `ERR a script uses at most ${MAX_LIST_LENGTH} keys: nothing was changed. Split the work over several calls.`;
 
-export class OptimisticTransaction {
+export class OptimisticTransaction implements WorkExecutor {
   readonly #gateway: Gateway;
   readonly #clock: ClusterClock;
-  readonly #localLocks = new LocalLocks();
+  readonly #queues = new KeyQueues<Request>((request) => void this.#serve(request));
   readonly clusterLocks: ClusterLocks;
   readonly #busy = new Set<TimeLimit>();
+  /** Works whose shared commit was refused, as at the state's limit. Each gets its own answer. */
+  readonly #refused = new WeakSet<Work>();
 
   constructor(gateway: Gateway) {
     this.#gateway = gateway;
@@ -58,35 +72,11 @@ export class OptimisticTransaction {
     this.clusterLocks = new ClusterLocks(gateway);
   }
 
-  /** Runs the work until it commits. Throws a Failure if it must be given up. */
-  async execute(work: Work, client: { readonly hasDisconnected: boolean }): Promise<Reply> {
-    const limit = new TimeLimit(client);
-    const { until } = limit;
-    const end = await this.#localLocks.acquire(work.keys.map(keyId));
-    let unlock: KvTransact | null = null;
-    let hasAllKeys = false;
-    let conflicts = 0;
-    try {
-      for (; performance.now() < until; conflicts += 1) {
-        // The local state is nearly always current. If not, the next attempt reads through the
-        // leader.
-        const mode = conflicts === 0 ? 'stale' : 'linearizable';
-        const attempt = await this.#attempt(work, mode, limit, hasAllKeys);
-        if ('reply' in attempt) return attempt.reply;
-        const needsAllKeys = attempt.changed[0] === ALL_KEYS;
-        if (unlock !== null || conflicts < (needsAllKeys ? 1 : MAX_CONFLICTS)) continue;
-        unlock = await this.clusterLocks.acquire(attempt.changed, until);
-        hasAllKeys = needsAllKeys && unlock !== null;
-      }
-      return new Failure(KEPT_CHANGING);
-    } catch (thrown) {
-      // An earlier attempt has finished, so the time went into conflicts and not into the work.
-      if (conflicts > 0 && thrown === limit.exceeded) return new Failure(KEPT_CHANGING);
-      throw thrown;
-    } finally {
-      if (unlock !== null) await this.#gateway.ask({ type: 'Command', command: unlock });
-      end();
-    }
+  execute(works: readonly Work[], client: Client): Promise<readonly Reply[]> {
+    return new Promise((resolve, reject) => {
+      const request = { works, limit: new TimeLimit(client), resolve, reject };
+      this.#queues.enter(request, works[0]!.keys.map(keyId));
+    });
   }
 
   /** Whether `kill` would end any work. */
@@ -99,47 +89,167 @@ export class OptimisticTransaction {
     for (const limit of this.#busy) limit.kill();
   }
 
+  async #serve(first: Request): Promise<void> {
+    const line = this.#lineOf(first);
+    const served: Request[] = [];
+    try {
+      const replies = [...(await this.#commit(line))];
+      for (const request of line) {
+        if (replies.length === 0) break;
+        request.resolve(replies.splice(0, request.works.length));
+        served.push(request);
+      }
+    } catch (thrown) {
+      first.reject(thrown);
+      served.push(first);
+    }
+    this.#queues.leave(served);
+  }
+
+  /**
+   * The requests that may share the commit of `first`. They must have arrived before its first
+   * read, since a work that writes nothing may be answered from that read.
+   */
+  #lineOf(first: Request): Request[] {
+    const line: Request[] = [];
+    const now = performance.now();
+    let works = 0;
+    for (const request of this.#queues.lineOf(first)) {
+      if (request !== first && (works >= MAX_SHARED_WORKS || now >= request.limit.until)) break;
+      line.push(request);
+      works += request.works.length;
+    }
+    return line;
+  }
+
+  /** Runs the works of the requests until the first ones commit, and returns their replies. */
+  async #commit(line: readonly Request[]): Promise<readonly Reply[]> {
+    const { limit } = line[0]!;
+    const { until } = limit;
+    const all = line.flatMap(({ works }) => works).slice(0, MAX_SHARED_WORKS);
+    const unshared = all.findIndex((work) => !this.#mayShare(work));
+    let works = unshared < 0 ? all : all.slice(0, Math.max(1, unshared));
+    let unlock: KvTransact | null = null;
+    let hasAllKeys = false;
+    let conflicts = 0;
+    try {
+      for (; performance.now() < until; conflicts += 1) {
+        // The local state is nearly always current. If not, the next attempt reads through the
+        // leader.
+        const mode = conflicts === 0 ? 'stale' : 'linearizable';
+        const claim = this.#queues.claim(line);
+        const attempt: Attempt = await this.#attempt(works, claim, mode, limit, hasAllKeys).finally(
+          claim.release,
+        );
+        if ('replies' in attempt) return attempt.replies;
+        works = works.slice(0, conflicts < MAX_SHARED_CONFLICTS ? attempt.maxWorks : 1);
+        const needsAllKeys: boolean = attempt.changed[0] === ALL_KEYS;
+        if (unlock !== null || conflicts < (needsAllKeys ? 1 : MAX_CONFLICTS)) continue;
+        unlock = await this.clusterLocks.acquire(attempt.changed, until);
+        hasAllKeys = needsAllKeys && unlock !== null;
+      }
+      return [new Failure(KEPT_CHANGING)];
+    } catch (thrown) {
+      // An earlier attempt has finished, so the time went into conflicts and not into the work.
+      if (conflicts > 0 && thrown === limit.exceeded) return [new Failure(KEPT_CHANGING)];
+      throw thrown;
+    } finally {
+      if (unlock !== null) await this.#gateway.ask({ type: 'Command', command: unlock });
+    }
+  }
+
+  #mayShare(work: Work): boolean {
+    return work.guards.length === 0 && !work.isStale && !this.#refused.has(work);
+  }
+
   async #attempt(
-    work: Work,
+    works: readonly Work[],
+    claim: Claim,
     mode: ReadMode,
     limit: TimeLimit,
     hasAllKeys: boolean,
   ): Promise<Attempt> {
+    const work = works[0]!;
     const reads = new MemberReads(this.#gateway, limit);
     if (mode === 'linearizable') await reads.refresh();
+    const sharedUntil = performance.now() + MAX_SHARED_MS;
     await reads.readKeys(work.keys);
-    const { state, reply } = await this.#run(work, reads, limit).finally(() =>
-      this.#busy.delete(limit),
-    );
+    const first = await this.#run(work, reads, limit).finally(() => this.#busy.delete(limit));
 
-    const ofNamespaces = state.namespaceReads.guards();
-    const guards = [...state.guards, ...ofNamespaces];
-    if (guards.length > MAX_LIST_LENGTH) throw new Failure(TOO_MANY_KEYS);
-    const steps = state.steps();
+    const ofNamespaces = first.state.namespaceReads.guards();
+    const keys = first.state.keyIds;
+    if (keys.length + ofNamespaces.length > MAX_LIST_LENGTH) throw new Failure(TOO_MANY_KEYS);
+    const commit = new Commit(reads, first, ofNamespaces.length);
+    const areFree = (ids: readonly string[]): boolean => this.clusterLocks.areFree(ids);
+    for (const later of areFree(keys) ? works.slice(1) : []) {
+      const run = commit.isFull ? null : await this.#runLater(later, reads, first, sharedUntil);
+      if (run === null) break;
+      const { keyIds } = run.state;
+      if (!areFree(keyIds) || !claim.take(keyIds) || !commit.add(run)) break;
+    }
+    const { replies, guards, steps } = commit;
     const isReadOnly = steps.length === 0 && work.guards.length === 0;
-    if (isReadOnly && (work.isStale || reads.isCurrent)) return { reply };
+    if (isReadOnly && (work.isStale || reads.isCurrent)) return { replies };
 
-    const keys = guards.map(([namespace, key]) => keyId({ namespace, key }));
-    const conflict = { changed: ofNamespaces.length > 0 ? [ALL_KEYS] : keys };
+    const changed = ofNamespaces.length > 0 ? [ALL_KEYS] : keys;
+    const conflict = { changed, maxWorks: works.length };
+    // If a later work has lost, it is left out, so that its keys cannot hold up the first.
+    const conflictAt = (guard: number): Conflict => ({
+      changed,
+      maxWorks: commit.ownerOf(guard) || works.length,
+    });
     if (!hasAllKeys && (await this.clusterLocks.waitUntilFree(keys, limit.until))) return conflict;
-    if (isReadOnly) return (await this.#stillHold(guards)) ? { reply } : conflict;
+    if (isReadOnly) {
+      const unmet = await this.#firstUnmet([...guards, ...ofNamespaces]);
+      return unmet === null ? { replies } : conflictAt(unmet);
+    }
 
     const usable = await this.#usableGuards(ofNamespaces);
     if (usable === null) return conflict;
-    const command = transact([...work.guards, ...state.guards, ...usable], steps);
-    const result = await ask(this.#gateway, { type: 'Command', command });
-    this.#clock.update();
-    const end = expectResult(result, 'done', 'unmet');
-    if (end.status === 'done') return { reply };
-    return end.guard < work.guards.length ? { reply: NULL_ARRAY } : conflict;
+    const command = transact([...work.guards, ...guards, ...usable], steps);
+    try {
+      const result = await ask(this.#gateway, { type: 'Command', command });
+      this.#clock.update();
+      const end = expectResult(result, 'done', 'unmet');
+      if (end.status === 'done') return { replies };
+      return end.guard < work.guards.length ? { replies: [NULL_ARRAY] } : conflictAt(end.guard);
+    } catch (thrown) {
+      if (thrown instanceof ClusterFailure) return { replies: replies.map(() => thrown) };
+      if (!(thrown instanceof Failure) || replies.length === 1) throw thrown;
+      for (const refused of works.slice(0, replies.length)) this.#refused.add(refused);
+      return { changed, maxWorks: 1 };
+    }
+  }
+
+  /**
+   * Runs a work after those that the commit has, at the same cluster time. Returns null if it must
+   * wait for a turn of its own: it needs more than a few keys, exceeds a limit, or is too slow.
+   */
+  async #runLater(work: Work, reads: MemberReads, first: Run, until: number): Promise<Run | null> {
+    const isLate = (): boolean => performance.now() >= until;
+    const options = { time: first.state.time, timeReplies: [], mayGuess: true, isLate };
+    let { keys } = work;
+    try {
+      for (let runs = 0; runs < MAX_LATER_RUNS && keys.length <= MAX_LATER_KEYS; runs += 1) {
+        if (isLate()) break;
+        await reads.readKeys(keys);
+        const state = new TransactionState(reads, work.keys, options);
+        const reply = work.run(state);
+        const { missing } = state;
+        // A listing would lack the keys that the earlier works have written.
+        if (state.namespaceReads.guards().length > 0) break;
+        if (missing === null) return reply === undefined ? null : { state, reply };
+        if (missing.time || missing.queries.length > 0) break;
+        keys = missing.keys;
+      }
+    } catch {
+      // In its own turn the work throws again, to its own client.
+    }
+    return null;
   }
 
   /** Runs the work until it has all the data that it needs. */
-  async #run(
-    work: Work,
-    reads: MemberReads,
-    limit: TimeLimit,
-  ): Promise<{ state: TransactionState; reply: Reply }> {
+  async #run(work: Work, reads: MemberReads, limit: TimeLimit): Promise<Run> {
     const isLate = (): boolean => performance.now() >= limit.until;
     // Not kept after a conflict: the script would see a time before that of the write that won.
     const timeReplies: Reply[] = [];
@@ -166,7 +276,7 @@ export class OptimisticTransaction {
       limit.check();
       if (runs === BUSY_RUNS) this.#busy.add(limit);
       if (missing === null) continue;
-      if (state.guards.length - missing.keys.length > MAX_LIST_LENGTH) {
+      if (state.keyIds.length - missing.keys.length > MAX_LIST_LENGTH) {
         throw new Failure(TOO_MANY_KEYS);
       }
       if (missing.time) {
@@ -185,16 +295,20 @@ export class OptimisticTransaction {
    */
   async #usableGuards(guards: readonly KvGuard[]): Promise<readonly KvGuard[] | null> {
     if (guards.length === 0 || isIsolated(this.#gateway)) return guards;
-    if (!(await this.#stillHold(guards))) return null;
+    if ((await this.#firstUnmet(guards)) !== null) return null;
     // The check has brought this member up to date, so it may have learned of the raise.
     return isIsolated(this.#gateway) ? guards : [];
   }
 
-  /** Whether all guards hold at one index of the log, which is at least as new as this call. */
-  async #stillHold(guards: readonly KvGuard[]): Promise<boolean> {
-    if (guards.length === 0) return true;
+  /**
+   * Checks the guards at one index of the log, which is at least as new as this call. Returns the
+   * position of the first that fails, or null.
+   */
+  async #firstUnmet(guards: readonly KvGuard[]): Promise<number | null> {
+    if (guards.length === 0) return null;
     const query = meets(guards);
     const result = await ask(this.#gateway, { type: 'Query', mode: 'linearizable', query });
-    return expectResult(result, 'done', 'unmet').status === 'done';
+    const end = expectResult(result, 'done', 'unmet');
+    return end.status === 'done' ? null : end.guard;
   }
 }

@@ -4,7 +4,7 @@
  * are replicated.
  */
 import { Failure, type Reply } from '../codec/reply.ts';
-import type { OptimisticTransaction, Work } from '../optimistic/transaction.ts';
+import type { Client, Work, WorkExecutor } from '../optimistic/work.ts';
 import { Lua, type LuaJob, sha1Of } from './lua.ts';
 import { replyOf } from './lua-values.ts';
 import { randomWords } from './random-words.ts';
@@ -25,17 +25,17 @@ export interface Script {
   readonly seed: string;
 }
 
-/** Another script has broken the instance of Lua since this one began. */
+/** Lua is not loaded, as when another script has broken its instance since this one began. */
 class LuaDiscarded extends Error {}
 
-export class Scripts {
-  readonly #transaction: OptimisticTransaction;
+export class Scripts implements WorkExecutor {
+  readonly #transaction: WorkExecutor;
   readonly #sources = new Map<string, string>();
   #bytes = 0;
   #loading: Promise<void> | null = null;
   #lua: Lua | null = null;
 
-  constructor(transaction: OptimisticTransaction) {
+  constructor(transaction: WorkExecutor) {
     this.#transaction = transaction;
   }
 
@@ -81,9 +81,9 @@ export class Scripts {
     return error === null ? this.add(source) : new Failure(error);
   }
 
-  /** Executes work that contains scripts, as an optimistic transaction. */
-  async execute(work: Work, client: { readonly hasDisconnected: boolean }): Promise<Reply> {
-    return await this.#whenReady(() => this.#transaction.execute(work, client));
+  /** Executes works that contain scripts. */
+  async execute(works: readonly Work[], client: Client): Promise<readonly Reply[]> {
+    return await this.#whenReady(() => this.#transaction.execute(works, client));
   }
 
   /**
