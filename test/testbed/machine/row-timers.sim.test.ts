@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { withSomeSeed } from '../../tools/seeds.ts';
 import { simulate } from '../../tools/struck.ts';
+import { search } from '../search/searching.ts';
 
 const SCENARIO = { name: 'rows', swarm: 'machine', workload: { for: '2s', clients: 3 } };
 const SEATS = [1, 2, 3, 4, 5];
@@ -85,4 +86,74 @@ test('a timer that keeps adding rows for the same deadline is reported', () => {
   );
   app.commands.hold(1);
   expect(() => app.advance(50)).toThrow(/timer expire.*stays due/s);
+});
+
+/** Each command adds one row, so only the simulator can pile up a backlog. */
+const jobsWith = (timer) =>
+  defineMachine({
+    state: () => ({ jobs: table().index('at', (at) => at), next: 0, backlog: 0 }),
+    commands: {
+      add(state, _, { time }) {
+        state.jobs.set(state.next++, time + 60_000);
+      },
+    },
+    timers: { work: timer },
+    invariants: { 'at most 100 rows are due at once': ({ backlog }) => backlog <= 100 },
+  });
+
+const noteBacklog = (state, time) => {
+  state.backlog = [...state.jobs.by.at.keys({ to: time, limit: 101 })].length;
+};
+const BATCH = {
+  at: ({ jobs }) => jobs.by.at.first(),
+  run(state, { time }) {
+    noteBacklog(state, time);
+    for (const key of [...state.jobs.by.at.keys({ to: time, limit: 100 })]) state.jobs.delete(key);
+  },
+};
+const ROW_BY_ROW = {
+  table: 'jobs',
+  index: 'at',
+  run(state, { key }, { time }) {
+    noteBacklog(state, time);
+    state.jobs.delete(key);
+  },
+};
+
+const BACKLOG = 'at most 100 rows are due at once';
+
+test('the search piles up more due rows than a batch takes', () => {
+  withSomeSeed('a backlog', 1, (seed) =>
+    search({ machine: jobsWith(BATCH) }, { size: 2000, seed }).sentence?.includes(BACKLOG),
+  );
+});
+
+test('a cluster piles up as many for a timer that runs row by row', () => {
+  withSomeSeed('a backlog', 1, (seed) =>
+    simulate({ machine: jobsWith(ROW_BY_ROW) }, 'machine', seed).sentence?.includes(BACKLOG),
+  );
+});
+
+test.each([
+  ['a batch', BATCH],
+  ['a timer that runs row by row', ROW_BY_ROW],
+])('the real time of %s does not change a run', (_, timer) => {
+  const short = { ...SCENARIO, workload: { for: '1s', clients: 1, rate: 20 } };
+  const hashes = (milliseconds) => {
+    let left = 0;
+    const run = (...given) => {
+      if (left > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, left);
+      left = 0;
+      timer.run(...given);
+    };
+    const config = { machine: jobsWith({ ...timer, run }) };
+    return [() => simulate(config, short, 1), () => search(config, { size: 20 })].map((take) => {
+      left = milliseconds;
+      const { verdict, hash } = take();
+      expect([verdict, left]).toEqual(['pass', 0]);
+      return hash;
+    });
+  };
+  // A real member allows 250 ms.
+  expect(hashes(400)).toEqual(hashes(0));
 });

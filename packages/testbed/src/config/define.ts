@@ -194,6 +194,7 @@ const MACHINE_KEYS: Record<keyof MachineConfig | keyof DefinitionConfig, true> =
   scenarios: true,
   before: true,
   rules: true,
+  sometimes: true,
   callers: true,
   known: true,
   waive: true,
@@ -254,7 +255,9 @@ function validateClass(config: Readonly<Record<string, unknown>>): string | null
   if (typeof (config.model as Model | undefined)?.step !== 'function') {
     return 'model must be a model of seedraft/check: model: defineModel({ ... })';
   }
-  const misplaced = ['before', 'rules', 'callers'].find((key) => config[key] !== undefined);
+  const misplaced = ['before', 'rules', 'sometimes', 'callers'].find(
+    (key) => config[key] !== undefined,
+  );
   return misplaced === undefined
     ? null
     : `${misplaced} needs a machine of defineMachine, not a class`;

@@ -72,6 +72,16 @@ type Called<All> = {
   };
 }[keyof All];
 
+/** An effect, as a rule sees it. */
+export interface RuledEffect {
+  readonly name: string;
+  /** The input as it was emitted. */
+  readonly input: Any;
+  readonly key: string;
+  /** This is set once the effect was cancelled, or has reached a bound. */
+  readonly abandoned: 'cancelled' | 'maxAttempts' | 'maxAge' | undefined;
+}
+
 /** What a rule gets: a command, a query or a run of a timer. */
 type RuledStep<State, All> = (
   | Called<All>
@@ -92,7 +102,20 @@ type RuledStep<State, All> = (
   readonly after: State;
   /** The rows that the step added, changed or deleted. */
   readonly changes: readonly RowChange<State>[];
+  /** The effects that the step emitted. */
+  readonly emitted: readonly RuledEffect[];
+  /** The effects that were pending before the step, except the one whose outcome the step takes. */
+  readonly pending: readonly RuledEffect[];
+  /** This is set if the step is a result command that was rejected, or that changed nothing. */
+  readonly discarded: (RuledEffect & { readonly result: Any }) | undefined;
 };
+
+type StepConditions<State, Commands, Queries> = Readonly<
+  Record<
+    string,
+    (step: unknown extends Commands ? Any : RuledStep<State, Commands & Queries>) => boolean
+  >
+>;
 
 /** A simulated client. */
 interface Client<Commands, Queries> {
@@ -168,16 +191,9 @@ export interface DefinitionConfig<
    */
   readonly model?: Specification<ModelState, NoInfer<Commands>, NoInfer<Queries>> | Model<Any>;
   /** With tables: conditions that must hold for every command, query and run of a timer. */
-  readonly rules?: Readonly<
-    Record<
-      string,
-      (
-        step: unknown extends Commands
-          ? Any
-          : RuledStep<NoInfer<State>, NoInfer<Commands> & NoInfer<Queries>>,
-      ) => boolean
-    >
-  >;
+  readonly rules?: StepConditions<NoInfer<State>, NoInfer<Commands>, NoInfer<Queries>>;
+  /** With tables: conditions that at least one such step of a campaign must meet. */
+  readonly sometimes?: StepConditions<NoInfer<State>, NoInfer<Commands>, NoInfer<Queries>>;
   /** With tables: the callers for whom a token can exist in this state. Default: any. */
   readonly callers?: (state: NoInfer<State>) => Iterable<AnyCaller>;
   /** Adds `time` to the inputs that a model of seedraft/check gets. */

@@ -26,6 +26,7 @@ export class Progress {
   readonly #timers = new Map<string, Count>();
   readonly #migrations = new Map<string, Count>();
   readonly #effects = new Map<string, Count>();
+  readonly #moments = new Map<string, Count>();
   /**
    * With tables: the runs by the earlier version, which are no coverage of the current handlers.
    */
@@ -35,8 +36,15 @@ export class Progress {
   /** This is false while a member takes a step that another member has already taken. */
   #isNew = true;
 
-  /** `migrations` are the tables and fields that the run's upgrade is to migrate. */
-  constructor({ commands, queries, timers, effects }: Spec, migrations: Iterable<string> = []) {
+  /**
+   * `migrations` are the tables and fields that the run's upgrade is to migrate, and `moments` the
+   * names in the config's `sometimes`.
+   */
+  constructor(
+    { commands, queries, timers, effects }: Spec,
+    migrations: Iterable<string> = [],
+    moments: Iterable<string> = [],
+  ) {
     const counts = { accepted: 0, rejected: 0 };
     for (const name of commands.keys())
       this.#operations.set(name, { kind: 'command', name, ...counts });
@@ -46,6 +54,7 @@ export class Progress {
     for (const name of migrations)
       this.#migrations.set(name, { kind: 'migration', name, ...counts });
     for (const name of effects.keys()) this.#effects.set(name, { kind: 'effect', name, ...counts });
+    for (const name of moments) this.#moments.set(name, { kind: 'moment', name, ...counts });
   }
 
   get handlers(): HandlerCount[] {
@@ -54,6 +63,7 @@ export class Progress {
       ...this.#timers.values(),
       ...this.#migrations.values(),
       ...this.#effects.values(),
+      ...this.#moments.values(),
     ].map((one) => {
       const { accepted = 0, rejected = 0 } = this.#ofEarlier.get(one) ?? {};
       const count = {
@@ -87,6 +97,10 @@ export class Progress {
 
   emitted(effect: string, isEarlier: boolean): void {
     this.#add(this.#effects.get(effect), 'accepted', isEarlier);
+  }
+
+  reached(moment: string): void {
+    this.#add(this.#moments.get(moment), 'accepted', false);
   }
 
   ran(timer: string, isEarlier = false): void {

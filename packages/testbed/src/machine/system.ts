@@ -95,7 +95,9 @@ function complete(config: DefinitionConfig): UserSystem {
   }
   if (kinds.has(true)) return tablesSystem(config, common, workload);
 
-  const misplaced = (['rules', 'callers'] as const).find((key) => config[key] !== undefined);
+  const misplaced = (['rules', 'sometimes', 'callers'] as const).find(
+    (key) => config[key] !== undefined,
+  );
   if (misplaced !== undefined && kinds.has(false))
     throw new UsageError(
       `${misplaced} needs a definition with tables: add a table() to its state, or remove ${misplaced}`,

@@ -32,8 +32,8 @@ function Comparison({ title, labels, rows, leftOut }: StateComparison) {
             </tr>
           </thead>
           <tbody>
-            {changed.map(({ path, values: [one, other] }) => (
-              <tr key={path} class="changed">
+            {changed.map(({ path, values: [one, other] }, at) => (
+              <tr key={`${at} ${path}`} class="changed">
                 <th scope="row">{path}</th>
                 <td>
                   <del>{breakable(one)}</del>

@@ -16,13 +16,26 @@ export function withEffects({ recording }: Evidence, found: Findings): Findings 
   const named = (text: string): string[] =>
     notes.map(({ effect }) => effect).filter((effect) => text.includes(effect));
   const blamed = named(header.sentence!);
-  const mentioned = [...steps.flatMap(({ why }) => named(why)), ...blamed];
+  // The text of a step that has failed does not name the effects that the step has emitted.
+  const ofFailure = notes.filter(({ event }) => event === header.violation && steps.length > 0);
+  const mentioned = [
+    ...steps.flatMap(({ why }) => named(why)),
+    ...ofFailure.slice(-1).map(({ effect }) => effect),
+    ...blamed,
+  ];
   const effects = [...new Set(mentioned.reverse())].slice(0, MAX_EFFECTS);
   const own = notes.filter(({ effect }) => effects.includes(effect));
   if (own.length === 0) return found;
 
   const ofBlamed = own.filter(({ effect }) => blamed.includes(effect));
-  const all = [...own.map(({ event, line }) => ({ event, why: line })), ...steps];
+  const isTold = ({ event, effect, line }: (typeof own)[number]): boolean => {
+    const emits = `emits the effect ${effect}`;
+    return (
+      line.includes(emits) && steps.some((one) => one.event === event && one.why.includes(emits))
+    );
+  };
+  const told = own.filter((note) => !isTold(note)).map(({ event, line }) => ({ event, why: line }));
+  const all = [...told, ...steps];
   return { ...found, steps: joined([...all, ...changesOfLeader(events, ofBlamed)]) };
 }
 

@@ -57,7 +57,7 @@ function diagnosisOf(
     isComplete: true,
     states: calls.slice(-1),
     history: [],
-    calls: transcriptLines(calls),
+    calls: transcriptLines(taken),
     ...(hasTest && { test: { name, body: testBody(replayed) } }),
   };
 }

@@ -1,4 +1,4 @@
-/** Describes the steps of a finding: each call with its caller, its result and its changed rows. */
+/** Describes the steps of a finding: each call with its caller, its result, rows and effects. */
 
 import { answerOf, decodeAnswer } from '#machine';
 import type { StateComparison } from '#simulator';
@@ -10,6 +10,7 @@ import type { TableApplication } from '../tables/application.ts';
 import { rowChanges } from '../tables/changes.ts';
 import { showCall, showReturned, showSender } from '../view.ts';
 import { dateText, withDates } from './dates.ts';
+import { effectEventsOf, effectsSummary, NOTHING } from './effect-events.ts';
 
 const MAX_ROWS = { report: 30, terminal: 4 };
 const MAX_VALUE = 240;
@@ -17,7 +18,6 @@ const MAX_VALUE = 240;
 const MAX_REPEATS = 4;
 const MAX_UNFOLDED_STEPS = 24;
 const MAX_PERIOD = 6;
-const NOTHING = 'nothing';
 const UNITS = [
   [86_400_000, 'd'],
   [3_600_000, 'h'],
@@ -28,24 +28,16 @@ const UNITS = [
 
 export function describeStep(taken: Taken): StateComparison {
   const rows = taken.transactions.flatMap(changedRows);
-  const emitted = taken.emitted.map(({ name, input }) => ({
-    path: 'effects',
-    values: [NOTHING, withDates(showCall(name, input))] as const,
-    isChanged: true,
-  }));
-  const abandoned = taken.abandoned.map(({ name, input, abandoned }) => ({
-    path: `the effect ${withDates(showCall(name, input))}`,
-    values: ['pending', `abandoned (${abandoned!.reason})`] as const,
-    isChanged: true,
-  }));
-  const all = [...rows, ...emitted, ...abandoned];
   return {
-    title: withDates(actionText(taken) + resultText(taken)) + timersText(taken) + skewText(taken),
+    title: titleOf(taken),
     labels: ['before', 'after'],
-    rows: all.slice(0, MAX_ROWS.report),
-    leftOut: Math.max(0, all.length - MAX_ROWS.report),
+    rows: [...rows.slice(0, MAX_ROWS.report), ...effectEventsOf(taken).map(({ row }) => row)],
+    leftOut: Math.max(0, rows.length - MAX_ROWS.report),
   };
 }
+
+const titleOf = (taken: Taken): string =>
+  withDates(actionText(taken) + resultText(taken)) + timersText(taken) + skewText(taken);
 
 function actionText({ step, waiting, waited, time }: Taken): string {
   if ('f' in step) return showCall(step.f, step.input) + showSender(step.caller);
@@ -103,22 +95,25 @@ function changedRows({ written }: Transaction): StateComparison['rows'] {
   });
 }
 
-/** The numbered steps for a terminal, each with its rows below it. */
-export function transcriptLines(steps: readonly StateComparison[]): string[] {
-  const names = steps.map(({ title }) => title.replace(/[(\d].*/s, ''));
+/** The numbered steps for a terminal, each with its rows and effects below it. */
+export function transcriptLines(steps: readonly Taken[]): string[] {
+  const names = steps.map((step) => titleOf(step).replace(/[(\d].*/s, ''));
   const width = String(steps.length).length;
   const indent = ' '.repeat(width + 4);
   const lines: string[] = [];
   const add = (from: number, count: number): void => {
-    for (const [at, { title, rows, leftOut }] of steps.slice(from, from + count).entries()) {
-      lines.push(`${String(from + at + 1).padStart(width)}. ${title}`);
-      const more = rows.length + leftOut - MAX_ROWS.terminal;
+    for (const [at, step] of steps.slice(from, from + count).entries()) {
+      const rows = step.transactions.flatMap(changedRows);
+      const more = rows.length - MAX_ROWS.terminal;
+      const below = [
+        ...rows.slice(0, more > 1 ? MAX_ROWS.terminal : undefined).map(rowText),
+        ...(more > 1 ? [`and ${more} more changes`] : []),
+        ...effectEventsOf(step).map(({ line }) => line),
+      ];
       lines.push(
-        ...rows
-          .slice(0, more > 1 ? MAX_ROWS.terminal : undefined)
-          .map((row) => indent + rowText(row)),
+        `${String(from + at + 1).padStart(width)}. ${titleOf(step)}`,
+        ...below.map((line) => indent + line),
       );
-      if (more > 1) lines.push(`${indent}and ${more} more changes`);
     }
   };
   for (let at = 0; at < steps.length;) {
@@ -129,7 +124,10 @@ export function transcriptLines(steps: readonly StateComparison[]): string[] {
     );
     add(at, period);
     if (rounds > 1) {
-      lines.push(`${' '.repeat(width + 2)}… ${period * (rounds - 2)} similar steps …`);
+      const folded = steps.slice(at + period, at + period * (rounds - 1));
+      lines.push(
+        `${' '.repeat(width + 2)}… ${folded.length} similar steps${effectsSummary(folded)} …`,
+      );
       add(at + period * (rounds - 1), period);
     }
     at += period * rounds;
@@ -138,7 +136,6 @@ export function transcriptLines(steps: readonly StateComparison[]): string[] {
 }
 
 function rowText({ path, values: [before, after] }: StateComparison['rows'][number]): string {
-  if (path === 'effects' && before === NOTHING) return `emits ${after}`;
   if (after === NOTHING) return `${path} is deleted`;
   return before === NOTHING ? `${path} = ${after}` : `${path}: ${before} -> ${after}`;
 }

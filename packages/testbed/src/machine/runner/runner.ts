@@ -365,10 +365,11 @@ export class Runner {
     if (!isCall && kind !== 'timer') return;
 
     this.session.operations += 1;
-    if (this.session.parts.rules.size > 0) {
+    const { rules, sometimes } = this.session.parts;
+    if (rules.size + sometimes.size > 0) {
       const before = new Overlay(rows);
       for (const one of written) before.put([one.name, one.before ?? null]);
-      this.session.overhead += this.session.parts.rules.size / 2;
+      this.session.overhead += (rules.size + sometimes.size) / 2;
       judge.checkStep(version, { task, outcome, seed, before, after: rows });
     }
     this.#askModel(task, outcome, seed, isBehind);

@@ -1,5 +1,6 @@
 /** The prepared config of a machine with tables, shared by clusters, searches and unit tests. */
 
+import { types } from 'node:util';
 import type { Model } from '#check';
 import { type Spec, TUNING } from '#machine';
 import type { Plan } from '#simulator';
@@ -23,6 +24,7 @@ export interface RunParts {
   readonly before: Version | undefined;
   readonly progress: Progress;
   readonly rules: Rules;
+  readonly sometimes: Rules;
 }
 
 /** Ends a search, or the shrinking of its finding, before its budget is spent. */
@@ -72,30 +74,42 @@ export class TableApplication {
 
   forRun(limits?: Plan['tables']): RunParts {
     const tuning = { ...TUNING, ...limits, isAudited: true };
-    const { spec, earlier } = this;
+    const { spec, earlier, config } = this;
+    const sometimes = new Map(Object.entries(config.sometimes ?? {})) as Rules;
     const checker = new Checker(TABLES);
     const isSwitch = earlier !== undefined && earlier.version < spec.version;
     return {
       checker,
       current: new Version(spec, false, checker.watch, this.#effects[0], tuning),
       before: earlier && new Version(earlier, true, checker.watch, this.#effects[1]!, tuning),
-      progress: new Progress(spec, isSwitch ? spec.migrations.keys() : []),
-      rules: new Map(Object.entries(this.config.rules ?? {})) as Rules,
+      progress: new Progress(spec, isSwitch ? spec.migrations.keys() : [], sometimes.keys()),
+      rules: new Map(Object.entries(config.rules ?? {})) as Rules,
+      sometimes,
     };
   }
 }
 
-function assertValid({ rules = {}, callers }: DefinitionConfig, spec: Spec, earlier?: Spec): void {
+function assertConditions(key: 'rules' | 'sometimes', conditions: unknown = {}): void {
+  if (!isRecord(conditions) || Object.values(conditions).some((one) => typeof one !== 'function')) {
+    throw new UsageError(
+      `${key} must have a function for each name: ${key}: { 'a name': ({ f, caller, before, after }) => true }`,
+    );
+  }
+  for (const [name, condition] of Object.entries(conditions)) {
+    if (types.isAsyncFunction(condition))
+      throw new UsageError(`${key}: "${name}" is async, and so always holds. Remove async`);
+  }
+}
+
+function assertValid(config: DefinitionConfig, spec: Spec, earlier?: Spec): void {
+  const { rules, sometimes, callers } = config;
   if (earlier !== undefined && earlier.version > spec.version) {
     throw new UsageError(
       `before has version ${earlier.version}, and machine ${spec.version}: swap them, or raise version of machine`,
     );
   }
-  if (!isRecord(rules) || Object.values(rules).some((rule) => typeof rule !== 'function')) {
-    throw new UsageError(
-      "rules must have a function for each name: rules: { 'a name': ({ f, caller, before, after }) => true }",
-    );
-  }
+  assertConditions('rules', rules);
+  assertConditions('sometimes', sometimes);
   if (callers === undefined) return;
   if (spec.caller === undefined)
     throw new UsageError('callers needs a definition with caller: add that, or remove callers');

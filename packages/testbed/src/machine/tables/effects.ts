@@ -14,6 +14,7 @@ import {
   type Ending,
   layoutOf,
   type Outcome,
+  Rejection,
   type Run,
   type Task,
 } from '#machine';
@@ -22,9 +23,10 @@ import { type Backlog, BrokenRule, type MachineHost, msg, ref, shown } from '#si
 import type { Checker } from '../checks/checker.ts';
 import { fixedDraw } from '../inputs/inputs.ts';
 import type { Progress } from '../progress.ts';
-import { effectLabel, showEffect } from '../view.ts';
+import { effectLabel, showEffect, showReturned } from '../view.ts';
 import { abandonmentIn, Terms } from './abandonment.ts';
 import { planFailure, planFaultyRun, planQuickRun, type RunPlan } from './endings.ts';
+import { discardsResult } from './step-effects.ts';
 import { isBuiltIn } from './tasks.ts';
 import type { Version } from './version.ts';
 
@@ -184,7 +186,8 @@ export class Effects {
     return effect;
   }
 
-  #onResult(effect: Effect, { name, call }: Task, kept: Outcome, place: Place): void {
+  #onResult(effect: Effect, task: Task, kept: Outcome, place: Place): void {
+    const { name, call } = task;
     const { host, index, version } = place;
     const { returned, failure } = kept;
     const abandoned = effect.terms ? abandonmentIn(call!.call) : null;
@@ -207,7 +210,8 @@ export class Effects {
       }
     } else if (returned instanceof BuiltInAnswer) note('is ignored');
     else {
-      note('takes effect');
+      const how = returned instanceof Rejection ? showReturned(returned) : 'it changes nothing';
+      note(discardsResult(task, kept) ? `is discarded by ${name} (${how})` : 'takes effect');
       if (effect.resultAt > 0) {
         const places = msg`at index ${ref.index(effect.resultAt)}, and another at ${ref.index(index)}`;
         throw new BrokenRule(

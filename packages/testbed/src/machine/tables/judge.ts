@@ -281,10 +281,11 @@ export class Judge {
     );
   }
 
-  /** Rules apply only to the current version, and only to steps in which a handler has run. */
+  /** Rules and `sometimes` see only the steps in which a handler of the current version has run. */
   checkStep(version: Version, step: CommittedStep): void {
-    const { rules } = this.#parts;
-    if (rules.size === 0 || version.isEarlier || !hasRunHandler(version, step)) return;
+    const { rules, sometimes, progress } = this.#parts;
+    if (rules.size + sometimes.size === 0 || version.isEarlier || !hasRunHandler(version, step))
+      return;
     const { task, outcome } = step;
     const operation = (): string => taskText(task);
     this.#checker.each(rules.keys(), (name) =>
@@ -300,6 +301,13 @@ export class Judge {
           ),
       }),
     );
+    this.#checker.each(sometimes.keys(), (name) => {
+      const evaluated = evaluateRule(version, name, sometimes.get(name)!, step);
+      // Unlike a rule, a moment does not hold merely because an index is not built yet.
+      if (evaluated.failure?.kind === 'index not built') return;
+      if (this.#returnedBy(evaluated, () => `the moment "${name}" for ${operation()}`))
+        progress.reached(name);
+    });
   }
 
   #returnedBy({ failure, returned }: Outcome, subject: () => string): unknown {

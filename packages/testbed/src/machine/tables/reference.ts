@@ -34,6 +34,7 @@ import type { HasNotRun } from './model.ts';
 import { CommittedRows, type ListedRows } from './rows.ts';
 import { isSameBytes } from './same.ts';
 import type { Seed, Seeds } from './seeded.ts';
+import { discardsResult, effectsText, emittedBy } from './step-effects.ts';
 import { checkSwitches } from './switches.ts';
 import {
   countTask,
@@ -249,10 +250,17 @@ export class TableReference {
   /** Describes the timers and commands of an entry, for display. */
   ranAt(index: number): string[] {
     const head = this.headAt(index);
-    return (head.index === index ? head.steps : [])
-      .map(({ ran }) => ran.task)
-      .filter(({ kind }) => kind === 'command' || kind === 'timer')
-      .map(taskText);
+    if (head.index !== index) return [];
+    const before = this.headAt(index - 1).rows;
+    // An effect that the entry has emitted is written again if a later step cancels it.
+    const known = new Set<string>();
+    return head.steps
+      .filter(({ ran: { task } }) => task.kind === 'command' || task.kind === 'timer')
+      .map(({ ran: { task }, kept }) => {
+        const emitted = emittedBy(kept, before).filter(({ key }) => !known.has(key));
+        for (const { key } of emitted) known.add(key);
+        return taskText(task) + effectsText(emitted, discardsResult(task, kept));
+      });
   }
 
   /** The returned state is cached, and must not be mutated. */

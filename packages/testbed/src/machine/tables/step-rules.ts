@@ -19,6 +19,7 @@ import { operationNamed } from '../view.ts';
 import { rowChanges, writtenOver } from './changes.ts';
 import { seededSchema } from './endings.ts';
 import { clocksAt, type Seed, seeded } from './seeded.ts';
+import { discardedBy, emittedBy, pendingIn } from './step-effects.ts';
 import type { Version } from './version.ts';
 
 export type Rules = ReadonlyMap<string, (step: object) => unknown>;
@@ -67,9 +68,23 @@ export function evaluateRule(
       ? { timer: task.name, key: task.row && decodeKey(task.row.id) }
       : describeCall(version, step);
   const { time } = task;
+  let pending: readonly object[] | undefined;
   return version.inspect(`the rule "${name}"`, step.after, time, (after) =>
     version.inspectOther(step.before, (before) =>
-      rule({ time, before, after, changes: changesFrom(before), ...operation }),
+      rule({
+        time,
+        before,
+        after,
+        changes: changesFrom(before),
+        emitted: emittedBy(outcome, step.before),
+        discarded: discardedBy(task, outcome, step.before),
+        // Only a rule that asks for the pending effects pays for reading all of them.
+        get pending() {
+          pending ??= pendingIn(step.before).filter(({ key }) => key !== task.call?.effect);
+          return pending;
+        },
+        ...operation,
+      }),
     ),
   );
 }
