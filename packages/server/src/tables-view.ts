@@ -103,7 +103,7 @@ function effectsLines({ effects, builtIn }: Rows): string[] {
 function describeBacklog({
   name,
   waiting,
-  dueAt,
+  dueAt = Infinity,
   failedRuns,
 }: BuiltInStatus['backlogs'][number]): string {
   const seconds = Math.floor((Date.now() - dueAt) / 1000);

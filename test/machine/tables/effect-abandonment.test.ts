@@ -2,6 +2,7 @@
 import { defineMachine, reject, table } from 'seedraft';
 import { afterEach, expect, test, vi } from 'vitest';
 import { encodeRequest } from '#machine';
+import { describeFailingEffects } from '../../../packages/node/src/health/tables.ts';
 import { anything, handlers, START } from './alone.ts';
 import { Leading } from './leading.ts';
 
@@ -20,7 +21,7 @@ function definitionOf(effect = CANCELLABLE, outside = {}) {
     },
   });
   return defineMachine({
-    state: () => ({ outcomes: table(), alarm: null }),
+    state: () => ({ outcomes: table(), jobs: table().index('at', (at) => at), alarm: null }),
     effects: {
       call: { input: anything, run() {}, onResult: 'called', concurrency: 1, ...effect },
       other: { run() {} },
@@ -38,6 +39,7 @@ function definitionOf(effect = CANCELLABLE, outside = {}) {
           emit.call(key);
           return counts;
         },
+        schedule: ({ jobs }, dates) => dates.forEach((at, key) => void jobs.set(key, at)),
         alarm: (state) => void Object.assign(state, { alarm: START + 5 }),
       }),
       called: taking('called'),
@@ -45,6 +47,11 @@ function definitionOf(effect = CANCELLABLE, outside = {}) {
     },
     queries: { outcomes: ({ outcomes }) => [...outcomes.values()] },
     timers: {
+      work: {
+        table: 'jobs',
+        index: 'at',
+        run: ({ jobs }, { key }, { emit }) => void (jobs.delete(key) && emit.call(key)),
+      },
       ring: {
         at: ({ alarm }) => alarm ?? undefined,
         run(state, { cancel }) {
@@ -167,6 +174,74 @@ test('after a restore, effects may have run until those that are emitted after t
     leader.command('cancel', key);
   }
   expect(outcomesOf(leader).map(({ mayHaveRun }) => mayHaveRun)).toEqual([true, true, false]);
+});
+
+function restore(leader) {
+  leader.isRestored = true;
+  leader.tick(1);
+  leader.isRestored = false;
+}
+
+const pause = (leader) => leader.send({ effects: ['pause'] });
+
+test.each([
+  ['a restore below level 6', true, 5, restore],
+  ['a pause after a restore', true, 6, (leader) => [restore(leader), pause(leader)]],
+  ['a restore during a pause', true, 6, (leader) => [pause(leader), restore(leader)]],
+  ['a mere pause', false, 6, pause],
+])('an effect that is emitted during %s may have run: %s', (_, mayHaveRun, level, begin) => {
+  const leader = new Leading(definitionOf());
+  leader.level = level;
+  begin(leader);
+  leader.level = 6;
+  for (const key of [1, 2]) leader.command('emit', key);
+  leader.command('cancel', 1);
+  leader.send({ effects: ['resume'] });
+  leader.command('cancel', 2);
+  expect(outcomesOf(leader)).toEqual(Array(2).fill({ reason: 'cancelled', mayHaveRun }));
+});
+
+test.each([5, 6])('a timer that was due before the resume at level %i may have run', (level) => {
+  const leader = new Leading(definitionOf());
+  leader.level = level;
+  restore(leader);
+  leader.paused = ['timers'];
+  leader.command('schedule', [leader.date, leader.date + 1]);
+  leader.send({ effects: ['resume'] });
+  Object.assign(leader, { level: 6, paused: [] });
+  leader.restart();
+  leader.tick(10);
+  for (const key of [0, 1]) {
+    leader.date += 1;
+    expect(leader.command('cancel', key)).toBe(1);
+  }
+  expect(outcomesOf(leader).map(({ mayHaveRun }) => mayHaveRun)).toEqual([true, false]);
+});
+
+test.each([
+  ['fail', { maxAttempts: 1 }, (leader, run) => leader.end(run, DOWN)],
+  ['hang', { maxAge: 100 }, () => {}],
+])('runs that %s are reported, although their effects are abandoned', (_, bound, end) => {
+  const leader = new Leading(definitionOf({ ...bound, onAbandoned: 'abandoned' }));
+  const { machine } = leader;
+  vi.useFakeTimers({ now: START });
+  const problems = [1, 2, 3].map((input) => {
+    leader.command('emit', input);
+    end(leader, settle(leader)[0]);
+    settle(leader, 100);
+    return describeFailingEffects({ machine });
+  });
+  expect(leader.listed).toEqual([]);
+  expect(problems).toEqual([null, null, expect.stringContaining('All runs of call keep failing')]);
+  expect(machine.evaluation.builtIn().backlogs).toMatchObject([{ waiting: 0, failedRuns: 3 }]);
+
+  vi.setSystemTime(leader.date + 600_000);
+  expect(describeFailingEffects({ machine })).toBe(null);
+  vi.setSystemTime(leader.date);
+  leader.command('emit', 4);
+  leader.end(settle(leader)[0], { result: 'sent' });
+  expect(describeFailingEffects({ machine })).toBe(null);
+  expect(leader.chunks().flat().join()).not.toContain('backlog');
 });
 
 test('maxAttempts counts failed attempts and those of lost leaders, also after a retry', () => {

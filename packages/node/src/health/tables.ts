@@ -50,9 +50,15 @@ export function ifReadable<T>(read: () => T): T | null {
 
 export function describeFailingEffects({ machine }: NodeEnvironment): string | null {
   const failing = ifReadable(machine.evaluation!.effects.status)?.failing ?? 0;
-  if (failing === 0) return null;
   const { backlogs = [] } = ifReadable(machine.evaluation!.builtIn) ?? {};
-  const names = backlogs.filter(({ isFailing }) => isFailing).map(({ name }) => name);
+  // The date of the rows stands still while nothing is written, so this member's clock decides.
+  const failed = backlogs.filter(
+    ({ isFailing, failsUntil = Infinity }) => isFailing && Date.now() < failsUntil,
+  );
+  const names = failed.map(({ name }) => name);
+  if (failed.some(({ failsUntil }) => failsUntil !== undefined))
+    return `All runs of ${names.join(' and ')} keep failing, and effects are being abandoned. The leader's log has the errors, unless the runs hang: fix their cause.`;
+  if (failing === 0) return null;
   const some = failing === 1 ? 'An effect keeps' : `${failing} effects keep`;
   const subject = names.length > 0 ? `All runs of ${names.join(' and ')} keep` : some;
   return `${subject} failing, and the leader keeps trying. \`npx seedraft effects list --failing\` shows the errors: fix their cause, or drop the effects.`;

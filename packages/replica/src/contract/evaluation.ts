@@ -151,16 +151,21 @@ export interface BuiltInStatus {
   readonly keys: number;
   readonly keyBytes: number;
   readonly effectBytes: number;
-  /** There is one backlog for each name that has pending effects. */
+  /** There is one backlog for each name whose effects are pending, or were lately abandoned. */
   readonly backlogs: readonly {
     readonly name: string;
     readonly waiting: number;
     /** The earliest date at which one of them is or was due, in ms since 1970. */
-    readonly dueAt: number;
+    readonly dueAt?: number;
     /** The number of consecutive runs that have failed. */
     readonly failedRuns: number;
-    /** Whether at least three consecutive runs have failed, the first at least 3 s ago. */
+    /**
+     * Whether at least three consecutive runs have failed: the first at least 3 s ago, or the last
+     * for an effect that was then abandoned.
+     */
     readonly isFailing: boolean;
+    /** After such an abandonment: the date at which the failures cease to count. */
+    readonly failsUntil?: number;
   }[];
 }
 

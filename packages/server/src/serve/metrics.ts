@@ -235,7 +235,7 @@ function builtInTables(page: Page, { keys, keyBytes, effectBytes, backlogs }: Bu
   ofEach(
     'effect_overdue_seconds',
     'Time for which the first of them has been due.',
-    (one) => Math.max(0, Date.now() - one.dueAt) / 1000,
+    ({ dueAt = Infinity }) => Math.max(0, Date.now() - dueAt) / 1000,
   );
 }
 

@@ -10,12 +10,15 @@ import type { AbandonReason, EffectSpec } from '../../effect-spec.ts';
 import { AFTER, decodeKey, encodeKey, endOfKey } from '../rows/keys.ts';
 import { layoutOf, type RowView } from '../rows/layout.ts';
 import type { Transaction } from '../transactions/transaction.ts';
-import { type Bounds, type EffectRow, effectsIn, failuresOf, SHARED_OWNER } from './effects.ts';
-import { countOf, setCount } from './tables.ts';
-
-/** Effects that were emitted up to this date may have run in the cluster that was restored. */
-const IN_DOUBT_UNTIL = 'effects in doubt until';
-const UNTIL_RESUMED = Number.MAX_SAFE_INTEGER;
+import {
+  type Bounds,
+  countFailedRun,
+  type EffectRow,
+  effectsIn,
+  failuresOf,
+  SHARED_OWNER,
+} from './effects.ts';
+import { isInDoubt } from './pause.ts';
 
 const { entries } = layoutOf('$effects');
 const EXPIRY = entries + encodeKey('expiry');
@@ -35,7 +38,8 @@ function abandon(
   reason: AbandonReason,
   time: number,
 ): void {
-  const mayHaveRun = row.attempts !== 0 || row.emittedAt <= countOf(transaction, IN_DOUBT_UNTIL);
+  const { attempts, emittedAt, timerDueAt = emittedAt } = row;
+  const mayHaveRun = attempts !== 0 || isInDoubt(transaction, timerDueAt);
   row.abandoned = { reason, mayHaveRun };
   row.dueAt = time;
 }
@@ -87,8 +91,11 @@ export function* inOrderOfExpiry(view: RowView): Generator<[key: string, expires
 /** Abandons the effect if it has reached its `maxAge`. */
 export function expireEffect(transaction: Transaction, key: string, time: number): void {
   const row = effectsIn(transaction).get(key);
-  if (row !== undefined && row.abandoned === undefined && (row.expiresAt ?? Infinity) <= time)
-    abandon(transaction, row, 'maxAge', time);
+  if (row === undefined || row.abandoned !== undefined || time < (row.expiresAt ?? Infinity))
+    return;
+  // An attempt that is aborted reports no failure of its own.
+  if (row.attempts! > failuresOf(row)) countFailedRun(transaction, key, row, time);
+  abandon(transaction, row, 'maxAge', time);
 }
 
 /** Counts an attempt, and returns whether it may start. Each number is granted only once. */
@@ -123,17 +130,4 @@ export function applyBounds(
     Object.assign(row, { owner, attempts: failuresOf(row) }, boundsOf(effect, emittedAt));
   }
   if (hasNoAttemptLeft(row)) abandon(transaction, row, 'maxAttempts', time);
-}
-
-/**
- * The original of a restored cluster may have run the waiting effects, and also those that timers
- * emit once more until an operator resumes the effects.
- */
-export function noteRestore(transaction: Transaction): void {
-  setCount(transaction, IN_DOUBT_UNTIL, UNTIL_RESUMED);
-}
-
-export function noteResume(transaction: Transaction, time: number): void {
-  if (countOf(transaction, IN_DOUBT_UNTIL) === UNTIL_RESUMED)
-    setCount(transaction, IN_DOUBT_UNTIL, time);
 }

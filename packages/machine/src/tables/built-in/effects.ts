@@ -12,7 +12,8 @@ import { AFTER, decodeKey, encodeKey, encodePrefix, endOfKey, type KeyPart } fro
 import { layoutOf, type RowView } from '../rows/layout.ts';
 import { table } from '../table.ts';
 import type { Transaction } from '../transactions/transaction.ts';
-import { addToCount, builtIn, countersIn, countOf, rowOfCount } from './tables.ts';
+import { arePaused, PAUSE_ROW } from './pause.ts';
+import { addToCount, builtIn, countersIn, countOf } from './tables.ts';
 
 /**
  * A single owner may have this many effects. Beside others, an owner may have as many as are left
@@ -29,9 +30,10 @@ const FAILING = 3;
  * even a short outage fails all concurrent runs.
  */
 const FAILING_TIME = 3000;
+/** Failed runs whose effects were abandoned are reported for this many ms, unless a run succeeds. */
+const ABANDONED_TIME = 600_000;
 const FIRST_RETRY = 1000;
 const LAST_RETRY = 300_000;
-const PAUSED = 'effects are paused';
 const FAILING_COUNT = 'failing effects';
 /** This counts the effects of all owners but the shared one, and with an owner, those of that one. */
 const OWNED_COUNT = 'owned effects';
@@ -62,6 +64,8 @@ export interface Emitted extends Bounds {
   attempts?: number;
   /** A digest of the key under which the effect can be cancelled. */
   readonly handle?: string;
+  /** If a late timer has emitted an effect that can be abandoned: the timer's deadline. */
+  readonly timerDueAt?: number;
   /** Once this is set, no further attempt starts; see abandonment.ts. */
   abandoned?: { readonly reason: AbandonReason; readonly mayHaveRun: boolean };
 }
@@ -76,14 +80,23 @@ export interface EffectRow extends Emitted {
   error: string | null;
 }
 
+/** Consecutive runs of one name that have failed. */
+interface Streak {
+  readonly runs: number;
+  /** The date of the first failure. */
+  readonly since: number;
+  /** The effect of the last failure. Once that has ended as abandoned, `abandonedAt` replaces it. */
+  readonly key?: string;
+  readonly abandonedAt?: number;
+}
+
 /**
  * The counters for all effects with the same name. A leader of 0.4.0 does not maintain them, so
  * `currentBacklog` corrects them from the rows where that is possible without a scan.
  */
 interface Backlog {
   waiting: number;
-  /** The current streak of failed runs: its length, its start date, and its last effect's key. */
-  failed: { readonly runs: number; readonly since: number; readonly key: string } | null;
+  failed: Streak | null;
 }
 
 /** What an effect waits for, in its entry in the index `due`. */
@@ -108,7 +121,7 @@ export const effectsIn = builtIn(
 export const failuresOf = ({ failures, earlierFailures = 0 }: EffectRow): number =>
   earlierFailures + failures;
 
-const [LAYOUT, PAUSE_ROW] = [layoutOf('$effects'), rowOfCount(PAUSED)];
+const LAYOUT = layoutOf('$effects');
 const COUNTERS = layoutOf('$counters');
 
 /** Whether writing this row can make an effect due. */
@@ -170,7 +183,8 @@ const storedBacklog = (transaction: Transaction, name: string): Backlog | undefi
   countersIn(transaction).get(['backlog', name]) as Backlog | undefined;
 
 function storeBacklog(transaction: Transaction, name: string, backlog: Backlog): void {
-  if (backlog.waiting > 0) countersIn(transaction).set(['backlog', name], backlog);
+  if (backlog.waiting > 0 || backlog.failed !== null)
+    countersIn(transaction).set(['backlog', name], backlog);
   else countersIn(transaction).delete(['backlog', name]);
 }
 
@@ -178,7 +192,8 @@ function storeBacklog(transaction: Transaction, name: string, backlog: Backlog):
 function currentBacklog(transaction: Transaction, name: string): Backlog {
   const effects = effectsIn(transaction);
   const stored = storedBacklog(transaction, name);
-  const failed = stored?.failed && effects.has(stored.failed.key) ? stored.failed : null;
+  const streak = stored?.failed ?? null;
+  const failed = streak?.key === undefined || effects.has(streak.key) ? streak : null;
   // Usually one name accounts for all effects, which saves the seeks below.
   const counted = stored?.waiting ?? 0;
   if (counted === effects.size) return { waiting: counted, failed };
@@ -243,9 +258,19 @@ export function removeEffect(transaction: Transaction, key: string): boolean {
     row.failures = 0;
     effectsIn(transaction).delete(key);
     addToOwner(transaction, row, -1);
-    const waiting = (storedBacklog(transaction, row.name)?.waiting ?? 0) - 1;
-    storeBacklog(transaction, row.name, { waiting, failed: null });
+    const { waiting = 1, failed = null } = storedBacklog(transaction, row.name) ?? {};
+    storeBacklog(transaction, row.name, {
+      waiting: waiting - 1,
+      failed: streakAfter(key, row, failed),
+    });
   });
+}
+
+/** An abandonment is no success. If it ended the streak, a low bound would hide every outage. */
+function streakAfter(key: string, ended: EffectRow, streak: Streak | null): Streak | null {
+  if (streak === null || ended.abandoned === undefined) return null;
+  const { runs, since } = streak;
+  return streak.key === key ? { runs, since, abandonedAt: ended.dueAt } : streak;
 }
 
 export function retryEffect(transaction: Transaction, key: string, time: number): boolean {
@@ -268,11 +293,19 @@ export function postponeEffect(
     // Jitter keeps effects that have failed together from being retried together.
     const jitter = (hash64(`${key} ${row.failures}`).lo >>> 0) % (delay / 4);
     Object.assign(row, { failures: row.failures + 1, dueAt: time + delay - jitter, error });
-
-    const { waiting, failed } = currentBacklog(transaction, row.name);
-    const { runs = 0, since = time } = failed ?? {};
-    storeBacklog(transaction, row.name, { waiting, failed: { runs: runs + 1, since, key } });
+    countFailedRun(transaction, key, row, time);
   });
+}
+
+export function countFailedRun(
+  transaction: Transaction,
+  key: string,
+  { name }: EffectRow,
+  time: number,
+): void {
+  const { waiting, failed } = currentBacklog(transaction, name);
+  const { runs = 0, since = time } = failed ?? {};
+  storeBacklog(transaction, name, { waiting, failed: { runs: runs + 1, since, key } });
 }
 
 function change(transaction: Transaction, key: string, update: (row: EffectRow) => void): boolean {
@@ -284,24 +317,33 @@ function change(transaction: Transaction, key: string, update: (row: EffectRow) 
   return true;
 }
 
-export const arePaused = (transaction: Transaction): boolean => countOf(transaction, PAUSED) > 0;
-
-export function setPaused(transaction: Transaction, isPaused: boolean): void {
-  addToCount(transaction, PAUSED, Number(isPaused) - countOf(transaction, PAUSED));
-}
-
 export function statusOfBacklogs(
   transaction: Transaction,
   date: number,
 ): BuiltInStatus['backlogs'] {
   const { view } = transaction.context;
-  return Array.from(waitingNames(view), (name) => {
+  const counted = Array.from(
+    countersIn(transaction).keys({ prefix: ['backlog'] }),
+    (key) => (key as [string, string])[1],
+  );
+  return [...new Set([...waitingNames(view), ...counted])].flatMap((name) => {
     const { waiting, failed } = currentBacklog(transaction, name);
+    const { runs = 0, since = date, abandonedAt } = failed ?? {};
+    const failsUntil = (abandonedAt ?? Infinity) + ABANDONED_TIME;
     const { from, before } = dueEntriesOf(name);
-    const { dueAt } = decodeDueEntry(view.seek(from, before, false)!);
-    const isFailing =
-      failed !== null && failed.runs >= FAILING && date - failed.since >= FAILING_TIME;
-    return { name, waiting, dueAt, failedRuns: failed?.runs ?? 0, isFailing };
+    const first = view.seek(from, before, false);
+    if (first === undefined && (abandonedAt === undefined || failsUntil <= date)) return [];
+
+    // A short outage matters too if it has cost an effect for good.
+    const isLasting = abandonedAt === undefined ? date - since >= FAILING_TIME : date < failsUntil;
+    return {
+      name,
+      waiting: first === undefined ? 0 : waiting,
+      ...(first !== undefined && { dueAt: decodeDueEntry(first).dueAt }),
+      failedRuns: runs,
+      isFailing: runs >= FAILING && isLasting,
+      ...(abandonedAt !== undefined && { failsUntil }),
+    };
   });
 }
 

@@ -13,7 +13,6 @@ import type { Spec } from '../../spec.ts';
 import { decodeWritten } from '../../values/cbor.ts';
 import { inOrderOfExpiry } from '../built-in/abandonment.ts';
 import {
-  arePaused,
   concernsEffects,
   decodeDueEntry,
   dueEntryOf,
@@ -25,6 +24,7 @@ import {
   type Owner,
   waitingNames,
 } from '../built-in/effects.ts';
+import { arePaused } from '../built-in/pause.ts';
 import { reading } from '../built-in/tables.ts';
 import { errorOf } from '../evaluation/supervised.ts';
 import type { EffectProgress } from '../operations.ts';

@@ -5,14 +5,13 @@ import { reject } from '../../rejection.ts';
 import type { Spec } from '../../spec.ts';
 import type { HandlerContext } from '../../types.ts';
 import { decodeWritten } from '../../values/cbor.ts';
-import { applyBounds, noteRestore, noteResume } from '../built-in/abandonment.ts';
+import { applyBounds } from '../built-in/abandonment.ts';
 import {
   type EffectRow,
   effectsIn,
   postponeEffect,
   removeEffect,
   retryEffect,
-  setPaused,
   TOO_MANY_EFFECTS,
 } from '../built-in/effects.ts';
 import {
@@ -23,6 +22,7 @@ import {
   OWN_KEYS_TOO_LARGE,
   storeAnswer,
 } from '../built-in/idempotency-keys.ts';
+import { pauseAfterRestore, pauseByOperator, resume } from '../built-in/pause.ts';
 import type { Call, EffectsRequest, EndOfRun } from '../operations.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import {
@@ -69,9 +69,7 @@ export const expiryTask = (time: number, bytes: number): Task =>
  */
 export const pauseTask = ({ effects }: Spec, time: number): Task =>
   task('pause', time, (transaction) => {
-    if (effects.size === 0 && effectsIn(transaction).size === 0) return;
-    setPaused(transaction, true);
-    if (transaction.context.level >= EFFECT_OWNERS_LEVEL) noteRestore(transaction);
+    if (effects.size > 0 || effectsIn(transaction).size > 0) pauseAfterRestore(transaction);
   });
 
 /**
@@ -135,7 +133,7 @@ export function endRun(
 
 /** A waiting effect, as an operator's `list` returns it. */
 export interface ListedEffect
-  extends Omit<EffectRow, 'input' | 'computed' | 'handle' | 'earlierFailures'> {
+  extends Omit<EffectRow, 'input' | 'computed' | 'handle' | 'earlierFailures' | 'timerDueAt'> {
   readonly key: string;
   readonly input: unknown;
 }
@@ -150,11 +148,8 @@ export function administerEffects(
   const [verb, operand] = Array.isArray(request) ? request : [];
   if (kind === 'query' && verb === 'list' && typeof operand === 'string')
     return pageAfter(transaction, operand);
-  if (kind === 'command' && verb === 'pause') return setPaused(transaction, true);
-  if (kind === 'command' && verb === 'resume') {
-    noteResume(transaction, context.time);
-    return setPaused(transaction, false);
-  }
+  if (kind === 'command' && verb === 'pause') return pauseByOperator(transaction);
+  if (kind === 'command' && verb === 'resume') return resume(transaction, context.time);
   if (kind === 'command' && Array.isArray(operand)) {
     if (verb === 'drop') return operand.filter((key) => removeEffect(transaction, key));
     if (verb === 'retry')
@@ -166,7 +161,7 @@ export function administerEffects(
 function pageAfter(transaction: Transaction, after: string): ListedEffect[] {
   const page: ListedEffect[] = [];
   for (const [key, row] of effectsIn(transaction).entries({ after, limit: PAGE.rows })) {
-    const { input, computed: _, handle: __, earlierFailures: ___, ...effect } = row;
+    const { input, computed: _, handle: _1, earlierFailures: _2, timerDueAt: _3, ...effect } = row;
     page.push({ key, ...effect, input: decodeWritten(input) });
     if (transaction.bytesRead > PAGE.bytes) break;
   }

@@ -29,7 +29,7 @@ import { type Executor, failed, type Outcome, type Task, type TaskContext } from
 import type { Quota } from './quota.ts';
 import * as tasks from './tasks.ts';
 import type { Job, Timed } from './time/job.ts';
-import type { DueRow, NextRow } from './timers/due-rows.ts';
+import type { NextRow } from './timers/due-rows.ts';
 import { failsAlone, type RowTimers } from './timers/row-timers.ts';
 
 export interface DraftStep {
@@ -257,8 +257,14 @@ export class Draft {
     while (this.dueAt <= time && !this.#hasDeferredTimers) {
       const due = this.#findDueTimer();
       if (due === null || this.#timerWork >= timerWork) break;
-      const { name, row } = due;
-      const task = tasks.timerTask(executor.spec, name, time, row && rowTimers.forTask(row));
+      const { name, at, row } = due;
+      const task = tasks.timerTask(
+        executor.spec,
+        name,
+        time,
+        row?.deadline ?? at,
+        row && rowTimers.forTask(row),
+      );
       const outcome = this.#runStep(task);
       const { failure, rowsRead, writes } = outcome;
       this.#timerWork += 10 + rowsRead + writes.length;
@@ -271,7 +277,7 @@ export class Draft {
   }
 
   /** Updates `dueAt`, and returns the timer with the earliest deadline if that timer is due. */
-  #findDueTimer(): { readonly name: string; readonly row: DueRow | undefined } | null {
+  #findDueTimer(): (NextRow & { readonly name: string }) | null {
     const { executor, time, retryAt } = this.#context;
     let [first, earliest]: [string, NextRow] = ['', { at: Infinity }];
     for (const name of executor.spec.timers.keys()) {
@@ -282,7 +288,7 @@ export class Draft {
     }
     this.dueAt = earliest.at;
     const isSearching = this.#readyTimers.has(first) && earliest.row === undefined;
-    return earliest.at > time || isSearching ? null : { name: first, row: earliest.row };
+    return earliest.at > time || isSearching ? null : { name: first, ...earliest };
   }
 
   #nextRunOf(name: string): NextRow {

@@ -31,10 +31,10 @@ const NONE = Object.freeze({});
 export function withTimerContext(
   spec: Spec,
   transaction: Transaction,
-  time: number,
+  { time, dueAt }: { readonly time: number; readonly dueAt: number },
   run: (context: { readonly time: number }) => unknown,
 ): unknown {
-  const emitter = new Emitter(spec, transaction, time);
+  const emitter = new Emitter(spec, transaction, time, undefined, dueAt);
   const context = { time, emit: emitter.emit, cancel: emitter.cancel };
   const returned = run(context);
   emitter.store();
@@ -48,18 +48,23 @@ export class Emitter {
   readonly #transaction: Transaction;
   readonly #time: number;
   readonly #call: Call | undefined;
+  readonly #dueAt: number;
   readonly #emitted: Emitted[] = [];
   /** The emitted effects that can still be cancelled, by their handle and name. */
   #cancellable: Map<string, Emitted[]> | undefined;
   #computedBytes = 0;
   #defaultOwner: Owner | undefined;
 
-  /** `call` is undefined for a timer, and for a plain request of the application's server. */
-  constructor(spec: Spec, transaction: Transaction, time: number, call?: Call) {
+  /**
+   * `call` is undefined for a timer, and for a plain request of the application's server. `dueAt` is
+   * the deadline of a timer.
+   */
+  constructor(spec: Spec, transaction: Transaction, time: number, call?: Call, dueAt = time) {
     this.#spec = spec;
     this.#transaction = transaction;
     this.#time = time;
     this.#call = call;
+    this.#dueAt = dueAt;
     if (spec.effects.size === 0) return;
     const emit: Record<string, (input: unknown) => void> = {};
     const cancel: Record<string, Cancel> = {};
@@ -95,7 +100,15 @@ export class Emitter {
     const key = effect.cancelBy?.(parsed.value) ?? undefined;
     const handle = key === undefined ? undefined : handleOf(key, `effects.${name}.cancelBy`);
     const bounds = boundsOf(effect, this.#time);
-    const emitted = { owner, attempts: 0, ...(handle && { handle }), ...bounds, ...pinned };
+    const late = this.#dueAt < this.#time && { timerDueAt: this.#dueAt };
+    const emitted = {
+      owner,
+      attempts: 0,
+      ...(handle && { handle }),
+      ...late,
+      ...bounds,
+      ...pinned,
+    };
     this.#add(emitted);
     if (handle === undefined) return;
     this.#cancellable ??= new Map();

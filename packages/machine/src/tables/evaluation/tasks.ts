@@ -35,9 +35,15 @@ export function deadlineTask(name: string, { at }: TimerSpec, time: number): Tas
   return { kind: 'deadline', name, time, mode: 'read', run };
 }
 
-export function timerTask(spec: Spec, name: string, time: number, row?: TimerRow): Task {
+export function timerTask(
+  spec: Spec,
+  name: string,
+  time: number,
+  dueAt: number,
+  row?: TimerRow,
+): Task {
   const run: Task['run'] = (state, transaction) =>
-    withTimerContext(spec, transaction, time, (context) => {
+    withTimerContext(spec, transaction, { time, dueAt }, (context) => {
       const timer = spec.timers.get(name)!;
       if (row === undefined) return timer.run(state, context);
       return timer.run(state, argumentFor(timer, row, state), context);

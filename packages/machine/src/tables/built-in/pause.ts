@@ -1,0 +1,45 @@
+/**
+ * The pause of all effects, and the doubt that a restore leaves. The original cluster may have run
+ * the waiting effects, and also those of the timers that are due until the effects are resumed.
+ */
+import { EFFECT_OWNERS_LEVEL } from '#replica';
+import type { Transaction } from '../transactions/transaction.ts';
+import { countOf, rowOfCount, setCount } from './tables.ts';
+
+const PAUSED = 'effects are paused';
+const IN_DOUBT_UNTIL = 'effects in doubt until';
+
+/**
+ * The values of `PAUSED`. Below feature level 6, an operator's pause is stored like that of a
+ * restore, so it counts as one.
+ */
+const PAUSE = { none: 0, afterRestore: 1, byOperator: 2 };
+
+export const PAUSE_ROW = rowOfCount(PAUSED);
+
+export const arePaused = (transaction: Transaction): boolean =>
+  countOf(transaction, PAUSED) !== PAUSE.none;
+
+const isAfterRestore = (transaction: Transaction): boolean =>
+  countOf(transaction, PAUSED) === PAUSE.afterRestore;
+
+/** `date` is that of an effect's `emit`, or the deadline of the timer that has emitted the effect. */
+export function isInDoubt(transaction: Transaction, date: number): boolean {
+  const until = countOf(transaction, IN_DOUBT_UNTIL);
+  return isAfterRestore(transaction) || (until > 0 && date <= until);
+}
+
+export function pauseAfterRestore(transaction: Transaction): void {
+  setCount(transaction, PAUSED, PAUSE.afterRestore);
+}
+
+export function pauseByOperator(transaction: Transaction): void {
+  if (arePaused(transaction)) return;
+  const isKnown = transaction.context.level >= EFFECT_OWNERS_LEVEL;
+  setCount(transaction, PAUSED, isKnown ? PAUSE.byOperator : PAUSE.afterRestore);
+}
+
+export function resume(transaction: Transaction, time: number): void {
+  if (isAfterRestore(transaction)) setCount(transaction, IN_DOUBT_UNTIL, time);
+  setCount(transaction, PAUSED, PAUSE.none);
+}
