@@ -81,6 +81,58 @@ withRelease('a cluster is upgraded and rolled back, one member at a time', async
   expect(nodes.map((node) => node.status().damaged)).toEqual([null, null, null]);
 });
 
+const reminders = ({ defineMachine, table }, isRowByRow) =>
+  defineMachine({
+    name: 'reminders',
+    state: () => ({ due: table().index('at', (at) => at), sent: table() }),
+    commands: {
+      schedule({ due }, _, { time }) {
+        for (let id = 0; id < 250; id += 1) due.set(id, time);
+      },
+    },
+    queries: { sent: ({ sent }) => [...sent.values()] },
+    timers: {
+      send: isRowByRow
+        ? { table: 'due', index: 'at', run: (state, { key }) => send(state, key) }
+        : {
+            at: ({ due }) => due.by.at.first(),
+            run(state, { time }) {
+              for (const key of [...state.due.by.at.keys({ to: time, limit: 100 })])
+                send(state, key);
+            },
+          },
+    },
+  });
+
+function send({ due, sent }, key) {
+  due.delete(key);
+  sent.set(key, (sent.get(key) ?? 0) + 1);
+}
+
+withRelease.each([false, true])(
+  'the due rows of a timer run once after the upgrade (row by row: %s)',
+  async (isRowByRow) => {
+    const [address, clientAddress] = [await freeAddress(), await freeAddress()];
+    const config = { electionTimeoutMin: 20_000, electionTimeoutMax: 40_000 };
+    const place = { address, clientAddress, config, data: temporaryFolder() };
+    const switchTimers = async (verb) => {
+      const words = [verb, 'timers', '--endpoints', clientAddress, '--timeout', '60s'];
+      expect(await runInProcess({ cwd: place.data }, ...words)).toMatchObject({ code: 0 });
+    };
+
+    const before = await startMember({ ...place, machine: reminders(old, false) }, old.createNode);
+    await switchTimers('pause');
+    await before.commands.schedule(undefined, { timeout: 60_000 });
+    expect(await before.queries.sent()).toEqual([]);
+    await before.stop();
+
+    const node = await startMember({ ...place, machine: reminders(current, isRowByRow) });
+    await switchTimers('resume');
+    await until('the timer', async () => (await node.queries.sent()).length === 250);
+    expect(await node.queries.sent()).toEqual(Array(250).fill(1));
+  },
+);
+
 /** A run ends only if `provider.answers` its price. Otherwise its effect goes on waiting. */
 const shop = ({ defineMachine, table }, provider) =>
   defineMachine({

@@ -285,6 +285,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('handlers'),
     smoke: '--seconds 20 --short',
   },
+  backlog: {
+    title: 'overdue rows drain past bad ones, and through a kill of the leader',
+    command: program('backlog'),
+    smoke: '--rows 4000 --rounds 1 --election-timeout 2s',
+  },
   'hard-stops': {
     title: 'answers and memory after hard stops',
     command: program('hard-stops'),

@@ -20,6 +20,12 @@ test('chaos-disk', async () => {
   expectKillsAndWrites((await smoke('chaos-disk', ...flags)).json());
 });
 
+test('backlog', async () => {
+  const { killed, rowRate, batchRate } = (await smoke('backlog', '--json')).json();
+  expect(killed.hasStruck).toBe(true);
+  expect(Math.min(rowRate, batchRate)).toBeGreaterThan(0);
+});
+
 test('hard-stops', async () => {
   const { stops, invoices, liveResults } = (await smoke('hard-stops', '--json')).json();
   expect(stops).toBeGreaterThanOrEqual(20);

@@ -56,6 +56,24 @@ test.each([false, true])('an effect overtakes the backlog of another owner: %s',
   expect(inputsOf(leader.begin())).toEqual(['quiet']);
 });
 
+test('beside 10,000 hanging effects, another owner gets the next slot, or a free one at once', () => {
+  const leader = leaderWith({ concurrency: 16 });
+  for (let left = 10; left > 0; left -= 1) emitAs(leader, 'hangs', 1000);
+  let hanging = [];
+  while (hanging.length === 0) hanging = leader.begin();
+  expect([hanging.length, leader.status.waiting]).toEqual([16, 10_000]);
+  leader.date += 1;
+  emitAs(leader, 'quiet');
+  expect(leader.begin()).toEqual([]);
+  leader.end(hanging[0], DOWN);
+  const started = leader.begin();
+  expect(inputsOf(started)).toEqual(['quiet']);
+
+  leader.end(started[0], { result: [] });
+  emitAs(leader, 'third');
+  expect(inputsOf(leader.begin())).toEqual(['third']);
+});
+
 test('an owner with quick effects keeps its share of the slots beside one whose attempts hang', () => {
   const leader = leaderWith({ concurrency: 4 });
   emitAs(leader, 'hangs', 20);

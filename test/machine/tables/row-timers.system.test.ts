@@ -21,6 +21,24 @@ const machine = defineMachine({
   },
 });
 
+test('the problem of a batch that fails points to the other form', async () => {
+  const batch = defineMachine({
+    state: () => ({ jobs: table() }),
+    commands: { fill: ({ jobs }) => void jobs.set(1, '{') },
+    timers: {
+      work: {
+        at: ({ jobs }) => (jobs.size > 0 ? 0 : undefined),
+        run: ({ jobs }) => JSON.parse(jobs.get(1)),
+      },
+    },
+  });
+  const node = await startMember({ machine: batch });
+  await node.commands.fill();
+  await expect
+    .poll(() => node.status().problems.find(({ code }) => code === 'TIMER_FAILS')?.sentence)
+    .toMatch(/let it run row by row.*tables\.md#timers/);
+});
+
 test('a failing row is named to operators, until it is repaired', async () => {
   const httpAddress = await freeAddress();
   const node = await startMember({ machine, httpAddress });
@@ -36,5 +54,6 @@ test('a failing row is named to operators, until it is repaired', async () => {
 
   await node.commands.repair();
   await expect.poll(problems).toEqual([]);
-  expect(await node.queries.left()).toEqual([]);
+  // The problem ends when the leader has run the row, which is before the commit.
+  await expect.poll(() => node.queries.left()).toEqual([]);
 });
