@@ -20,7 +20,7 @@ const CONFIGS = {
   machine: [
     { ...shared, machine: () => {}, workload: () => {}, timed: true, settled: () => {} },
     { machine: definition, before: definition },
-    { machine: blog(), rules, callers: () => [{ id: 'ann' }] },
+    { machine: blog(), rules, sometimes: rules, callers: () => [{ id: 'ann' }] },
   ],
   programs: [
     {

@@ -157,16 +157,16 @@ test('a step that emits many effects shows each name, in the order of the calls'
   expect(inputs).toEqual([...Array(50).keys(), undefined]);
 });
 
-test('a moment that throws is a finding', () => {
-  const broken = ({ discarded }) => discarded.result === 'paid';
-  const app = testMachine({ machine: shop(), sometimes: { broken } });
-  expect(() => app.commands.buy(1)).toThrow('the moment "broken" for buy(1)');
+test.each([
+  [({ discarded }) => discarded.result === 'paid', 'the moment "wrong" for buy(1) threw'],
+  [async () => false, 'it returned a promise'],
+])('a moment that is itself wrong is a finding: %#', (wrong, message) => {
+  const app = testMachine({ machine: shop(), sometimes: { wrong } });
+  expect(() => app.commands.buy(1)).toThrow(message);
 });
 
 test.each([
   [{ sometimes: { late: true } }, 'sometimes must have a function for each name'],
-  [{ sometimes: { late: async () => false } }, '"late" is async, and so always holds'],
-  [{ rules: { late: async () => false } }, '"late" is async, and so always holds'],
   [
     { sometimes, machine: defineMachine({ state: () => ({}), commands: { a() {} } }) },
     'sometimes needs a definition with tables',

@@ -106,7 +106,7 @@ test('an upgrade migrates the rows, and builds a new index', () => {
 
 test('a rule gets commands, rejections, queries and timers, with the rows before and after', () => {
   const steps = [];
-  const note = ({ before, after, rejection, ...step }) =>
+  const note = ({ before, after, rejection, emitted: _, pending: __, ...step }) =>
     steps.push({ ...step, code: rejection?.code, sizes: [before.seats.size, after.seats.size] }) >
     0;
   const add = {

@@ -38,8 +38,7 @@ function abandon(
   reason: AbandonReason,
   time: number,
 ): void {
-  const { attempts, emittedAt, timerDueAt = emittedAt } = row;
-  const mayHaveRun = attempts !== 0 || isInDoubt(transaction, timerDueAt);
+  const mayHaveRun = row.attempts !== 0 || isInDoubt(transaction, row.timerDueAt ?? row.emittedAt);
   row.abandoned = { reason, mayHaveRun };
   row.dueAt = time;
 }

@@ -1,6 +1,5 @@
 /** The prepared config of a machine with tables, shared by clusters, searches and unit tests. */
 
-import { types } from 'node:util';
 import type { Model } from '#check';
 import { type Spec, TUNING } from '#machine';
 import type { Plan } from '#simulator';
@@ -94,10 +93,6 @@ function assertConditions(key: 'rules' | 'sometimes', conditions: unknown = {}):
     throw new UsageError(
       `${key} must have a function for each name: ${key}: { 'a name': ({ f, caller, before, after }) => true }`,
     );
-  }
-  for (const [name, condition] of Object.entries(conditions)) {
-    if (types.isAsyncFunction(condition))
-      throw new UsageError(`${key}: "${name}" is async, and so always holds. Remove async`);
   }
 }
 
