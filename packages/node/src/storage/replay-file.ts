@@ -1,11 +1,24 @@
 /**
- * The file of what a replay must repeat (replica/src/guards/replay-check.ts). It is written before
- * the answers of a turn leave, without a sync: it survives the process, and a power loss only
- * leaves the last entries unchecked. A record that is damaged, or of another incarnation or
- * cluster, is ignored.
+ * Stores the hashes with which a member notices that its state machine has changed.
  *
- * A record has 20 bytes: the index as a double, negative for a state; the subject; the hash; and a
- * CRC32C of the cluster, the incarnation and these.
+ * After a restart, a member without tables runs the commands since its last snapshot again. If the
+ * machine's code has changed meanwhile, a command that was already answered could get another
+ * result. So `ReplayCheck` (replica/src/guards/replay-check.ts) calls `add` with a hash of each
+ * result, and now and then of the state. At the next start it calls `take`, and stops the member if
+ * the replay gives another hash.
+ *
+ * The driver calls `flush` in each turn, before the answers of that turn are sent. The file is never
+ * synced, which would slow every command. So its records survive a killed process, but a power loss
+ * may lose the newest ones, whose entries are then replayed without the check.
+ *
+ * A record has 20 bytes, all little-endian:
+ * - 8 bytes: the log index as a double, negated if the hash is of the state and not of a result.
+ * - 4 bytes: the subject, which is the entry's checksum, or for a state the machine's version.
+ * - 4 bytes: the hash.
+ * - 4 bytes: a CRC32C of the cluster's id, the incarnation and the first 16 bytes.
+ *
+ * A record with a wrong CRC32C is ignored, whether it is damaged or comes from another cluster or
+ * incarnation.
  */
 import { closeSync, openSync, readFileSync, renameSync, writeFileSync, writeSync } from 'node:fs';
 import path from 'node:path';
@@ -23,7 +36,7 @@ export class ReplayFile implements ReplayLog {
   readonly #seed: number;
   #descriptor: number | null = null;
   #unwritten: ReplayRecord[] = [];
-  /** The records up to this index are deleted, since a snapshot holds their entries. */
+  /** The records up to this index are deleted: a start restores the snapshot instead of replaying. */
   #trimmed: Index;
 
   constructor(directory: string, { clusterId, incarnation }: Identity, snapshotIndex: Index) {
@@ -32,6 +45,7 @@ export class ReplayFile implements ReplayLog {
     this.#trimmed = snapshotIndex;
   }
 
+  /** Returns the records after the snapshot, and rewrites the file with only those. */
   take(): readonly ReplayRecord[] {
     this.close();
     const records = this.#read().filter(({ index }) => index > this.#trimmed);
@@ -67,7 +81,7 @@ export class ReplayFile implements ReplayLog {
       this.#descriptor ??= openSync(this.#file, 'a', 0o600);
       writeSync(this.#descriptor, bytes);
     } catch {
-      // As above.
+      // A full or missing disk is reported elsewhere.
     }
   }
 

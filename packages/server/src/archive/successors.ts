@@ -103,8 +103,9 @@ function wroteLater(parent: StoredHistory, child: StoredHistory): boolean {
 
 /**
  * Whether the parent history ends at the fork, so that the child has all of its entries. The entry
- * just before the child's `firstIndex` never counts as shared, even if `forkIndex` includes it, as
- * it did in 0.6.0: a copied cluster elects its own leader, which writes an entry before the fork.
+ * just before the child's `firstIndex` never counts as shared, because a copied cluster elects its
+ * own leader, which writes an entry before the fork. In an archive of 0.6.0, `forkIndex` includes
+ * that entry.
  */
 async function endsAt(
   parent: StoredHistory,

@@ -39,7 +39,7 @@ export interface ClusterFile {
   readonly pid: number;
   /**
    * That process keeps this loopback port open as a sign of life, since another process may have
-   * its id after a kill or a reboot. Undefined before 0.6.0.
+   * its id after a kill or a reboot. If the file has no port, the process id decides.
    */
   readonly livenessPort?: number;
   readonly members: readonly ClusterMember[];

@@ -13,8 +13,8 @@ const [LENGTH_OFFSET, CHECKSUM_OFFSET, HEADER_BYTES] = [4, 8, 12];
 /** These fields chain the records of our store, whereas a file keeps them in order by itself. */
 const UNCHAINED = { seq: 0, previous: { hi: 0, lo: 0 }, incarnation: '', lastIndex: 0 };
 /**
- * The `lastIndex` of a record in which a repair begins or ends. Version 0.8.0 and older recorded no end,
- * and ignore this field.
+ * The `lastIndex` of a record in which a repair begins or ends. Files of 0.8.0 and earlier have no
+ * such record (see `endOldRepair`).
  */
 const SETS_REPAIR = 1;
 
@@ -111,7 +111,10 @@ function add(sum: Sum, { lastIndex, hardState, repairUntil, steps }: Group): voi
   if (lastIndex === SETS_REPAIR || repairUntil > 0) sum.repairUntil = repairUntil;
 }
 
-/** Version 0.8.0 began a repair only in a shorter log, so there the length shows its end. */
+/**
+ * Ends a repair whose end is not recorded, as in a file of 0.8.0 or earlier. Such a repair began
+ * only if the log was shorter than `repairUntil`, so it is over once the log has that length.
+ */
 function endOldRepair(sum: Sum): void {
   const lastIndex = sum.entries.at(-1)?.index ?? sum.snapshot?.lastIncludedIndex ?? 0;
   if (lastIndex >= sum.repairUntil) sum.repairUntil = 0;

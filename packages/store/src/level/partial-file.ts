@@ -8,7 +8,7 @@ import { hostname } from 'node:os';
 import path from 'node:path';
 import { codeOf, orElse } from './refusal.ts';
 
-/** What follows the name of the file. Up to 0.8.0 it was only `.partial`. */
+/** What follows the name of the file. A plain `.partial` is a leftover of 0.8.0 or earlier. */
 const SUFFIX = /^(?:\.([0-9a-f]{6})-(\d+)-[0-9a-f]{8})?\.partial$/;
 /** A writer that cannot be looked up counts as gone if it has written nothing for this long. */
 const ABANDONED_MS = 60 * 60_000;

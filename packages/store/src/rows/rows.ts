@@ -285,7 +285,8 @@ function encodeSaved(incarnation: string, saved: SavedRows['saved']): Uint8Array
     level,
     digest.hi >>> 0,
     digest.lo >>> 0,
-    // With an eighth field, 0.5.0 would take the rows for damaged instead of refusing their level.
+    // The cluster's state is stored in this list, since the record must keep its seven fields. A
+    // release below level 5 would take an eighth field for damage, instead of refusing the level.
     [
       ...dropped.map(bytesOf),
       ...(cluster ? [Uint8Array.of(CLUSTER_MARK, ...encode(cluster))] : []),
