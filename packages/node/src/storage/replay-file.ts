@@ -7,9 +7,9 @@
  * result, and now and then of the state. At the next start it calls `take`, and stops the member if
  * the replay gives another hash.
  *
- * The driver calls `flush` in each turn, before the answers of that turn are sent. The file is never
- * synced, which would slow every command. So its records survive a killed process, but a power loss
- * may lose the newest ones, whose entries are then replayed without the check.
+ * The driver calls `flush` in each turn, before the answers of that turn are sent. A sync would
+ * slow every command, so there is none. The records survive a killed process, but a power loss may
+ * lose the newest ones, whose entries are then replayed without the check.
  *
  * A record has 20 bytes, all little-endian:
  * - 8 bytes: the log index as a double, negated if the hash is of the state and not of a result.
@@ -36,7 +36,7 @@ export class ReplayFile implements ReplayLog {
   readonly #seed: number;
   #descriptor: number | null = null;
   #unwritten: ReplayRecord[] = [];
-  /** The records up to this index are deleted: a start restores the snapshot instead of replaying. */
+  /** The records up to this index are deleted, since a snapshot holds their entries. */
   #trimmed: Index;
 
   constructor(directory: string, { clusterId, incarnation }: Identity, snapshotIndex: Index) {

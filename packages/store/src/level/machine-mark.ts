@@ -17,7 +17,7 @@ const PREFIX = 'machine-';
 const UNNAMED = '_unnamed';
 /** Has a suffix, so that a user's `machine-notes.txt` is no mark. */
 const SUFFIX = '.mark';
-/** Follows the name of a definition with tables. No name has a plus, so the two cannot be confused. */
+/** Follows the name of a definition with tables. No name has a plus, so this is unambiguous. */
 const TABLES = '+tables';
 
 export function machineMarkFile(directory: string, { name, hasTables }: MachineMark): string {

@@ -70,8 +70,8 @@ function openDescriptors(): Opened[] {
 }
 
 /**
- * Whether the descriptor holds a POSIX lock, which only Linux reports. This also finds a holder that
- * has made no claim. A descriptor that was inherited from the parent process holds no lock.
+ * Whether the descriptor holds a POSIX lock, which only Linux reports. This also finds a holder
+ * that has made no claim. A descriptor that was inherited from the parent process holds no lock.
  */
 function holdsLock({ descriptor }: Opened): boolean {
   return /^lock:/m.test(
