@@ -128,6 +128,10 @@ describe('settings that belong together', () => {
     [{ cluster: 'c' }, /add --bootstrap/],
     [{ id: '1' }, /needs --bootstrap or --join/],
     [{ bootstrap: 'true', cluster: 'c', members: '1=a:1/a:2,2=b:1/b:2', id: '3' }, /1, 2/],
+    [
+      { bootstrap: 'true', cluster: 'c', members: '1=a:1/a:2,2=b:1/b:2', id: '2' },
+      /listen on 127.0.0.1:7400. Add --peer-listen b:1 --client-listen b:2 to/,
+    ],
     [{ 'peer-cert': 'x' }, /all of --peer-cert/],
     [{ 'peer-cert': 'x', 'secret-file': 'y' }, /give one of them/],
     [
@@ -139,7 +143,12 @@ describe('settings that belong together', () => {
   });
 
   test('two first members need different ids', () => {
-    const flags = { bootstrap: 'true', cluster: 'c', members: '1=a:1/a:2,1=b:1/b:2', id: '1' };
+    const flags = {
+      bootstrap: 'true',
+      cluster: 'c',
+      members: '1=localhost:7400/a:2,1=b:1/b:2',
+      id: '1',
+    };
     expect(problemOf(start(flags))).toMatch(/^--members: two members have the same id/);
   });
 
@@ -160,7 +169,7 @@ describe('settings that belong together', () => {
   test('with --join, --bootstrap creates the cluster only if none exists, and unlisted members join', () => {
     const flags = { bootstrap: 'true', cluster: 'c', members: '1=a:1/a:2,2=b:1/b:2', join: 'a:2' };
     const joinRequest = { endpoints: ['a:2'], promote: true };
-    expect(start({ ...flags, id: '2' }).start).toMatchObject({
+    expect(start({ ...flags, id: '2', 'peer-listen': 'b:1' }).start).toMatchObject({
       how: 'bootstrap',
       unlessBegun: joinRequest,
     });

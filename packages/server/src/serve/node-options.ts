@@ -98,7 +98,7 @@ function startOf(settings: ServeSettings, given: Given): Start {
     );
   }
 
-  if (settings.bootstrap) return bootstrap(settings);
+  if (settings.bootstrap) return bootstrap(settings, given);
   const request = joinRequest(settings);
   if (request === null) return { how: 'existing' };
   return { how: 'join', ...request, ...(settings.id !== 0 && { id: settings.id }) };
@@ -114,7 +114,7 @@ function joinRequest(settings: ServeSettings): JoinRequest | null {
   };
 }
 
-function bootstrap(settings: ServeSettings): Start {
+function bootstrap(settings: ServeSettings, given: Given): Start {
   if (settings.cluster === '') {
     throw new UsageError('--bootstrap needs --cluster NAME, the same on every first member.');
   }
@@ -131,12 +131,32 @@ function bootstrap(settings: ServeSettings): Start {
     );
   }
 
+  assertListensAsListed(members[ids.indexOf(id)]!, settings, given);
+
   // Any member's list may become the cluster's first configuration, so all lists must be the same.
   // Each member then announces its own name, and the leader records it.
   const soleName = members.length === 1 ? settings.name : '';
   const named = members.map((member) => ({ ...member, name: soleName || `n${member.id}` }));
   const begin = { how: 'bootstrap', clusterId: settings.cluster, id, members: named } as const;
   return request === null ? begin : { ...begin, unlessBegun: request };
+}
+
+/**
+ * The listed address cannot be the default of --peer-listen, since a restart needs no --members,
+ * and would then listen elsewhere.
+ */
+function assertListensAsListed(
+  { peerAddress, clientAddress }: ReturnType<typeof onlyMember>,
+  settings: ServeSettings,
+  given: Given,
+): void {
+  if (given.has('peer-listen') || given.has('peer-advertise')) return;
+  const listening = formatAddress(settings['peer-listen']);
+  if (peerAddress.replace(/^localhost:/, '127.0.0.1:') === listening) return;
+  const client = given.has('client-listen') ? '' : ` --client-listen ${clientAddress}`;
+  throw new UsageError(
+    `--members has this member at ${peerAddress}, but it would listen on ${listening}. Add --peer-listen ${peerAddress}${client} to every start.`,
+  );
 }
 
 /** Without --members, --bootstrap creates a cluster of one, which others can join. */

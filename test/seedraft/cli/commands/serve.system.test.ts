@@ -42,7 +42,7 @@ const at = (port) => ({ host: 'a', port });
 test.each([
   ['serve --data d --name one', { directory: 'd', name: 'one', start: { how: 'existing' } }],
   [
-    'serve --bootstrap --cluster c --id 2 --members 1=a:1/a:2 --members 2=b:1/b:2',
+    'serve --bootstrap --cluster c --id 2 --members 1=a:1/a:2 --members 2=b:1/b:2 --peer-listen b:1',
     { start: { how: 'bootstrap', clusterId: 'c', id: 2, members: [{ id: 1 }, { id: 2 }] } },
   ],
   ['serve --join a:1', { start: { how: 'join', endpoints: ['a:1'], promote: true } }],
