@@ -286,10 +286,16 @@ async function testUsage() {
     const page = readFileSync(path.join(project, folder, 'report.html'), 'utf8');
     if (page.length > 1_000_000) throw new Error(`report.html has ${page.length} characters`);
 
-    const failing = runFailing(1, project, 'vitest', 'run', 'shrunk');
+    expectText(runFailing(1, project, 'vitest', 'run', 'shrunk'), /No test files found/);
+    const shrunk = path.join(project, folder, 'shrunk');
+    const saved = readdirSync(shrunk).find((name) => name.endsWith('.test.ts.txt'));
+    const kept = path.basename(saved, '.txt');
+    cpSync(path.join(shrunk, saved), path.join(project, kept));
+    const failing = runFailing(1, project, 'vitest', 'run', kept);
     expectText(failing, /leader-crashes-\w+\.test\.ts/);
     edit(file, BUG, FIX);
-    expectText(run(project, 'vitest', 'run', 'shrunk'), /Tests +2 passed/);
+    expectText(run(project, 'vitest', 'run', kept), /Tests +2 passed/);
+    rmSync(path.join(project, kept));
   });
   await step("the checkout replays the package's run folder, and the reverse", () => {
     const programs = [

@@ -179,8 +179,12 @@ describe('a mistake', () => {
       '--out',
       'typed',
     );
-    const file = 'typed/restart-seed-1/shrunk/restart-S18.test.ts';
-    const text = readFileSync(path.join(how.cwd, file), 'utf8');
+    const file = 'restart-S18.test.ts';
+    const text = readFileSync(
+      path.join(how.cwd, `typed/restart-seed-1/shrunk/${file}.txt`),
+      'utf8',
+    );
+    writeFileSync(path.join(how.cwd, file), text);
     expect(text).toContain('electionTimeout');
     expect(text).not.toContain('mix');
 

@@ -247,10 +247,10 @@ describe('a campaign of a protocol, merged', () => {
     const small = ['--config', CONFIG, '--runs', '20'];
     const shrunk = await seedraft(folder, 'shrink', 'runs/swarm-seed-168', ...small);
     const [, reported = ''] = /^As a test: +(\S+) /m.exec(shrunk.stdout) ?? [];
-    expect(reported).toBe('runs/swarm-seed-168/shrunk/swarm-atomicity.test.ts');
+    expect(reported).toBe('runs/swarm-seed-168/shrunk/swarm-atomicity.test.ts.txt');
     const written = readFileSync(path.join(folder, reported), 'utf8');
     const [, imported = ''] = /^import config from "(.*)";$/m.exec(written) ?? [];
-    expect(path.resolve(folder, path.dirname(reported), imported)).toBe(path.join(folder, CONFIG));
+    expect(path.resolve(folder, imported)).toBe(path.join(folder, CONFIG));
     const merged = await seedraft(folder, 'corpus', 'merge', '168.ndjson', '--verbose');
     expect([merged.code, merged.stderr]).toEqual([10, '']);
     expect(merged.stdout).toContain('No participant is told to commit what another');

@@ -43,7 +43,7 @@ describe.each(Object.entries(SUBJECTS))('the generated regression test of %s', (
       if (folder !== null) break;
     }
     await runInProcess({ cwd }, 'shrink', folder, '--runs', '60', '--for', '5m');
-    const file = readdirSync(path.join(cwd, folder, 'shrunk')).find((one) => one.endsWith('.ts'));
+    const file = readdirSync(path.join(cwd, folder, 'shrunk')).find((one) => one.endsWith('.txt'));
     kept = project.read(name, 'original', folder, 'shrunk', file);
 
     const edits = {
@@ -54,8 +54,7 @@ describe.each(Object.entries(SUBJECTS))('the generated regression test of %s', (
     };
     for (const [kind, all] of Object.entries(edits))
       for (const [at, edit] of all.entries()) {
-        const moved = kept.replace('../../../', './');
-        const text = kind === 'unrelated' ? withoutSearch(moved) : moved;
+        const text = kind === 'unrelated' ? withoutSearch(kept) : kept;
         const isLoaded = kind === 'removal' || kind === 'unrelated';
         project.write(`${name}/edited/${kind}-${at}`, {
           ...edited(files, edit),

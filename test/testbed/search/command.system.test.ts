@@ -75,7 +75,7 @@ test('a finding ends the campaign, replays, and prints a test that fails until t
       stdout: expect.stringContaining('WINTER-50'),
     });
   expect((await seedraft(`shrink ${folder}`)).stdout).toContain('2 steps without a cluster');
-  expect(read(`${folder}/shrunk/machine-MACHINE.test.ts`)).toContain('testMachine(config)');
+  expect(read(`${folder}/shrunk/machine-MACHINE.test.ts.txt`)).toContain('testMachine(config)');
   expect((await seedraft(`run ${folder}/shrunk/scenario.yaml --seed 1`)).code).toBe(10);
   expect((await seedraft(`report ${folder}`)).code).toBe(0);
 

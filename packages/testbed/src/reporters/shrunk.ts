@@ -2,10 +2,12 @@
  * The output of `shrink`: the cause, the size before and after, the created test, and the commands
  * that replay and explain the result.
  */
+
 import pc from 'picocolors';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
 import { shellWord } from '#support/shell';
 import { brokenRule, checkJson } from '../rules.ts';
+import { savedTestName } from '../run-folder/write.ts';
 import { weaknessOf } from '../shrink/regression-test.ts';
 import type { ShrunkRun } from '../shrink/shrink-run.ts';
 import { type Cause, causeLines, ruleText, storyLines } from './failure.ts';
@@ -102,9 +104,10 @@ function detailLines({ shrunk: { result, story, artifacts }, folder }: ShrunkRep
 function fileLines({ shrunk, raw, folder, replay, picture }: ShrunkReport): string[] {
   if (folder === null || replay === null) return [`Run folder before shrinking: ${shellWord(raw)}`];
   const weakness = weaknessOf(shrunk.plan, shrunk.sample);
-  const test = shellWord(`${folder}/${shrunk.artifacts.testFile}`);
+  const test = shellWord(`${folder}/${savedTestName(shrunk.artifacts)}`);
+  const copy = shellWord(`./${shrunk.artifacts.testFile}`);
   return [
-    `${pc.bold('As a test:')}  ${test} (vitest; fails until the bug is gone)`,
+    `${pc.bold('As a test:')}  ${test} (copy it to ${copy} for vitest; fails until the bug is gone)`,
     ...(weakness === null ? [] : [`${pc.yellow('warning:')} ${weakness}`]),
     `${pc.bold('Replay it:')}  ${replay}`,
     `${pc.bold('Explain it:')} ${replay.replace(' replay ', ' explain ')}`,

@@ -70,6 +70,9 @@ export function writeRunFolder(parent: string, run: KeptRun): string {
 /** Name of the shrunk run in the folder of the original one. */
 export const SHRUNK = 'shrunk';
 
+/** Under its own name, the failing test would run with the tests of the project around it. */
+export const savedTestName = ({ testFile }: ShrunkRun['artifacts']): string => `${testFile}.txt`;
+
 /**
  * Writes a shrunk run as a separate run folder inside that of the original one: `shrunk`, or
  * `shrunk-2` if that exists. Throws UsageError.
@@ -83,7 +86,7 @@ export function writeShrunkFolder(
     return newFolder(raw, SHRUNK, (folder) => {
       const scenario = path.join(folder, 'scenario.yaml');
       writeFileSync(scenario, artifacts.scenario, { flag: 'wx' });
-      writeFileSync(path.join(folder, artifacts.testFile), artifacts.test, { flag: 'wx' });
+      writeFileSync(path.join(folder, savedTestName(artifacts)), artifacts.test, { flag: 'wx' });
       writeParts(folder, { source: scenario, plan, result, bundle: bundle ?? null });
     });
   } catch (error) {

@@ -1,6 +1,5 @@
 /** `seedraft shrink`: reduces a failed run to the smallest one that has the same finding. */
 
-import path from 'node:path';
 import {
   type FindingIdentity,
   failureOf,
@@ -27,7 +26,6 @@ import {
 import {
   assertWritable,
   readRunFolder,
-  SHRUNK,
   type ShrunkRun,
   shrunkRunOf,
   unwritable,
@@ -188,7 +186,7 @@ async function shrinkAndSave(raw: RawRun, budget: Budget, quiet: boolean): Promi
       onProgress: (progress) => status.update(() => progressText(progress)),
     }).finally(status.stop);
 
-    const imported = bundle && { config: importPath(path.join(folder, SHRUNK), bundle.file) };
+    const imported = bundle && { config: importPath('.', bundle.file) };
     const origin = { scenario: plan.scenario, seed: plan.seed, ...imported };
     const shrunk = shrunkRunOf(smallest, result, { own: systemOf(config, wanted), origin });
     const interrupted = signal.aborted && !shrunk.finished;
