@@ -5,6 +5,8 @@ import { posix } from 'node:path';
 const OWN_FILE = [
   // code-cache.ts hashes the files that make cached code.
   /^packages\/programs\/dist\/loader\//,
+  // member-bundle.ts replaces these in a simulated member.
+  /^packages\/support\/dist\/(repeatable-)?bundle\.js$/,
   // stop-reason.ts skips its frames in a stack.
   /^sim\/dist\/time\/host\.js$/,
 ];

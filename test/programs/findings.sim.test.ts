@@ -204,6 +204,15 @@ describe('a config of programs', () => {
       'cluster({ api: { rediss: 1 } })',
       'api.rediss is not supported; use one of raftnode',
     ],
+    ["program('./bank.ts')", 'cluster({ api: { http: 80 } })', 'serves a machine of your own: add'],
+    [
+      "program('./bank.ts')",
+      "cluster({ api: { redis: 80 }, settings: { machine: './bank.ts' } })",
+      'api.redis works only with the built-in key-value store',
+    ],
+    ["program('./bank.ts')", 'cluster({ settings: { machine: {} } })', 'machine must name a file'],
+    ["program('./bank.ts')", "cluster({ settings: { machine: './no.ts' } })", './no.ts, named in'],
+    ["program('./bank.ts')", 'cluster({ env: { PORT: 80 } })', "env.PORT must be text: '80'"],
     [
       "client: './client.ts',",
       'client: 1,',

@@ -26,6 +26,47 @@ test('a cluster of the previous release loses nothing while it is upgraded', asy
   expect(operations.acknowledged).toBeGreaterThan(100);
 });
 
+test('members of both releases serve a machine in one cluster', async ({ skip }) => {
+  const released = await releasedBuild();
+  if (released === null) skip();
+  const write = (name: string, text: string) => writeFileSync(path.join(folder.path, name), text);
+  write(
+    'rows.mjs',
+    `import { defineMachine, table } from 'seedraft';
+     export default defineMachine({
+       state: () => ({ rows: table() }),
+       commands: { add: ({ rows }) => rows.set(rows.size, true).size },
+     });`,
+  );
+  write(
+    'add.mjs',
+    `import { connect } from 'seedraft/browser';
+     import { operation } from 'seedraft/programs';
+     const client = connect({ urls: ['http://db-1:8080'] });
+     export default () => operation('add', () => client.commands.add());`,
+  );
+  write(
+    'rows.config.mjs',
+    `import { cluster, defineConfig } from 'seedraft/programs';
+     const settings = { machine: './rows.mjs', 'election-timeout': '300ms' };
+     export default defineConfig({
+       programs: { db: cluster({ before: ${JSON.stringify(released)}, settings, api: { http: 8080 } }) },
+       client: './add.mjs',
+       always: {
+         'each row is added once': ({ operations }) =>
+           operations.every(({ outcome, output }, at) => outcome !== 'ok' || output === at + 1),
+       },
+     });`,
+  );
+
+  const config = await loadConfig(path.join(folder.path, 'rows.config.mjs'));
+  const faults = [{ at: '1s', own: 'SIGTERM', target: 'n1', for: '100ms' }];
+  const scenario = { name: 'upgrade', workload: { for: '4s', clients: 1, rate: 5 }, faults };
+  const { verdict, sentence, reason, operations } = simulate(config, scenario, 1);
+  expect(verdict, sentence ?? reason ?? '').toBe('pass');
+  expect(operations.acknowledged).toBeGreaterThan(10);
+});
+
 test('a service keeps its version when it crashes, and gets the new one when an operator restarts it', async () => {
   const write = (name: string, text: string) => writeFileSync(path.join(folder.path, name), text);
   const server = (version: number) =>

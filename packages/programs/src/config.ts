@@ -3,4 +3,10 @@ export { machinePathOf } from './loader/paths.ts';
 export { Project, type SavedProject } from './loader/project.ts';
 export { Resolver } from './loader/resolver.ts';
 export type { Copies } from './run/installed-files.ts';
-export { impossibleFaults, machinesOf, validatePrograms } from './run/machines.ts';
+export {
+  impossibleFaults,
+  machinesOf,
+  mayServeMachine,
+  memberBundleKey,
+  validatePrograms,
+} from './run/machines.ts';

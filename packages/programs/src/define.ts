@@ -43,8 +43,9 @@ export type Readiness =
 export interface ClusterDefinition {
   readonly kind: 'cluster';
   readonly members: number;
-  readonly api: Readonly<Partial<Record<ProtocolName, number>>>;
+  readonly api: Readonly<Partial<Record<ProtocolName | 'http', number>>>;
   readonly settings: Settings | ((start: MemberStart) => Settings);
+  readonly env: Readonly<Record<string, string>>;
   readonly files: Files;
   /** The folder of an earlier version. */
   readonly before?: string;
@@ -83,10 +84,15 @@ export interface MemberStart {
 export interface ClusterOptions {
   /** Default 3. */
   readonly members?: number;
-  /** Ports for clients of other systems, by protocol: `{ redis: 6379 }`. */
+  /** Further ports, by protocol: `{ redis: 6379 }`, or `{ http: 8080 }` for your own machine. */
   readonly api?: ClusterDefinition['api'];
-  /** Settings of its members, or a function that returns those for one start. */
+  /**
+   * Settings of its members, or a function that returns those for one start. `machine` names the
+   * file of your state machine, relative to the config.
+   */
   readonly settings?: ClusterDefinition['settings'];
+  /** Further environment variables of its members, such as those that your effects read. */
+  readonly env?: Readonly<Record<string, string>>;
   /** Files that each member finds on its machine, such as certificates. */
   readonly files?: Files;
   /**
@@ -99,13 +105,14 @@ export interface ClusterOptions {
 }
 
 /**
- * Defines a cluster with the built-in key-value store. Clients of seedraft reach it on port
- * 7001.
+ * Defines a cluster with the built-in key-value store, or with the state machine that
+ * `settings.machine` names. Clients of seedraft reach it on port 7001.
  */
 export function cluster({
   members = 3,
   api = {},
   settings = {},
+  env = {},
   files = {},
   before,
   spared,
@@ -115,6 +122,7 @@ export function cluster({
     members,
     api,
     settings,
+    env,
     files,
     ...(before !== undefined && { before }),
     ...(spared !== undefined && { spared }),

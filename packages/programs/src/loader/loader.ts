@@ -14,7 +14,7 @@ import {
 import { type Compiled, urlOf } from './compiler.ts';
 import { CompileError, EsRecord, ForeignRecord, type ModuleRecord } from './es-modules.ts';
 import { type Addons, LEFT_OUT, Packages, standInFor } from './packages.ts';
-import { folderOf } from './paths.ts';
+import { folderOf, resolvePath } from './paths.ts';
 import { notSimulated } from './refusal.ts';
 import type { ImportKind } from './resolver.ts';
 import { isOwnModule, loadOwnModule, OWN_FOLDER, sharedModule } from './shared.ts';
@@ -57,6 +57,8 @@ export class Loader implements CommonHost {
   /** By URL, or by the name of a provided module. */
   readonly #records = new Map<string, ModuleRecord>();
   readonly #own = new Map<string, unknown>();
+  /** A member's copy of `seedraft/server`. */
+  #server: object | null = null;
   #mainUrl = '';
   #depth = 0;
 
@@ -104,6 +106,16 @@ export class Loader implements CommonHost {
     const record = this.#recordOf(text, parent);
     await this.#evaluate(record);
     return record.namespace;
+  }
+
+  /**
+   * Imports a member's state machine, from a path relative to the config. The file gets `server`
+   * when it imports seedraft, since a member recognises a definition by its class.
+   */
+  importMachine(file: string, server: object): Promise<unknown> {
+    this.#server = server;
+    const { configFolder } = this.#sources!.project.packages;
+    return this.import(urlOf(resolvePath(configFolder, file)), `${configFolder}/`);
   }
 
   #evaluate(record: ModuleRecord): Promise<void> | undefined {
@@ -195,6 +207,7 @@ export class Loader implements CommonHost {
     if (specifier.startsWith(LEFT_OUT)) {
       return standInFor(specifier.slice(LEFT_OUT.length), () => this.isLoading);
     }
+    if (this.#server !== null && /^seedraft(\/server)?$/.test(specifier)) return this.#server;
     // Two names may lead to one file, whose classes must then exist only once.
     const entry = this.#sources?.project.ownModules[specifier] ?? specifier;
     if (!this.#own.has(entry)) {

@@ -9,6 +9,8 @@ export interface ProjectProgram {
   readonly file: string;
   readonly cwd: string;
   readonly args: readonly string[];
+  /** Runs in place of `file`: a member, which then loads its state machine from the project. */
+  readonly bundle?: Program;
 }
 
 const AsyncFunction = (async () => {}).constructor as new (

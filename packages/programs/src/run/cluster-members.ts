@@ -33,6 +33,14 @@ export class ClusterMembers {
     this.#nodes.set(host.name, node);
   }
 
+  /** The hosts of each cluster. */
+  clusters(): Host[][] {
+    const clusters = new Set(
+      this.#machines.flatMap(({ member }) => (member ? [member.names] : [])),
+    );
+    return [...clusters].map((names) => names.map((name) => this.#world.hostNamed(name)!));
+  }
+
   #clusterOf({ id }: Host): readonly string[] {
     return this.#machines[id - 1]!.member?.names ?? [];
   }
@@ -60,8 +68,8 @@ export class ClusterMembers {
 
   *converge(): Phase<void> {
     const world = this.#world;
-    const clusters = new Set(this.#machines.map(({ member }) => member?.names ?? []));
-    for (const names of clusters) {
+    for (const hosts of this.clusters()) {
+      const names = hosts.map(({ name }) => name);
       const states = (): (string | null)[] => names.map((name) => this.#stateOf(name));
       const isMet = (): boolean => {
         const distinct = new Set(states());

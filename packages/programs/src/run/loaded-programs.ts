@@ -6,7 +6,7 @@ import type { ProjectCode } from '../loader/sources.ts';
 import type { ServerLink } from '../servers/frames.ts';
 import { ServerProgram } from '../servers/machine.ts';
 import type { Copies } from './installed-files.ts';
-import type { Machine } from './machines.ts';
+import { type Machine, mayServeMachine, memberBundleKey } from './machines.ts';
 
 const LOAD_BALANCER = new Program('MACHINE.balance(require);', ['MACHINE']);
 
@@ -39,17 +39,17 @@ export function readyProgramOf(
 
 export function programOf(
   { programs, project }: LoadedPrograms,
-  { args = [], cwd, files = {} }: Machine,
+  { args = [], cwd, files = {}, name, member }: Machine,
   file: string,
 ): Program | ProjectProgram {
-  const bundled = programs.get(file);
-  if (bundled !== undefined) return bundled;
+  const bundle = programs.get(member ? memberBundleKey(member.definition, file) : file);
+  if (bundle !== undefined && !(member && mayServeMachine(member.definition))) return bundle;
   const { code, configFolder } = project!;
   const start = cwd ?? (Object.keys(files).length === 0 ? '.' : '/');
   return {
     project: code,
     args,
-    file: project!.files[file]!,
+    ...(bundle ? { bundle, file: `/${name}.js` } : { file: project!.files[file]! }),
     cwd: resolvePath(configFolder, start),
   };
 }

@@ -39,6 +39,17 @@ export interface Machine {
 /** The value of `Machine.file` for a member of a cluster. */
 export const MEMBER = 'a member of a cluster';
 
+/** Whether the members may serve a state machine of the user's. A function decides at each start. */
+export const mayServeMachine = ({ settings, additions }: ClusterDefinition): boolean =>
+  typeof settings === 'function' ? additions === undefined : 'machine' in settings;
+
+/**
+ * The key of the bundle that a member runs, where `file` is `MEMBER` or the folder of an earlier
+ * version. A member that can load a state machine has a bundle of its own.
+ */
+export const memberBundleKey = (definition: ClusterDefinition, file: string): string =>
+  mayServeMachine(definition) ? `${file}, with a machine` : file;
+
 /** Lists the machines that faults can target, in the order of the plan's members. */
 export function machinesOf({ programs }: ProgramsConfig): readonly Machine[] {
   return Object.entries(programs).flatMap(([name, one]): Machine[] => {
@@ -65,7 +76,7 @@ export function machinesOf({ programs }: ProgramsConfig): readonly Machine[] {
             cwd: one.cwd,
             service: { ready: one.ready },
           }
-        : { file: MEMBER, env: {}, member: { cluster: name, names, definition: one } };
+        : { file: MEMBER, env: one.env, member: { cluster: name, names, definition: one } };
     const { before, files, spared } = one;
     return names.map((machine) => ({
       name: machine,
@@ -177,14 +188,8 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
       return `programs.${name}: args must be a list of texts: args: ['--port', '80']`;
     }
     if (typeof cwd !== 'string') return `programs.${name}: cwd must name a folder: cwd: './server'`;
-    const error = validateReadiness(one.ready);
+    const error = validateReadiness(one.ready) ?? validateEnv(one.env);
     if (error !== null) return `programs.${name}: ${error}`;
-    const nonString = Object.entries(one.env).find(([, value]) => typeof value !== 'string');
-    if (nonString !== undefined) {
-      if (nonString[1] === undefined)
-        return `programs.${name}: env.${nonString[0]} is undefined. Give it a value, or leave it out`;
-      return `programs.${name}: env.${nonString[0]} must be text: '${String(nonString[1])}'`;
-    }
   }
 
   const { length } = machinesOf({ programs });
@@ -219,6 +224,14 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
   return unknown === undefined
     ? validatePackages(config)
     : `${unknown} is not a known key; use one of ${KNOWN_KEYS.join(', ')}`;
+}
+
+function validateEnv(env: Machine['env']): string | null {
+  const [name, value] = Object.entries(env ?? {}).find(([, one]) => typeof one !== 'string') ?? [];
+  if (name === undefined) return null;
+  return value === undefined
+    ? `env.${name} is undefined. Give it a value, or leave it out`
+    : `env.${name} must be text: '${String(value)}'`;
 }
 
 function validateReadiness(ready: Readiness | undefined): string | null {
@@ -276,19 +289,32 @@ function validatePackages({ replace = {}, addons = [] }: Partial<ProgramsConfig>
   return isList ? null : "addons must be a list of packages: addons: ['re2']";
 }
 
-function validateCluster({ members, api }: ClusterDefinition): string | null {
+function validateCluster(definition: ClusterDefinition): string | null {
+  const { members, api, settings, env } = definition;
   if (!(Number.isInteger(members) && members >= 1)) {
     return `members must be a whole number from 1, not ${JSON.stringify(members)}`;
   }
+  const example = "settings: { machine: './machine.ts' }";
+  if (Object(settings) !== settings) return `settings must hold settings of serve: ${example}`;
+  const isDrawn = typeof settings === 'function';
+  if (!isDrawn && 'machine' in settings && typeof settings.machine !== 'string')
+    return `settings.machine must name a file, relative to the config: ${example}`;
+
+  const protocols = [...Object.keys(PROTOCOLS), 'http'];
   for (const [protocol, port] of Object.entries(api)) {
-    if (!Object.hasOwn(PROTOCOLS, protocol)) {
-      return `api.${protocol} is not supported; use one of ${Object.keys(PROTOCOLS).join(', ')}`;
+    if (!protocols.includes(protocol)) {
+      return `api.${protocol} is not supported; use one of ${protocols.join(', ')}`;
+    }
+    if (!isDrawn && (protocol === 'http') !== mayServeMachine(definition)) {
+      return protocol === 'http'
+        ? `api.http serves a machine of your own: add ${example}`
+        : `api.${protocol} works only with the built-in key-value store: use api: { http: 8080 }`;
     }
     if (!isPort(port)) {
-      return `api.${protocol} must be a port: api: { ${protocol}: 6379 }`;
+      return `api.${protocol} must be a port: api: { ${protocol}: ${protocol === 'http' ? 8080 : 6379} }`;
     }
   }
-  return null;
+  return validateEnv(env);
 }
 
 function validateLoadBalancer(

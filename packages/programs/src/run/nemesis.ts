@@ -44,6 +44,8 @@ export interface NemesisOptions {
   /** So do these, unless a fault names them. */
   readonly spared?: readonly Host[];
   readonly databases?: readonly Database[];
+  /** The hosts of each `cluster()`. */
+  readonly clusters?: readonly (readonly Host[])[];
   readonly startups?: readonly Startup[];
   /** Whether the host has a member of a cluster that can go on without its data. */
   readonly mayWipe?: (host: Host) => boolean;
@@ -68,6 +70,8 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
   readonly #servers: readonly Host[];
   /** The machines that the current fault may strike. */
   #members: readonly Host[];
+  /** With several clusters, the one to which words such as `leader` refer in the latest fault. */
+  #cluster: readonly Host[] | null = null;
   /** Ends the faults of kernels, which `healEverything` does not know. */
   readonly #undos: (() => void)[] = [];
   /** Null unless a fault needs it, since it reads all that programs send. */
@@ -90,11 +94,24 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
       (host) =>
         isOfNetwork || !spared.includes(host) || isNamed(host, String(planned.parameters.target)),
     );
+    this.#cluster = this.#drawCluster(planned);
     // Beside a cluster, other programs are no followers.
     if (planned.parameters.target === 'followers' && this.leader() !== null)
-      this.#members = this.#members.filter(({ raft }) => raft !== null);
+      this.#members = this.#raftHosts();
     super.inject(planned);
     this.#members = this.#servers;
+  }
+
+  /** Otherwise the cluster with the highest term would lose its leader again and again. */
+  #drawCluster({ id }: FaultPlan): readonly Host[] | null {
+    const { clusters = [] } = this.#options;
+    const exposed = clusters.filter((hosts) => hosts.every((one) => this.#members.includes(one)));
+    if (clusters.length < 2 || exposed.length === 0) return null;
+    return this.#world.randomness.draw('fault', id).pick('cluster', exposed);
+  }
+
+  #raftHosts(): Host[] {
+    return (this.#cluster ?? this.members).filter(({ raft }) => raft !== null);
   }
 
   override get members(): readonly Host[] {
@@ -109,7 +126,7 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
   }
 
   leader(): MemberView | null {
-    const leaders = this.members.filter(({ raft }) => raft?.role === 'leader');
+    const leaders = this.#raftHosts().filter(({ raft }) => raft?.role === 'leader');
     return leaders.sort((one, other) => other.raft!.currentTerm - one.raft!.currentTerm)[0] ?? null;
   }
 

@@ -133,8 +133,9 @@ export class ProgramThread implements ThreadHost, TimerScope {
   async #load(): Promise<unknown> {
     const { worker, loader } = this;
     const { program, extras } = this.#start;
-    const bundle = worker === null ? program : this.#bundleOf(worker);
-    if (bundle instanceof Program) {
+    const main = program instanceof Program ? program : program.bundle;
+    const bundle = main && worker ? this.#bundleOf(worker) : main;
+    if (bundle) {
       const require = (name: string): unknown => this.builtin(name) ?? loader.Module._load(name);
       const values = { ...extras, require, SHARED: sharedModules };
       return await loader.loading(() => bundle.start(values)).loaded;
@@ -146,9 +147,9 @@ export class ProgramThread implements ThreadHost, TimerScope {
     return await loader.runMain(this.argv[1]!);
   }
 
-  /** A bundled program contains the code of its threads. */
+  /** A bundled program contains the code of its threads. Null for a thread of the project. */
   #bundleOf({ file, isText }: WorkerStart): Program | null {
-    if (!(this.#start.program instanceof Program)) return null;
+    if (!(this.#start.program instanceof Program || BUNDLE.test(file))) return null;
     const text = isText ? file : Buffer.from(BUNDLE.exec(file)?.[1] ?? '', 'base64').toString();
     if (!bundles.has(file)) bundles.set(file, new Program(text));
     return bundles.get(file)!;

@@ -129,6 +129,8 @@ export class ProgramsSystem implements System {
             tuneLinks: (names: readonly string[], knobs: Partial<NetworkKnobs>) =>
               this.#nemesis.tuneBetween(names, knobs),
             runs: (node: RunningNode) => this.#members.announce(host, node),
+            importMachine: (file: string, server: object) =>
+              host.main!.loader.importMachine(file, server),
           },
         }),
       })),
@@ -152,6 +154,7 @@ export class ProgramsSystem implements System {
       clients: this.#clientHosts,
       spared: this.world.members.filter((_, position) => machines[position]?.isSpared),
       databases: databasesOf(this.world, machines),
+      clusters: this.#members.clusters(),
       startups: this.#startups,
       mayWipe: (host) => this.#members.haveQuorumWithout(host),
       tune: (rate) => iterations.tune(rate),

@@ -5,7 +5,7 @@
 import { appendFileSync } from 'node:fs';
 import path from 'node:path';
 import type { ProgramsConfig } from 'seedraft/programs';
-import { machinesOf } from '#programs/config';
+import { machinesOf, mayServeMachine, memberBundleKey } from '#programs/config';
 import type { Bundle } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import { sha256 } from '../run-folder/record.ts';
@@ -49,21 +49,25 @@ export async function withPrograms(
   for (const { file: name, before, member } of machinesOf(config)) {
     if (member === undefined) continue;
     const { bundleEarlierMember, cachedMember } = await import('./member-bundle.ts');
-    const { additions } = member.definition;
-    texts[name] ??= await cachedMember(
-      additions && {
+    const { definition } = member;
+    const { additions } = definition;
+    const loadsMachine = mayServeMachine(definition);
+    texts[memberBundleKey(definition, name)] ??= await cachedMember({
+      loadsMachine,
+      additions: additions && {
         preload: path.resolve(folder, additions.preload),
         s3: path.resolve(folder, additions.s3),
       },
-    );
+    });
     if (before === undefined) continue;
-    texts[before] ??= await bundleEarlierMember(path.resolve(folder, before)).catch(
-      (error: Error) => {
-        throw new UsageError(
-          `${before}, named in ${bundle.file}, cannot be bundled: ${error.message}`,
-        );
-      },
-    );
+    texts[memberBundleKey(definition, before)] ??= await bundleEarlierMember(
+      path.resolve(folder, before),
+      loadsMachine,
+    ).catch((error: Error) => {
+      throw new UsageError(
+        `${before}, named in ${bundle.file}, cannot be bundled: ${error.message}`,
+      );
+    });
   }
 
   const sources = sourcesOf(config, location.root, folder, bundle.file);

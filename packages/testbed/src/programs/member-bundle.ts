@@ -22,11 +22,6 @@ function installedAs(release: string): Plugin {
 const SERVE_ONLY: Plugin = {
   name: 'one command',
   setup: (build) => {
-    // It needs the compiler.
-    build.onResolve({ filter: /\/(load|traced)-machine(\.[jt]s)?$/ }, ({ path: name }) => ({
-      path: name,
-      external: true,
-    }));
     build.onResolve({ filter: /^\.\/commands\// }, ({ path: name, kind }) =>
       kind !== 'dynamic-import' || /\/serve\./.test(name)
         ? undefined
@@ -34,6 +29,51 @@ const SERVE_ONLY: Plugin = {
     );
   },
 };
+
+const WITHOUT_MACHINE: Plugin = {
+  name: 'no machine',
+  setup: (build) =>
+    build.onResolve({ filter: /\/(load|traced)-machine(\.[jt]s)?$/ }, ({ path: name }) => ({
+      path: name,
+      external: true,
+    })),
+};
+
+/**
+ * Replacements for the modules with which `serve` compiles and imports `--machine`. The machine's
+ * file is loaded like that of any program instead, so a run folder saves it.
+ */
+const LOADER_MODULES: Readonly<Record<string, string>> = {
+  // `serve` deletes the folder of `module` afterwards.
+  bundle: `export const bundleToImport = async (file) => ({ file, module: '/tmp/seedraft-config/none' });`,
+  'repeatable-bundle': `
+    import * as server from 'seedraft/server';
+    import { defaultOf, loading } from '#support/import-bundle';
+    export async function importRepeatable({ file }) {
+      // The settings have been read. This turns off the time limits, which use real time.
+      process.env.SEEDRAFT_SIMULATION = '1';
+      return () => loading(file, async () => defaultOf(await MACHINE.importMachine(file, server)));
+    }`,
+};
+
+const MACHINE_OF_PROJECT: Plugin = {
+  name: 'machine of the project',
+  setup: (build) => {
+    build.onLoad({ filter: /[/\\]support[/\\]dist[/\\](repeatable-)?bundle\.js$/ }, (file) => ({
+      contents: LOADER_MODULES[path.basename(file.path, '.js')]!,
+    }));
+    build.onResolve({ filter: /^esbuild$/ }, () => ({ path: 'esbuild', namespace: 'unused' }));
+    build.onLoad({ filter: /./, namespace: 'unused' }, () => ({
+      contents: 'export const stop = () => {};',
+    }));
+  },
+};
+
+interface MemberVariant {
+  readonly additions?: ClusterDefinition['additions'];
+  /** Whether it can serve a state machine of the project. */
+  readonly loadsMachine?: boolean;
+}
 
 function replaceSdk(file: string): Plugin {
   return {
@@ -44,11 +84,7 @@ function replaceSdk(file: string): Plugin {
 
 /** Bundles a member. `main` is the entry point of the CLI, compiled or not. */
 export async function bundleMember(
-  {
-    plugins = [],
-    additions,
-    ...options
-  }: BuildOptions & { readonly additions?: ClusterDefinition['additions'] } = {},
+  { plugins = [], additions, loadsMachine = false, ...options }: BuildOptions & MemberVariant = {},
   main = MAIN,
 ): Promise<string> {
   // `serve` would take the simulator's variable for a misspelt setting.
@@ -62,15 +98,16 @@ export async function bundleMember(
     stdin: { contents, resolveDir: path.dirname(main) },
     external: ['classic-level', 'wasmoon-lua5.1', '@aws-sdk/client-s3'],
     // `#api` recognises a definition by its class. If the simulated machines shared that
-    // module, it would have one copy of the class, and the extra files bundled here (`additions`)
-    // would have another.
-    sharesApi: additions === undefined,
+    // module, it would have one copy of the class, and the member's definition would have
+    // another.
+    sharesApi: additions === undefined && !loadsMachine,
     sharedFrom: path.dirname(main),
     ...options,
     plugins: [
       ...plugins,
       installedAs(version()),
       SERVE_ONLY,
+      loadsMachine ? MACHINE_OF_PROJECT : WITHOUT_MACHINE,
       ...(additions ? [replaceSdk(additions.s3)] : []),
     ],
   });
@@ -81,26 +118,27 @@ export async function bundleMember(
  * defined in this file.
  */
 export function cachedMember(
-  additions: ClusterDefinition['additions'],
+  variant: MemberVariant,
   main = MAIN,
   plugins: readonly Plugin[] = [],
 ): Promise<string> {
-  const entries = [TOP, main, ...Object.values(additions ?? {})];
+  const entries = [TOP, main, ...Object.values(variant.additions ?? {})];
   const key = [
     readFileSync(new URL(import.meta.url), 'utf8'),
     version(),
     NODE_STARTED,
+    String(variant.loadsMachine),
     ...plugins.map(({ name }) => name),
     // The bundle names its files by their paths from the working directory.
     ...entries.flatMap((one) => [one, path.relative('.', one)]),
   ];
   return cachedBundle(key, (watching) =>
-    bundleMember({ additions, plugins: [...plugins, watching] }, main),
+    bundleMember({ ...variant, plugins: [...plugins, watching] }, main),
   );
 }
 
 /** Bundles the member of an earlier version, whose package is in `folder`. */
-export async function bundleEarlierMember(folder: string): Promise<string> {
+export async function bundleEarlierMember(folder: string, loadsMachine: boolean): Promise<string> {
   const manifest = readFileSync(path.join(folder, 'package.json'), 'utf8');
   const { bin, version: release } = JSON.parse(manifest) as {
     readonly version: string;
@@ -113,5 +151,5 @@ export async function bundleEarlierMember(folder: string): Promise<string> {
     );
   const main = path.join(folder, path.dirname(bin.seedraft), '../dist/main.js');
   // The folder may be a symbolic link, as under pnpm, and esbuild names files by their real paths.
-  return await cachedMember(undefined, realpathSync(main), [installedAs(release)]);
+  return await cachedMember({ loadsMachine }, realpathSync(main), [installedAs(release)]);
 }

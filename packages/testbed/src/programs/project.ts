@@ -4,7 +4,7 @@ import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import path from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import type { ProgramsConfig } from 'seedraft/programs';
+import type { ProgramsConfig, Settings } from 'seedraft/programs';
 import { machinePathOf, machinesOf, Project, Resolver, type SavedProject } from '#programs/config';
 import { UsageError } from '#support/exit-codes';
 import { projectRoot } from '../config/project.ts';
@@ -67,6 +67,9 @@ export function layoutOf(
   const names = config.client === undefined ? [] : [config.client];
   for (const { file, before, member, balancing, server, cwd = '.' } of machinesOf(config)) {
     if ((member ?? balancing ?? server) === undefined) names.push(file, before ?? file);
+    const { machine } = Object(member?.definition.settings) as Settings;
+    // An absolute path is one of the simulated machine, where `files` may put it.
+    if (machine !== undefined && !machine.startsWith('/')) names.push(machine);
     const isFolder = statSync(path.resolve(base, cwd), { throwIfNoEntry: false })?.isDirectory();
     if (cwd !== '/' && isFolder !== true) throw missing(`The folder ${cwd}`);
   }

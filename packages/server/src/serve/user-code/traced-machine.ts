@@ -48,8 +48,10 @@ export async function loadTraced(settings: ServeSettings, logger: Logger): Promi
       return { options: { machine: create }, stop };
     }
     // Sampling is needed only with tables; otherwise the member's watchdog names the stuck entry.
-    // It is off under a debugger, where a breakpoint would look like a hang.
-    if (form === 'tables' && debuggerUrl() === undefined) {
+    // It is off under a debugger, where a breakpoint would look like a hang, and in the simulator,
+    // where code takes no time.
+    const isSimulated = process.env.SEEDRAFT_SIMULATION !== undefined;
+    if (form === 'tables' && !isSimulated && debuggerUrl() === undefined) {
       longRuns = new LongRuns(settings, logger);
       await longRuns.ready;
     }
