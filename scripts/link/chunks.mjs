@@ -6,7 +6,7 @@ const OWN_FILE = [
   // code-cache.ts hashes the files that make cached code.
   /^packages\/programs\/dist\/loader\//,
   // member-bundle.ts replaces these in a simulated member.
-  /^packages\/support\/dist\/(repeatable-)?bundle\.js$/,
+  /^packages\/support\/dist\/(bundle|repeatable-bundle|package-manager)\.js$/,
   // stop-reason.ts skips its frames in a stack.
   /^sim\/dist\/time\/host\.js$/,
 ];

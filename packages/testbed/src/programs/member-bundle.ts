@@ -40,10 +40,12 @@ const WITHOUT_MACHINE: Plugin = {
 };
 
 /**
- * Replacements for the modules with which `serve` compiles and imports `--machine`. The machine's
- * file is loaded like that of any program instead, so a run folder saves it.
+ * Replacements for modules of `#support` in a member that sees the project. `serve` compiles no
+ * `--machine`: the file is loaded like that of any program, so a run folder saves it.
  */
-const LOADER_MODULES: Readonly<Record<string, string>> = {
+const SUPPORT_MODULES: Readonly<Record<string, string>> = {
+  // The member is not the project's installation of seedraft, and must not look for itself there.
+  'package-manager': `export const packageManager = () => ({ runs: 'npx' }), foldersUp = () => [];`,
   // `serve` deletes the folder of `module` afterwards.
   bundle: `export const bundleToImport = async (file) => ({ file, module: '/tmp/seedraft-config/none' });`,
   'repeatable-bundle': `
@@ -59,9 +61,10 @@ const LOADER_MODULES: Readonly<Record<string, string>> = {
 const MACHINE_OF_PROJECT: Plugin = {
   name: 'machine of the project',
   setup: (build) => {
-    build.onLoad({ filter: /[/\\]support[/\\]dist[/\\](repeatable-)?bundle\.js$/ }, (file) => ({
-      contents: LOADER_MODULES[path.basename(file.path, '.js')]!,
-    }));
+    build.onLoad({ filter: /[/\\]support[/\\]dist[/\\][\w-]+\.js$/ }, (file) => {
+      const contents = SUPPORT_MODULES[path.basename(file.path, '.js')];
+      return contents === undefined ? undefined : { contents };
+    });
     build.onResolve({ filter: /^esbuild$/ }, () => ({ path: 'esbuild', namespace: 'unused' }));
     build.onLoad({ filter: /./, namespace: 'unused' }, () => ({
       contents: 'export const stop = () => {};',
