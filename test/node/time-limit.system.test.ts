@@ -28,6 +28,13 @@ test.each(["console.log('.'), console.error('.')", "kept('.')"])(
   },
 );
 
+test('an optimised loop that only fills arrays is stopped', async () => {
+  const { stdout } = await run(`
+    const last = [];
+    console.log(timeLimit(1500).inTime(() => { for (;;) last[0] = new Array(1000).fill({}); }));`);
+  expect(stripVTControlCharacters(stdout)).toBe('false\n');
+});
+
 test('output keeps its order, and a mistaken write throws in the code that made it', async () => {
   const result = await run(`
     let kept;

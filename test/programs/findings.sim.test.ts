@@ -172,8 +172,8 @@ test('a program that exhausts memory ends its run, which names the cause', async
   writeFileSync(path.join(folder.path, 'hungry.config.ts'), text);
   writeFileSync(
     path.join(folder.path, 'hungry.js'),
-    // Node 26 does not end a worker at its limit if the loop only has `new Array(n).fill()`.
-    'const all = []; setTimeout(() => { for (;;) all.push(Array.from({ length: 1000 }, () => ({}))); }, 100);',
+    // With its default flags, Node 26 cannot end this loop.
+    'const all = []; setTimeout(() => { for (;;) all.push(new Array(1000).fill({})); }, 100);',
   );
   const { code, text: output } = await folder.seedraft(
     ['run', 'swarm', '--seed', '1', '--config', 'hungry.config.ts'],

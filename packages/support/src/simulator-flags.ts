@@ -13,6 +13,9 @@ export const SIMULATING = [
   'check',
 ];
 
+/** Otherwise some endless loops cannot be ended: see node/src/runtime/interruptible-loops.ts. */
+export const INTERRUPTIBLE_LOOPS = '--no-turboshaft-loop-unrolling';
+
 /**
  * The simulator has thousands of moderately hot functions. With V8's defaults, optimising them
  * takes a third of a short campaign's time. These flags affect only optimisation and garbage
@@ -26,6 +29,7 @@ export const SIMULATOR_FLAGS: readonly string[] = [
   // compiles.
   '--max-inlined-bytecode-size-cumulative=200',
   '--no-turbo-loop-peeling',
+  INTERRUPTIBLE_LOOPS,
   // With pretenuring, V8 may allocate some of a run's objects directly in the old generation. After
   // the run, everything that those objects refer to stays in memory until a full collection.
   '--no-allocation-site-pretenuring',

@@ -9,6 +9,7 @@ import type { Supervisor } from '#replica';
 import { cpuTime } from './cpu-time.ts';
 import { deferOutput } from './deferred-output.ts';
 import { assertFreeDescriptors } from './free-descriptors.ts';
+import { keepLoopsInterruptible } from './interruptible-loops.ts';
 
 export type TimeLimit = Pick<Supervisor, 'timeout' | 'inTime' | 'now' | 'cpuTime'>;
 
@@ -39,7 +40,10 @@ export function timeLimit(timeout: number, hardStop = timeout): TimeLimit {
   // Real time must not enter a simulated run.
   const isSimulated = process.env.SEEDRAFT_SIMULATION !== undefined;
   const isOff = (): boolean => isSimulated || isInspectorOpen();
-  if (!isSimulated) loadLazyModules();
+  if (!isSimulated) {
+    loadLazyModules();
+    keepLoopsInterruptible();
+  }
   const [script, context] = [new Script('action()'), createContext({ action: null })];
   return {
     get timeout() {

@@ -5,6 +5,7 @@
  * stuck.
  */
 import { isMainThread, Worker } from 'node:worker_threads';
+import { keepLoopsInterruptible } from './interruptible-loops.ts';
 
 const HOOK = 'seedraft.watchdog';
 const MAX_FRAMES = 20;
@@ -44,6 +45,7 @@ let resume: (() => void) | null = null;
 /** Does nothing where the inspector cannot reach the member: in a worker, and in the simulator. */
 export function startWatchdog(): void {
   if (running !== null || !isMainThread || process.env.SEEDRAFT_SIMULATION !== undefined) return;
+  keepLoopsInterruptible();
   running = new Int32Array(new SharedArrayBuffer(4));
   Object.defineProperty(globalThis, Symbol.for(HOOK), { value: interrupt, configurable: true });
   try {
