@@ -19,6 +19,7 @@ export {
   EMPTY_CONFIGURATION,
   type Entry,
   type Event,
+  type Fitness,
   type FollowerStatus,
   type ForwardProposal,
   type ForwardProposalReply,

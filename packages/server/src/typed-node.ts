@@ -17,8 +17,13 @@ export interface TypedNodeHandle<Machine extends StateMachine> extends NodeHandl
   query<const Value>(
     query: Value & Untyped<Value, Sent<Machine['query']>>,
     mode?: ReadMode,
+    options?: CallOptions,
   ): Promise<unknown>;
-  query(query: Sent<Machine['query']>, mode?: ReadMode): Promise<Received<Machine['query']>>;
+  query(
+    query: Sent<Machine['query']>,
+    mode?: ReadMode,
+    options?: CallOptions,
+  ): Promise<Received<Machine['query']>>;
 }
 
 /**

@@ -74,7 +74,7 @@ export async function typedClass(): Promise<void> {
   node satisfies NodeHandle;
   node.stateMachine.jobs satisfies string[];
   (await node.propose({ op: 'add', job })) satisfies string[];
-  (await node.query(['has', job], 'lease')) satisfies number;
+  (await node.query(['has', job], 'lease', { timeout: 100 })) satisfies number;
   // @ts-expect-error: a wrong name.
   await node.propose({ op: 'tkae' });
   // @ts-expect-error: a wrong name beside a variable.
