@@ -151,7 +151,8 @@ export async function keyValueGroup(settings: Settings): Promise<Group> {
   ];
   const features = [
     ...Object.entries(ports).flatMap(([port, open]) =>
-      [1, MANY_CALLERS].flatMap((callers) => [
+      // Many callers come first, since they make V8 optimise the code sooner.
+      [MANY_CALLERS, 1].flatMap((callers) => [
         ofKeys(`${port}: put`, callers, open, (client, draw) => client.put(keyOf(draw()), value)),
         ofKeys(`${port}: get`, callers, open, (client, draw) => client.get(keyOf(draw()))),
       ]),

@@ -119,8 +119,8 @@ export async function redisGroup(settings: Settings): Promise<Group> {
   });
 
   const inThreeWays = (name: string, call: Call): Feature[] => [
-    feature(`${name}, alone`, call),
     feature(`${name}, ${CLIENTS} clients`, call, { callers: CLIENTS }),
+    feature(`${name}, alone`, call),
     feature(`${name}, pipelines of ${PIPELINE}`, (redis, key) => {
       redis.stream.cork();
       const answers = Array.from({ length: PIPELINE }, () => call(redis, key));

@@ -92,7 +92,7 @@ export async function tablesGroup(settings: Settings): Promise<Group> {
 
   const features = [
     ...Object.entries({ tables: native, 'tables over HTTP': overHttp }).flatMap(([port, ours]) => [
-      ...[1, many].flatMap((callers) => [
+      ...[many, 1].flatMap((callers) => [
         feature(`${port}: transfer`, ours, callers, transfer),
         feature(`${port}: query`, ours, callers, query),
       ]),
