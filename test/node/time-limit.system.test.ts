@@ -146,11 +146,48 @@ test('no transaction makes Node load a module, which a stop would leave broken f
   expect(JSON.parse(stdout)).toEqual([[], [null, 'MACHINE_ERROR']]);
 });
 
-test.skipIf(process.platform === 'win32')(
-  'without free file descriptors calls are refused, and the application lives',
-  async () => {
-    const options = { id: 1, address: await freeAddress(), data: temporaryFolder() };
-    const program = `
+test("a member's watchdog stops loops, passes errors on, and leaves no trace", async () => {
+  const { stdout } = await runProgram(
+    process.execPath,
+    [
+      '--expose-gc',
+      '--input-type=module',
+      '-e',
+      `
+      import { cheapestWatchdog } from './packages/node/dist/runtime/hard-stop.js';
+      import { setTimeout as pause } from 'node:timers/promises';
+      const watchdog = cheapestWatchdog(), seen = [], error = new Error('own');
+      seen.push(watchdog(() => { for (;;); }, 5), watchdog(() => /(a+)+$/.test('a'.repeat(60) + 'b'), 5));
+      try { watchdog(() => { throw error; }, 60_000); } catch (thrown) { seen.push(thrown === error); }
+      let stack, hasRun = false;
+      seen.push(watchdog(() => { stack = new Error().stack; queueMicrotask(() => { hasRun = true; }); }, 60_000));
+      seen.push(hasRun, stack.includes('node:inspector'));
+      const logged = ((object) => (console.error(object), new WeakRef(object)))({});
+      do { await pause(20); gc(); } while (logged.deref() !== undefined);
+      console.log(seen.join());`,
+    ],
+    { cwd: ROOT, timeout: 120_000 },
+  );
+  expect(stdout).toBe('false,false,true,true,false,true\n');
+});
+
+const NO_INSPECTOR = [
+  '--import',
+  'data:text/javascript,Object.defineProperty(process.features, "inspector", { value: false })',
+];
+const REFUSED = expect.stringMatching(/^TRY_AGAIN .*no free file descriptors/);
+
+test.skipIf(process.platform === 'win32').each([
+  ['calls are answered', [], [2, 2, 2, 2], [2, 3]],
+  [
+    'and without the inspector, calls are refused',
+    NO_INSPECTOR,
+    [REFUSED, REFUSED, REFUSED, REFUSED],
+    [1, 2],
+  ],
+])('without free file descriptors %s, and the application lives', async (_, flags, first, last) => {
+  const options = { id: 1, address: await freeAddress(), data: temporaryFolder() };
+  const program = `
       import { closeSync, openSync } from 'node:fs';
       import { createNode, defineMachine, table } from 'seedraft';
       import { decodeAnswer, encodeRequest } from '#machine';
@@ -177,16 +214,14 @@ test.skipIf(process.platform === 'win32')(
       outcomes.push(await node.commands.add());
       await node.stop();
       console.log(JSON.stringify(outcomes));`;
-    const limited = ['-c', 'ulimit -n 400 && exec "$@"', 'sh', process.execPath];
-    const { stdout, ...exit } = await runProgram(
-      'sh',
-      [...limited, '--input-type=module', '-e', program],
-      { cwd: ROOT },
-    );
-    expect(exit).toEqual({ code: 0, stderr: '' });
-    const refused = expect.stringMatching(/^TRY_AGAIN .*no free file descriptors/);
-    const outcomes = JSON.parse(stdout);
-    expect(outcomes.slice(0, 4)).toEqual([refused, refused, refused, refused]);
-    expect(outcomes.slice(-2)).toEqual([1, 2]);
-  },
-);
+  const limited = ['-c', 'ulimit -n 400 && exec "$@"', 'sh', process.execPath];
+  const { stdout, ...exit } = await runProgram(
+    'sh',
+    [...limited, ...flags, '--input-type=module', '-e', program],
+    { cwd: ROOT },
+  );
+  expect(exit).toEqual({ code: 0, stderr: '' });
+  const outcomes = JSON.parse(stdout);
+  expect(outcomes.slice(0, 4)).toEqual(first);
+  expect(outcomes.slice(-2)).toEqual(last);
+});

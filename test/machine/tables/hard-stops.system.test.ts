@@ -7,6 +7,7 @@ import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { encodeRequest } from '#machine';
 import { timeLimit } from '#time-limit';
+import { cheapestWatchdog } from '../../../packages/node/src/runtime/hard-stop.ts';
 import { Alone, Disk, handlers } from './alone.ts';
 
 const ACCOUNTS = 60;
@@ -32,7 +33,7 @@ const bank = defineMachine({
 
 test('600 stops leave all rows and keys as the answers say', () => {
   const alone = new Alone(bank, new Disk());
-  const { inTime } = timeLimit(2);
+  const { inTime } = timeLimit(2, 2, cheapestWatchdog);
   const counts = new Map();
   const answered = [];
   let [stops, sent] = [0, 0];

@@ -13,6 +13,7 @@ import {
 } from '#replica';
 import type { HandlerStatus } from '#wire';
 import type { EventLog } from '../runtime/events.ts';
+import { cheapestWatchdog } from '../runtime/hard-stop.ts';
 import { hiddenErrorLog } from '../runtime/hidden-errors.ts';
 import type { Problems } from '../runtime/problems.ts';
 import { type TimeLimit, timeLimit } from '../runtime/time-limit.ts';
@@ -49,7 +50,7 @@ export class TableSupervisor implements Supervisor {
 
   constructor(electionTimeout: number, machine: Evaluation, context: ReloaderContext) {
     const { timeout, hardStop } = timeLimitsOf(electionTimeout);
-    this.#limit = timeLimit(timeout, hardStop);
+    this.#limit = timeLimit(timeout, hardStop, cheapestWatchdog);
     this.#reloader = new MachineReloader(machine, context);
     this.#problems = context.problems;
     this.#log = context.log;

@@ -2,7 +2,7 @@
 import type { Evaluation, Replica, StateMachine } from '#replica';
 import type { MemberStatus } from '#wire';
 import type { NodeEnvironment } from '../node-environment.ts';
-import { isInspectorOpen } from '../runtime/time-limit.ts';
+import { isInspectorOpen } from '../runtime/hard-stop.ts';
 
 /** In ms. Well above the 2 s by which a leader may be ahead of the other clocks. */
 const MAX_TIME_AHEAD = 10_000;

@@ -1,6 +1,6 @@
 /**
  * A job is a batch of tasks under one hard stop, the watchdog that interrupts running code. Tasks
- * share the watchdog because Node starts a thread for each one. The first timeout ends the job.
+ * share the watchdog because starting one costs more than a short task. The first timeout ends the job.
  */
 import type { Supervisor } from '#replica';
 import { type Executor, failed, type Outcome, type Task } from '../executor.ts';
