@@ -12,13 +12,20 @@ import { Answers, MAX_ANSWER_BYTES } from './commands/answers.ts';
 import { neverGrows } from './commands/growth.ts';
 import { firstUnmet } from './commands/guards.ts';
 import { ANY_STATE, mostBytesOf } from './commands/memory.ts';
-import { answer } from './commands/reads.ts';
+import { answer, textLength } from './commands/reads.ts';
 import { changeRing, sizeRing } from './commands/rings.ts';
 import * as sketches from './commands/sketches.ts';
 import { isWatch, validateCommand, validateQuery } from './commands/validate.ts';
 import * as writes from './commands/writes.ts';
 import { isAtomic, isStepFailure } from './contract/atomic.ts';
-import type { KvCommand, KvMeets, KvQuery, KvTransact } from './contract/command.ts';
+import type {
+  KvCommand,
+  KvEach,
+  KvMeets,
+  KvQuery,
+  KvTextLength,
+  KvTransact,
+} from './contract/command.ts';
 import type { KvResult } from './contract/result.ts';
 import { KvOnDisk } from './disk.ts';
 import { Draft } from './keyspace/draft.ts';
@@ -28,6 +35,10 @@ import { DiskTable, type DiskTablePolicy } from './storage/disk-table.ts';
 import { MemoryTable } from './storage/memory-table.ts';
 import { CHUNK_BYTES, ChunkIterator, heapBytesOfChunk, Restorer } from './storage/snapshot.ts';
 import { Refusal } from './values/refusal.ts';
+
+/** `each` ends once its items have this many bytes. A key or element counts as `LOOKUP_COST`. */
+const MAX_EACH_COST = 256 * 1024;
+const LOOKUP_COST = 256;
 
 export interface KvOptions {
   /** Size of keys and values at which a chunk of a snapshot is closed, in bytes. Default 64 KiB. */
@@ -77,12 +88,31 @@ export class KvMachine implements StateMachine {
     const refusal = validateQuery(query);
     if (refusal !== null) return refusal;
     const env = { keys: this.#keys, answers: this.#answers.forQuery(), time };
-    const valid = query as KvQuery | KvMeets;
-    return orRefused(() =>
-      valid[0] === 'meets'
-        ? (firstUnmet(valid[1], env.keys, env.answers) ?? { status: 'done', results: [] })
-        : answer(valid, env),
-    );
+    const valid = query as KvQuery | KvMeets | KvTextLength | KvEach;
+    return orRefused(() => {
+      switch (valid[0]) {
+        case 'meets':
+          return firstUnmet(valid[1], env.keys, env.answers) ?? { status: 'done', results: [] };
+        case 'textLength':
+          return textLength(valid, env);
+        case 'each':
+          return this.#each(valid[1], time);
+        default:
+          return answer(valid, env);
+      }
+    });
+  }
+
+  #each(queries: KvEach[1], time: number): KvResult {
+    const results: KvResult[] = [];
+    let cost = 0;
+    for (const query of queries) {
+      if (cost >= MAX_EACH_COST) break;
+      results.push(this.query(query, { time }));
+      const operand = query.at(-1);
+      cost += this.#answers.spent + LOOKUP_COST * (Array.isArray(operand) ? 1 + operand.length : 1);
+    }
+    return { status: 'done', results };
   }
 
   /**

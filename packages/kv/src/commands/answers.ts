@@ -36,6 +36,11 @@ export class Answers {
     return this.forEntry(0).#reset();
   }
 
+  /** The bytes of the items in the current answer. */
+  get spent(): number {
+    return this.#spent;
+  }
+
   hasRoomFor(entry: Entry): boolean {
     return this.#spent === 0 || this.#spent + costOf(entry) <= this.#maxBytes;
   }

@@ -3,7 +3,7 @@
  * limits their size.
  */
 
-import type { KvDescribe, KvGetMany, KvQuery, KvScan } from '../contract/command.ts';
+import type { KvDescribe, KvGetMany, KvQuery, KvScan, KvTextLength } from '../contract/command.ts';
 import type { KvItem, KvKeysPage, KvResult } from '../contract/result.ts';
 import type { Keys } from '../keyspace/keyspace.ts';
 import { type Entry, type HashedKey, hashOfKey, NEVER } from '../storage/table.ts';
@@ -11,7 +11,7 @@ import { bloomFacts, bloomHas } from '../values/bloom.ts';
 import { countHlls } from '../values/hyperloglog.ts';
 import { assertType } from '../values/refusal.ts';
 import { ringOf } from '../values/ring.ts';
-import { bytesOfText, plainValue } from '../values/value.ts';
+import { textLengthOf } from '../values/value.ts';
 import type { Answers } from './answers.ts';
 import { MISSING } from './writes.ts';
 
@@ -81,6 +81,12 @@ function answerTyped(
   }
 }
 
+export function textLength([, namespace, key]: KvTextLength, env: QueryEnv): KvResult {
+  const entry = env.keys.find(namespace, key);
+  const count = entry?.type === 'value' ? textLengthOf(entry) : null;
+  return count === null ? answer(['get', namespace, key], env) : { status: 'counted', count };
+}
+
 export function ringAnswer(entry: Entry): KvResult {
   return { status: 'ring', ring: ringOf(entry), relocations: [], revision: entry.revision };
 }
@@ -105,7 +111,7 @@ function describe([, namespace, key]: KvDescribe, { keys, time }: QueryEnv): KvR
     revision,
     expires,
     remaining: expires === null ? null : Math.max(0, expires - time),
-    length: type === 'value' ? (bytesOfText(plainValue(entry))?.length ?? null) : null,
+    length: type === 'value' ? textLengthOf(entry) : null,
   };
 }
 

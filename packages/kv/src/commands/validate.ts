@@ -263,8 +263,17 @@ const QUERIES: ReadonlyMap<unknown, Shape> = new Map([
   ['bloomInfo', shape([KEY, KEY])],
 ]);
 
+/** Whether `each` takes the query. The query itself is validated when it is answered. */
+export function fitsEach(query: unknown): boolean {
+  return Array.isArray(query) && !['scan', 'keys', 'meets', 'each'].includes(query[0]);
+}
+
 /** Queries that cannot be sent as commands. */
-const ONLY_QUERIES: ReadonlyMap<unknown, Shape> = new Map([['meets', shape([ISOLATED_GUARDS])]]);
+const ONLY_QUERIES: ReadonlyMap<unknown, Shape> = new Map([
+  ['meets', shape([ISOLATED_GUARDS])],
+  ['textLength', shape([KEY, KEY])],
+  ['each', shape([listOf('queries about named keys', fitsEach)])],
+]);
 
 const WATCHES: ReadonlyMap<unknown, Shape> = new Map([
   ['watch', shape([KEY, KEY], [options({ previous: FLAG, conflicts: FLAG })])],

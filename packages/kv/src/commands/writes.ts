@@ -14,7 +14,6 @@ import {
   type KvIncrement,
   type KvPersist,
   type KvPut,
-  type KvValue,
   MAX_APPENDED_BYTES,
   type PutOptions,
 } from '../contract/command.ts';
@@ -23,7 +22,7 @@ import type { Keys } from '../keyspace/keyspace.ts';
 import { type Content, type Entry, NEVER } from '../storage/table.ts';
 import { integerOf, storedAs, sumOf } from '../values/integer.ts';
 import { assertType, Refusal } from '../values/refusal.ts';
-import { bytesOfText, contentOf, meets, plainValue } from '../values/value.ts';
+import { appended, contentOf, isString, meets, plainValue, textLengthOf } from '../values/value.ts';
 import type { Answers } from './answers.ts';
 
 /** Everything that a command needs. */
@@ -118,8 +117,7 @@ export function increment(command: KvIncrement, env: CommandEnv): KvResult {
 export function append(command: KvAppend, env: CommandEnv): KvResult {
   const [, namespace, key, tail] = command;
   const old = findPlain(env, namespace, key);
-  const joined = old === undefined ? tail : joinedWith(plainValue(old), tail);
-  const content = contentOf(joined);
+  const content = old === undefined ? contentOf(tail) : appended(asString(old), tail);
   if (content.bytes.length > MAX_APPENDED_BYTES) {
     throw new Refusal(
       'TOO_LARGE',
@@ -127,7 +125,7 @@ export function append(command: KvAppend, env: CommandEnv): KvResult {
     );
   }
   const { revision } = replace(env, namespace, key, content, old);
-  return { status: 'appended', length: bytesOfText(joined)!.length, revision };
+  return { status: 'appended', length: textLengthOf(content)!, revision };
 }
 
 export function expire(command: KvExpire, env: CommandEnv): KvResult {
@@ -202,15 +200,10 @@ function replace(
   return keys.write('put', namespace, key, content, old?.expires ?? NEVER, context.index);
 }
 
-function joinedWith(head: KvValue, tail: string | Uint8Array): string | Uint8Array {
-  const text = typeof head === 'number' ? String(head) : head;
-  if (typeof text === 'string' && typeof tail === 'string') return text + tail;
-  const [front, back] = [bytesOfText(text), bytesOfText(tail)!];
-  if (front === null) {
-    throw new Refusal('WRONG_TYPE', 'only a text, bytes or a number can be appended to');
-  }
-  const joined = new Uint8Array(front.length + back.length);
-  joined.set(front);
-  joined.set(back, front.length);
-  return joined;
+/** The value as a text or as bytes; a number becomes its decimal text. */
+function asString(content: Content): Content {
+  if (isString(content)) return content;
+  const value = plainValue(content);
+  if (typeof value === 'number') return contentOf(String(value));
+  throw new Refusal('WRONG_TYPE', 'only a text, bytes or a number can be appended to');
 }

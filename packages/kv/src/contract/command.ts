@@ -198,6 +198,13 @@ export interface KvOperands extends Writes, Queries {
   transact: [guards: readonly KvGuard[], commands: readonly KvStep[]];
   /** Answers as a `transact` without commands would. It is only a query, and needs no level. */
   meets: [guards: readonly KvGuard[]];
+  /** Counts the bytes of a text, of bytes or of a number, and else answers as `get`. Only a query. */
+  textLength: [namespace: string, key: string];
+  /**
+   * Answers the first of these queries, and as many of the next ones as a short answer allows. None
+   * of them may list keys. It is only a query.
+   */
+  each: [queries: readonly (KvQuery | KvTextLength)[]];
   /** Watches every key of a namespace that begins with `prefix`. */
   watch: [namespace: string, prefix: string, options?: WatchOptions];
 }
@@ -235,6 +242,8 @@ export type KvHllCount = KvTuple<'hllCount'>;
 export type KvBloomHas = KvTuple<'bloomHas'>;
 export type KvBloomInfo = KvTuple<'bloomInfo'>;
 export type KvMeets = KvTuple<'meets'>;
+export type KvTextLength = KvTuple<'textLength'>;
+export type KvEach = KvTuple<'each'>;
 export type KvWatch = KvTuple<'watch'>;
 
 export type KvQuery = { [Name in keyof Queries]: KvTuple<Name> }[keyof Queries];

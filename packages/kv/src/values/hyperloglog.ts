@@ -11,7 +11,7 @@
  * their history.
  */
 import type { KvElement } from '../contract/command.ts';
-import { Pages } from '../storage/pages.ts';
+import { PAGE_BYTES, Pages } from '../storage/pages.ts';
 import type { Content } from '../storage/table.ts';
 import { hashOf } from './element.ts';
 
@@ -58,20 +58,32 @@ export function mergeHlls(contents: readonly Content[]): Content {
 
 /** Estimates the number of distinct elements in the union. */
 export function countHlls(contents: readonly Content[]): number {
+  const histogram = new Int32Array(RANK_BITS + 2);
+  const { pages } = contents[0] ?? EMPTY_HLL;
+  if (contents.length === 1 && pages !== null) {
+    for (const [, ranks] of pages.filled()) countRanks(ranks, histogram);
+  } else countRanks(unionOf(contents), histogram);
+  histogram[0] = REGISTERS - histogram.reduce((sum, count) => sum + count, 0);
+  return Math.round(estimate(histogram));
+}
+
+/** The highest rank of each register. */
+function unionOf(contents: readonly Content[]): Uint8Array {
   const ranks = new Uint8Array(REGISTERS);
   for (const content of contents) {
     forEachRegister(content, (register, rank) => {
       if (rank > ranks[register]!) ranks[register] = rank;
     });
   }
-  return Math.round(estimate(histogramOf(ranks)));
+  return ranks;
 }
 
-/** Counts the registers of each rank. */
-function histogramOf(ranks: Uint8Array): readonly number[] {
-  const histogram = new Array<number>(RANK_BITS + 2).fill(0);
-  for (const rank of ranks) histogram[rank]! += 1;
-  return histogram;
+/** Adds the registers of each rank above 0 to the histogram. */
+function countRanks(ranks: Uint8Array, histogram: Int32Array): void {
+  for (let at = 0; at < ranks.length; at += 1) {
+    const rank = ranks[at]!;
+    if (rank > 0) histogram[rank]! += 1;
+  }
 }
 
 /** 1 + the leading zeros of the 50 bits hi, low18. */
@@ -102,9 +114,10 @@ function forEachRegister(
     }
     return;
   }
-  for (let register = 0; register < REGISTERS; register += 1) {
-    const rank = pages.get(register);
-    if (rank > 0) visit(register, rank);
+  for (const [index, ranks] of pages.filled()) {
+    for (let at = 0; at < ranks.length; at += 1) {
+      if (ranks[at]! > 0) visit(index * PAGE_BYTES + at, ranks[at]!);
+    }
   }
 }
 
@@ -163,7 +176,7 @@ function firstRecord(bytes: Uint8Array, register: number): number {
 // --- estimate
 
 /** Ertl, algorithm 6: estimates from the number of registers of each rank. */
-function estimate(histogram: readonly number[]): number {
+function estimate(histogram: Int32Array): number {
   let z = REGISTERS * tau(1 - histogram[RANK_BITS + 1]! / REGISTERS);
   for (let rank = RANK_BITS; rank >= 1; rank -= 1) z = 0.5 * (z + histogram[rank]!);
   z += REGISTERS * sigma(histogram[0]! / REGISTERS);
