@@ -1,6 +1,7 @@
 /**
  * Proves that scripts and other optimistic commands share log entries, keep their order, and fail
- * no neighbour. The member is a state machine without a cluster, and its clock stands still.
+ * no neighbour; and that the reads of a pipeline share a request.
+ * The member is a state machine without a cluster, and its clock stands still.
  */
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -24,6 +25,8 @@ let peer: RedisPeer;
 let now: number;
 let index: number;
 let entries: number;
+/** The mode and the answer of each query. */
+let reads: { mode: string; value: unknown }[] = [];
 /** Runs before each entry, and may return the code of a refusal. */
 let beforeEntry: (text: string) => unknown;
 
@@ -34,7 +37,11 @@ function writeElsewhere(key: string, value: string) {
 }
 
 async function request(asked) {
-  if (asked.type === 'Query') return { type: 'Ok', index, value: machine.query(asked.query) };
+  if (asked.type === 'Query') {
+    const value = machine.query(asked.query);
+    reads.push({ mode: asked.mode, value });
+    return { type: 'Ok', index, value };
+  }
   if (asked.type === 'OpenSession') return { type: 'Ok', index: ++index, value: null };
   const code = await beforeEntry(JSON.stringify(asked));
   if (typeof code === 'string') return { type: 'Refused', code, leader: 1 };
@@ -62,7 +69,7 @@ beforeEach(async () => {
   api = await openApi({ protocol: 'redis', listen: { host: '127.0.0.1', port: 0 }, gateway });
   [peer] = await connected(1);
   await peer.ask(...counting('warm'));
-  entries = 0;
+  [entries, reads] = [0, []];
 });
 afterEach(async () => {
   vi.restoreAllMocks();
@@ -205,4 +212,31 @@ test('transactions that fail on large values are aborted, also in one entry', as
   const replies = await Promise.all(others.map((one) => one.pipeline(commands)));
   expect(replies.map((three) => three[2])).toEqual(times(12, () => '*-1\r\n'));
   expect(entries).toBeLessThan(12);
+});
+
+test('the reads of a pipeline share one request, which stale reads do not join', async () => {
+  const three = [['GET', 'warm'], ['PING'], ['PFCOUNT', 'warm']];
+  const replies = await peer.pipeline(times(30, () => three).flat());
+  const expected = [bulk('1'), '+PONG\r\n', expect.stringMatching(/^-WRONGTYPE /)];
+  expect(replies).toEqual(times(30, () => expected).flat());
+  expect(reads.splice(0).map(({ mode }) => mode)).toEqual(['linearizable']);
+
+  await peer.pipeline([['READONLY'], ['GET', 'warm'], ['READWRITE'], ['GET', 'warm']]);
+  expect(reads.map(({ mode }) => mode)).toEqual(['stale', 'linearizable']);
+});
+
+test('large values are read a few at a time, after one round with the majority', async () => {
+  const value = 'x'.repeat(200_000);
+  writeElsewhere('large', value);
+  const replies = await peer.pipeline(times(6, () => ['GET', 'large']));
+  expect(replies.map((reply) => reply === bulk(value))).toEqual(times(6, () => true));
+  expect(reads.map(({ mode }) => mode)).toEqual(['linearizable', 'stale', 'stale']);
+});
+
+test('STRLEN fetches no text, and measures other values as GET returns them', async () => {
+  writeElsewhere('large', 'é'.repeat(100_000));
+  apply(put('default', 'list', [1, 'a']));
+  const replies = await peer.pipeline(['large', 'list', 'absent'].map((key) => ['STRLEN', key]));
+  expect(replies).toEqual([':200000\r\n', ':7\r\n', ':0\r\n']);
+  expect(JSON.stringify(reads).length).toBeLessThan(500);
 });

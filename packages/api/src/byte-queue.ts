@@ -1,12 +1,16 @@
+const EMPTY = Buffer.alloc(0);
+
 /**
  * A queue of received bytes that have not been processed yet. Appending takes amortised linear
  * time, however small the chunks are. Concatenating buffers for each chunk would let a client that
  * sends byte by byte keep the process busy.
  */
 export class ByteQueue {
-  #buffer: Buffer = Buffer.alloc(0);
+  #buffer: Buffer = EMPTY;
   #from = 0;
   #to = 0;
+  /** Null after a change. */
+  #view: Buffer | null = EMPTY;
 
   get length(): number {
     return this.#to - this.#from;
@@ -14,7 +18,8 @@ export class ByteQueue {
 
   /** The bytes, valid until the next `append`. */
   get view(): Buffer {
-    return this.#buffer.subarray(this.#from, this.#to);
+    this.#view ??= this.#buffer.subarray(this.#from, this.#to);
+    return this.#view;
   }
 
   append(chunk: Uint8Array): void {
@@ -33,13 +38,16 @@ export class ByteQueue {
 
     this.#buffer.set(chunk, this.#to);
     this.#to += chunk.length;
+    this.#view = null;
   }
 
   /** Removes the first `count` bytes. */
   drop(count: number): void {
     this.#from += count;
+    this.#view = null;
     if (this.#from < this.#to) return;
-    this.#buffer = Buffer.alloc(0);
+    this.#buffer = EMPTY;
+    this.#view = EMPTY;
     this.#from = 0;
     this.#to = 0;
   }

@@ -67,10 +67,6 @@ export class RedisConnection implements ReplySink {
     this.#replies.write(reply, version);
   }
 
-  get isBacklogged(): boolean {
-    return this.#replies.length + this.#socket.writableLength >= SEND_BYTES;
-  }
-
   async drained(): Promise<boolean> {
     if (this.#replies.length >= SEND_BYTES) this.#send();
     await waitForDrain(this.#socket, this.#session.server.context.limits);

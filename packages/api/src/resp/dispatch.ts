@@ -23,13 +23,14 @@ const MAX_QUOTED = 128;
 const HTTP_WORDS: ReadonlySet<string> = new Set(['post', 'host:']);
 
 export function dispatch(args: Arguments, session: RedisSession): Plan {
-  if (HTTP_WORDS.has(args[0]!.toString('latin1', 0, MAX_QUOTED).toLowerCase())) {
+  const name = args[0]!.toString('latin1', 0, MAX_QUOTED).toLowerCase();
+  if (HTTP_WORDS.has(name)) {
     session.shouldClose = true;
     return answer(failure('ERR Protocol error: this port speaks Redis, and not HTTP'));
   }
 
-  const command = find(args[0]!);
-  const error = validateCommand(command, args, session);
+  const command = ownEntry(COMMANDS, name);
+  const error = validateCommand(name, command, args, session);
   if (error !== null || command === undefined) {
     if (session.queue !== null) session.queue.hasError = true;
     return answer(error);
@@ -41,20 +42,15 @@ export function dispatch(args: Arguments, session: RedisSession): Plan {
   return planCommand(command, args, session);
 }
 
-function find(name: Buffer): RedisCommand | undefined {
-  const known = name.toString('latin1', 0, MAX_QUOTED).toLowerCase();
-  return ownEntry(COMMANDS, known);
-}
-
 /** Checks the name, arity and permission of a command. Returns null if it may run. */
 function validateCommand(
+  name: string,
   command: RedisCommand | undefined,
   args: Arguments,
   { access }: RedisSession,
 ): Failure | null {
   if (command === undefined) return unknownCommand(args);
   const { arity, needs } = command;
-  const name = args[0]!.toString('latin1').toLowerCase();
   if (arity >= 0 ? args.length !== arity : args.length < -arity) return arityFailure(name);
   if (mayDo(access, needs)) return null;
   return access === 'none'

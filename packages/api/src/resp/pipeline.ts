@@ -5,23 +5,23 @@
  *
  * Scripts and other optimistic plans share a commit too, with the simple commands between them.
  *
- * If there are only reads, the first one confirms that this member is up to date, and the others
- * read its local state. This is linearizable: all commands had been sent when the first one began,
- * and a member's state never goes back.
+ * Reads share one request. If their answers are too large for that, the first request confirms that
+ * this member is up to date, and the others read its local state. This is linearizable: all commands
+ * had been sent when the first one began, and a member's state never goes back.
  *
  * Each command gets one reply, in order. Once the cluster cannot be reached, the following commands
  * are refused at once. After the client has disconnected, nothing more is executed.
  */
-import type { KvCommand, KvResult } from '#kv';
+import { each, fitsEach, type KvCommand, type KvEach, type KvResult } from '#kv';
 import type { ClientReply } from '#replica';
 import type { GatewayRequest } from '../gateway.ts';
-import { bytesOfReply, Failure, type Reply, type RespVersion } from './codec/reply.ts';
+import { asFailure, bytesOfReply, Failure, type Reply, type RespVersion } from './codec/reply.ts';
 import type { Arguments } from './codec/request-parser.ts';
 import { bytesIn, dispatch } from './dispatch.ts';
 import { ClusterFailure, failureOf, isAboutCluster, notTried } from './kv/gateway-failure.ts';
+import { expectResult } from './kv/results.ts';
 import { MAX_SHARED_WORKS, type Work } from './optimistic/work.ts';
 import {
-  asFailure,
   type BatchablePlan,
   type DeferredPlan,
   type OptimisticPlan,
@@ -32,8 +32,6 @@ import type { RedisSession } from './session.ts';
 
 export interface ReplySink {
   write(reply: Reply, version: RespVersion): void;
-  /** Whether so many replies are unread that further commands should be executed one by one. */
-  readonly isBacklogged: boolean;
   /** Waits until the client has read enough. Resolves with false if it has disconnected. */
   drained(): Promise<boolean>;
 }
@@ -47,8 +45,14 @@ interface PipelinedCommand<Kind = BatchablePlan> {
 
 type AnyCommand = PipelinedCommand<BatchablePlan | OptimisticPlan>;
 
-/** Maximum number of concurrent reads. It is small, because each reply may be large. */
-const MAX_CONCURRENT_READS = 16;
+/** The answer to a query, and the log index of the state that gave it. */
+interface Answer {
+  readonly result: KvResult;
+  readonly index: number;
+}
+
+/** The most queries in one request. */
+const MAX_QUERIES = 512;
 /** Approximate limit for the commands of one entry, and for replies that need no request. */
 const MAX_ENTRY_BYTES = 1024 * 1024;
 
@@ -132,10 +136,10 @@ export class Pipeline {
   async #batch(steps: readonly PipelinedCommand[]): Promise<boolean> {
     const first = steps.findIndex(({ plan }) => plan.kind === 'write');
     const last = steps.findLastIndex(({ plan }) => plan.kind === 'write');
-    const isConnected = await this.#read(first < 0 ? steps : steps.slice(0, first));
-    if (first < 0 || !isConnected) return isConnected;
+    if (first < 0) return await this.#read(steps);
+    if (first > 0 && !(await this.#read(steps.slice(0, first)))) return false;
     if (!(await this.#write(steps.slice(first, last + 1)))) return false;
-    return await this.#read(steps.slice(last + 1));
+    return last === steps.length - 1 || (await this.#read(steps.slice(last + 1)));
   }
 
   async #execute(plan: DeferredPlan, version: RespVersion): Promise<boolean> {
@@ -147,43 +151,45 @@ export class Pipeline {
   }
 
   async #read(steps: readonly PipelinedCommand[]): Promise<boolean> {
-    let batchSize = 1;
-    for (let at = 0; at < steps.length;) {
-      const batch = [steps[at]!];
-      while (batch.length < batchSize && this.#canReadLocally(steps[at + batch.length])) {
-        batch.push(steps[at + batch.length]!);
+    // The answers to the next queries, last first.
+    let ahead: Answer[] = [];
+    for (const [at, { plan, version }] of steps.entries()) {
+      const { length } = queriesOf(plan);
+      const own: Answer[] = [];
+      let failure: Failure | null = null;
+      while (own.length < length && failure === null) {
+        if (ahead.length === 0) {
+          if (at > 0 && !(await this.#sink.drained())) return false;
+          const answers = await this.#ask(steps, at, own.length);
+          if (answers instanceof Failure) failure = answers;
+          else ahead = answers.reverse();
+        } else own.push(ahead.pop()!);
       }
-      const replies = await Promise.all(batch.map((step) => this.#ask(step)));
-      for (const [i, { version }] of batch.entries()) this.#sink.write(replies[i]!, version);
-      batchSize = this.#sink.isBacklogged ? 1 : Math.min(2 * batchSize, MAX_CONCURRENT_READS);
-      if (!(await this.#sink.drained())) return false;
-      at += batch.length;
+      this.#sink.write(replyToRead(plan, failure ?? own), version);
+      // An immediate reply may be large too.
+      if (plan.kind === 'answer' && !(await this.#sink.drained())) return false;
     }
-    return true;
+    return await this.#sink.drained();
   }
 
-  #canReadLocally(step: PipelinedCommand | undefined): boolean {
-    return step !== undefined && (this.#isFresh || step.readsStale || isLocal(step.plan));
-  }
-
-  async #ask(step: PipelinedCommand): Promise<Reply> {
-    const { plan } = step;
-    if (plan.kind === 'answer') return plan.reply;
-
-    const results: KvResult[] = [];
-    let firstIndex = 0;
-    for (const query of plan.commands) {
-      if (this.#failure !== null && !isLocal(plan)) return this.#failure;
-      const mode = this.#canReadLocally(step) ? 'stale' : 'linearizable';
-      const reply = await this.#request({ type: 'Query', mode, query });
-      if (reply instanceof Failure) {
-        return plan.kind === 'read' && plan.fallback !== undefined ? plan.fallback() : reply;
-      }
-      this.#isFresh ||= mode === 'linearizable';
-      if (results.length === 0) firstIndex = reply.index;
-      results.push(reply.value as KvResult);
-    }
-    return replyFor(plan, results, firstIndex);
+  /** Asks for the queries of a step after the first `skipped`, and for those of the next steps. */
+  async #ask(
+    steps: readonly PipelinedCommand[],
+    first: number,
+    skipped: number,
+  ): Promise<Answer[] | Failure> {
+    const step = steps[first]!;
+    if (this.#failure !== null && !isLocal(step.plan)) return this.#failure;
+    const queries = queriesFrom(steps, first, skipped);
+    const isOne = queries.length === 1;
+    const mode = this.#isFresh || mayBeStale(step) ? 'stale' : 'linearizable';
+    const query = isOne ? queries[0] : each(queries);
+    const reply = await this.#request({ type: 'Query', mode, query });
+    if (reply instanceof Failure) return reply;
+    this.#isFresh ||= mode === 'linearizable';
+    const value = reply.value as KvResult;
+    const results = isOne ? [value] : expectResult(value, 'done').results;
+    return results.map((result) => ({ result, index: reply.index }));
   }
 
   async #write(steps: readonly PipelinedCommand[]): Promise<boolean> {
@@ -202,7 +208,8 @@ export class Pipeline {
       } else {
         const isQuery = isCommandError && plan.kind === 'write' && plan.isReadOnly;
         const isAnswered = plan.kind === 'answer' || isLocal(plan) || isQuery;
-        this.#sink.write(isAnswered ? await this.#ask(step) : reply, version);
+        if (!isAnswered) this.#sink.write(reply, version);
+        else if (!(await this.#read([step]))) return false;
       }
     }
     return await this.#sink.drained();
@@ -263,6 +270,41 @@ function isPlain(step: AnyCommand): step is PipelinedCommand {
 function isBarrier(plan: AnyCommand['plan']): boolean {
   if (plan.kind === 'optimistic') return plan.onReply !== undefined;
   return plan.kind !== 'answer' && plan.isBarrier;
+}
+
+/** The queries that can share a request with the next query of the step `first`. */
+function queriesFrom(
+  steps: readonly PipelinedCommand[],
+  first: number,
+  skipped: number,
+): KvEach[1] {
+  const queries: KvEach[1][number][] = [];
+  for (let at = first; at < steps.length; at += 1) {
+    const own = queriesOf(steps[at]!.plan);
+    if (own.length > 0 && mayBeStale(steps[at]!) !== mayBeStale(steps[first]!)) break;
+    for (let next = at === first ? skipped : 0; next < own.length; next += 1) {
+      const query = own[next]!;
+      if (!fitsEach(query)) return queries.length === 0 ? [query] : queries;
+      if (queries.push(query) === MAX_QUERIES) return queries;
+    }
+  }
+  return queries;
+}
+
+function queriesOf(plan: BatchablePlan): KvEach[1] {
+  return (plan.kind === 'read' ? plan.queries : null) ?? (commandsOf(plan) as KvEach[1]);
+}
+
+function replyToRead(plan: BatchablePlan, answers: readonly Answer[] | Failure): Reply {
+  if (answers instanceof Failure) {
+    return plan.kind === 'read' && plan.fallback !== undefined ? plan.fallback() : answers;
+  }
+  const results = answers.map(({ result }) => result);
+  return replyFor(plan, results, answers[0]?.index);
+}
+
+function mayBeStale({ plan, readsStale }: PipelinedCommand): boolean {
+  return readsStale || isLocal(plan);
 }
 
 function isLocal(plan: BatchablePlan): boolean {

@@ -4,8 +4,8 @@
  * a transaction.
  */
 
-import type { KvCommand, KvQuery, KvResult } from '#kv';
-import { Failure, type Reply } from './codec/reply.ts';
+import type { KvCommand, KvEach, KvQuery, KvResult } from '#kv';
+import { asFailure, Failure, type Reply } from './codec/reply.ts';
 import { isAboutKeys, keysOf, type TransactionState } from './optimistic/state.ts';
 import type { Work, WorkExecutor } from './optimistic/work.ts';
 
@@ -34,6 +34,8 @@ export type BatchablePlan =
   | (RequestPlanBase & {
       readonly kind: 'read';
       readonly commands: readonly KvQuery[];
+      /** Cheaper queries that replace `commands` where the plan needs no log entry. */
+      readonly queries?: KvEach[1];
       readonly isLocal: boolean;
       /** The reply to a page of keys depends only on those that begin with this. Default: all. */
       readonly keyPrefix?: string;
@@ -114,12 +116,6 @@ export function deferred(
   nested: DeferredPlan['nested'] = null,
 ): DeferredPlan {
   return { kind: 'deferred', nested, run: () => run().catch(asFailure) };
-}
-
-/** Returns a Failure that was thrown. Any other error is a bug, and passes. */
-export function asFailure(thrown: unknown): Failure {
-  if (thrown instanceof Failure) return thrown;
-  throw thrown;
 }
 
 /** Converts the results of a plan to its reply, which may be a Failure. */

@@ -19,6 +19,12 @@ export class Failure extends Error {
   override readonly name = 'Failure';
 }
 
+/** Returns a Failure that was thrown. Any other error is a bug, and passes. */
+export function asFailure(thrown: unknown): Failure {
+  if (thrown instanceof Failure) return thrown;
+  throw thrown;
+}
+
 /** Human-readable text: a verbatim string of format `txt` in RESP3. */
 export class Verbatim {
   readonly text: string;
@@ -73,9 +79,14 @@ function sumOf(replies: readonly Reply[]): number {
   return replies.reduce((sum: number, reply) => sum + bytesOfReply(reply), PER_REPLY);
 }
 
+const EMPTY = Buffer.alloc(0);
+const MIN_BUFFER_BYTES = 256;
+const CR = 0x0d;
+const LF = 0x0a;
+
 /** Collects replies until they are sent. */
 export class ReplyWriter {
-  #pieces: Uint8Array[] = [];
+  #buffer: Buffer = EMPTY;
   #length = 0;
 
   get length(): number {
@@ -83,8 +94,8 @@ export class ReplyWriter {
   }
 
   take(): Buffer {
-    const all = Buffer.concat(this.#pieces, this.#length);
-    this.#pieces = [];
+    const all = this.#buffer.subarray(0, this.#length);
+    this.#buffer = EMPTY;
     this.#length = 0;
     return all;
   }
@@ -96,10 +107,8 @@ export class ReplyWriter {
     else if (typeof reply === 'boolean') this.#boolean(reply, version);
     else if (reply === null) this.#line(version === 3 ? '_' : '$-1');
     else if (reply === NULL_ARRAY) this.#line(version === 3 ? '_' : '*-1');
-    else if (reply instanceof Line)
-      this.#push(Buffer.from(`+${onOneLine(reply.text)}\r\n`, 'latin1'));
-    else if (reply instanceof Failure)
-      this.#push(Buffer.from(`-${onOneLine(reply.message)}\r\n`, 'latin1'));
+    else if (reply instanceof Line) this.#line(`+${onOneLine(reply.text)}`);
+    else if (reply instanceof Failure) this.#line(`-${onOneLine(reply.message)}`);
     else if (reply instanceof Verbatim) this.#verbatim(reply.text, version);
     else if (reply instanceof Pushes) {
       for (const message of reply.messages) this.#list(message, version, version === 3 ? '>' : '*');
@@ -129,23 +138,33 @@ export class ReplyWriter {
     }
   }
 
+  /** Each character is a byte. */
   #line(text: string): void {
-    this.#push(Buffer.from(`${text}\r\n`));
+    const buffer = this.#reserve(text.length + 2);
+    let end = this.#length;
+    for (let at = 0; at < text.length; at += 1) buffer[end++] = text.charCodeAt(at);
+    buffer[end] = CR;
+    buffer[end + 1] = LF;
+    this.#length = end + 2;
   }
 
   #bulk(mark: string, bytes: Uint8Array): void {
-    this.#push(Buffer.from(`${mark}${bytes.length}\r\n`));
-    this.#push(bytes);
-    this.#push(END);
+    this.#line(`${mark}${bytes.length}`);
+    this.#reserve(bytes.length + 2).set(bytes, this.#length);
+    this.#length += bytes.length;
+    this.#line('');
   }
 
-  #push(bytes: Uint8Array): void {
-    this.#pieces.push(bytes);
-    this.#length += bytes.length;
+  /** Returns the buffer, with room for this many more bytes. */
+  #reserve(bytes: number): Buffer {
+    const needed = this.#length + bytes;
+    if (needed <= this.#buffer.length) return this.#buffer;
+    const larger = Buffer.allocUnsafe(Math.max(needed, 2 * this.#length, MIN_BUFFER_BYTES));
+    if (this.#length > 0) larger.set(this.#buffer);
+    this.#buffer = larger;
+    return larger;
   }
 }
-
-const END = Buffer.from('\r\n');
 
 /** Replaces line breaks with spaces, since they would end the frame early. */
 function onOneLine(text: string): string {

@@ -33,6 +33,9 @@ export const MAX_INLINE_BYTES = 64 * 1024;
 const MAX_SKIPPED_BYTES = 512 * 1024 * 1024;
 const ASTERISK = 0x2a;
 const DOLLAR = 0x24;
+const MINUS = 0x2d;
+const ZERO = 0x30;
+const MAX_DIGITS = 10;
 const CR = 0x0d;
 const LF = 0x0a;
 const MORE: Parsed = { at: 'more' };
@@ -149,10 +152,12 @@ export class RequestParser {
   }
 
   #command(view: Buffer): Parsed {
+    // Copied, because the buffer moves when more bytes arrive.
+    const copy = Buffer.allocUnsafe(this.#at);
+    view.copy(copy, 0, 0, this.#at);
     const command: Buffer[] = [];
     for (let i = 0; i < this.#spans.length; i += 2) {
-      // Copied, because the buffer moves when more bytes arrive.
-      command.push(Buffer.from(view.subarray(this.#spans[i]!, this.#spans[i + 1]!)));
+      command.push(copy.subarray(this.#spans[i]!, this.#spans[i + 1]!));
     }
     this.#reset();
     return { at: 'command', command };
@@ -176,13 +181,15 @@ export class RequestParser {
 
   /** Parses the number of a line that begins at `from`, and moves past the line. */
   #number(view: Buffer, from: number, what: string, error: string): number | Parsed {
-    const end = view.subarray(from, from + MAX_NUMBER_LINE).indexOf(CR);
-    if (end < 0) return view.length - from < MAX_NUMBER_LINE ? MORE : this.#fail(`too big ${what}`);
-    if (from + end + 1 >= view.length) return MORE;
-    const digits = view.toString('latin1', from, from + end);
-    if (view[from + end + 1] !== LF || !/^-?\d{1,10}$/.test(digits)) return this.#fail(error);
-    this.#at = from + end + 2;
-    return Number(digits);
+    const last = Math.min(view.length, from + MAX_NUMBER_LINE);
+    let end = from;
+    while (end < last && view[end] !== CR) end += 1;
+    if (end === last) return last - from < MAX_NUMBER_LINE ? MORE : this.#fail(`too big ${what}`);
+    if (end + 1 >= view.length) return MORE;
+    const number = view[end + 1] === LF ? integerIn(view, from, end) : null;
+    if (number === null) return this.#fail(error);
+    this.#at = end + 2;
+    return number;
   }
 
   #reset(): void {
@@ -197,4 +204,17 @@ export class RequestParser {
     this.#buffer.drop(this.#buffer.length);
     return this.#error;
   }
+}
+
+/** The decimal integer in bytes[from, to), or null. */
+function integerIn(bytes: Buffer, from: number, to: number): number | null {
+  const first = bytes[from] === MINUS ? from + 1 : from;
+  if (to <= first || to - first > MAX_DIGITS) return null;
+  let integer = 0;
+  for (let at = first; at < to; at += 1) {
+    const digit = bytes[at]! - ZERO;
+    if (digit < 0 || digit > 9) return null;
+    integer = 10 * integer + digit;
+  }
+  return first === from ? integer : -integer;
 }

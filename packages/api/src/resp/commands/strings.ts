@@ -10,6 +10,7 @@ import {
   persist,
   put,
   remove,
+  textLength,
 } from '#kv';
 import { arityFailure, failure, integerOf, optionsOf, SYNTAX } from '../codec/arguments.ts';
 import { EXPIRY_UNITS, type ExpiryUnit, optionTime } from '../codec/expiry.ts';
@@ -18,7 +19,7 @@ import { bytesOfItem, bytesOfValue } from '../codec/redis-value.ts';
 import { OK, type Reply } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';
 import { expectResult, wrongType } from '../kv/results.ts';
-import { type Plan, read, write } from '../plan.ts';
+import { type Plan, read, type ToReply, write } from '../plan.ts';
 import type { RedisSession } from '../session.ts';
 import { type CommandTable, commandFactory } from './command.ts';
 import { chunksOf, readTogether } from './keyspace.ts';
@@ -101,9 +102,15 @@ export const STRINGS: CommandTable = {
       ),
   ),
   strlen: onKey('read', 2, 'Returns the length of a value in bytes.', ([, key], { namespace }) =>
-    read([get(namespace, keyOf(key!))], ([found]) => foundValue(found)?.length ?? 0),
+    planStrlen(namespace, keyOf(key!)),
   ),
 };
+
+function planStrlen(namespace: string, key: string): Plan {
+  const toLength: ToReply = ([result]) =>
+    result?.status === 'counted' ? result.count : (foundValue(result)?.length ?? 0);
+  return { ...read([get(namespace, key)], toLength), queries: [textLength(namespace, key)] };
+}
 
 function planGetex(args: Arguments, session: RedisSession): Plan {
   const { namespace } = session;

@@ -16,6 +16,8 @@ const MAX_BYTES = 256 * 1024;
 export interface Run {
   readonly state: TransactionState;
   readonly reply: Reply;
+  /** How long it has blocked the member, in ms. */
+  readonly duration: number;
 }
 
 export class Commit {

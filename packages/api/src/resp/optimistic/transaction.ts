@@ -20,6 +20,7 @@ import { ClusterClock } from './cluster-clock.ts';
 import { ALL_KEYS, ClusterLocks } from './cluster-locks.ts';
 import { Commit, type Run } from './commit.ts';
 import { type Claim, KeyQueues } from './key-queues.ts';
+import { LaterWorks } from './later-works.ts';
 import { MemberReads } from './member-reads.ts';
 import { keyId, TransactionState } from './state.ts';
 import { TimeLimit } from './time-limit.ts';
@@ -48,11 +49,6 @@ const MAX_CONFLICTS = 2;
 const MAX_SHARED_CONFLICTS = MAX_CONFLICTS + 2;
 /** Work that has been rerun this often for missing data can be killed. */
 const BUSY_RUNS = 8;
-/** A later work gets this many runs to find its keys, and this many further keys for each run. */
-const MAX_LATER_RUNS = 3;
-const MAX_LATER_KEYS = 1000;
-/** No later work runs after this many ms of an attempt, since the runs block the member. */
-const MAX_SHARED_MS = 20;
 const KEPT_CHANGING =
   'TRYAGAIN other clients kept changing the same keys: nothing was changed. Try again.';
 const TOO_MANY_KEYS = `ERR a script uses at most ${MAX_LIST_LENGTH} keys: nothing was changed. Split the work over several calls.`;
@@ -172,7 +168,6 @@ export class OptimisticTransaction implements WorkExecutor {
     const work = works[0]!;
     const reads = new MemberReads(this.#gateway, limit);
     if (mode === 'linearizable') await reads.refresh();
-    const sharedUntil = performance.now() + MAX_SHARED_MS;
     await reads.readKeys(work.keys);
     const first = await this.#run(work, reads, limit).finally(() => this.#busy.delete(limit));
 
@@ -180,12 +175,10 @@ export class OptimisticTransaction implements WorkExecutor {
     const keys = first.state.keyIds;
     if (keys.length + ofNamespaces.length > MAX_LIST_LENGTH) throw new Failure(TOO_MANY_KEYS);
     const commit = new Commit(reads, first, ofNamespaces.length);
-    const areFree = (ids: readonly string[]): boolean => this.clusterLocks.areFree(ids);
-    for (const later of areFree(keys) ? works.slice(1) : []) {
-      const run = commit.isFull ? null : await this.#runLater(later, reads, first, sharedUntil);
-      if (run === null) break;
-      const { keyIds } = run.state;
-      if (!areFree(keyIds) || !claim.take(keyIds) || !commit.add(run)) break;
+    if (works.length > 1 && this.clusterLocks.areFree(keys)) {
+      const mayUse = (ids: readonly string[]): boolean =>
+        this.clusterLocks.areFree(ids) && claim.take(ids);
+      await new LaterWorks(reads, first).addTo(commit, works.slice(1), mayUse);
     }
     const { replies, guards, steps } = commit;
     const isReadOnly = steps.length === 0 && work.guards.length === 0;
@@ -221,33 +214,6 @@ export class OptimisticTransaction implements WorkExecutor {
     }
   }
 
-  /**
-   * Runs a work after those that the commit has, at the same cluster time. Returns null if it must
-   * wait for a turn of its own: it needs more than a few keys, exceeds a limit, or is too slow.
-   */
-  async #runLater(work: Work, reads: MemberReads, first: Run, until: number): Promise<Run | null> {
-    const isLate = (): boolean => performance.now() >= until;
-    const options = { time: first.state.time, timeReplies: [], mayGuess: true, isLate };
-    let { keys } = work;
-    try {
-      for (let runs = 0; runs < MAX_LATER_RUNS && keys.length <= MAX_LATER_KEYS; runs += 1) {
-        if (isLate()) break;
-        await reads.readKeys(keys);
-        const state = new TransactionState(reads, work.keys, options);
-        const reply = work.run(state);
-        const { missing } = state;
-        // A listing would lack the keys that the earlier works have written.
-        if (state.namespaceReads.guards().length > 0) break;
-        if (missing === null) return reply === undefined ? null : { state, reply };
-        if (missing.time || missing.queries.length > 0) break;
-        keys = missing.keys;
-      }
-    } catch {
-      // In its own turn the work throws again, to its own client.
-    }
-    return null;
-  }
-
   /** Runs the work until it has all the data that it needs. */
   async #run(work: Work, reads: MemberReads, limit: TimeLimit): Promise<Run> {
     const isLate = (): boolean => performance.now() >= limit.until;
@@ -263,6 +229,7 @@ export class OptimisticTransaction implements WorkExecutor {
         isLate,
       });
       let reply: Reply | undefined;
+      const began = performance.now();
       try {
         reply = work.run(state);
       } catch (thrown) {
@@ -271,7 +238,9 @@ export class OptimisticTransaction implements WorkExecutor {
         mayGuess = false;
       }
       const { missing } = state;
-      if (missing === null && reply !== undefined) return { state, reply };
+      if (missing === null && reply !== undefined) {
+        return { state, reply, duration: performance.now() - began };
+      }
 
       limit.check();
       if (runs === BUSY_RUNS) this.#busy.add(limit);
