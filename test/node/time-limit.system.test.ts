@@ -171,6 +171,25 @@ test("a member's watchdog stops loops, passes errors on, and leaves no trace", a
   expect(stdout).toBe('false,false,true,true,false,true\n');
 });
 
+test("in a worker, a member's watchdog lets the worker exit", async () => {
+  const inWorker = `import('./packages/node/dist/runtime/hard-stop.js').then(({ cheapestWatchdog }) => {
+    cheapestWatchdog()(() => process.exit(3), 60_000);
+    Atomics.store(require('node:worker_threads').workerData, 0, 1);
+  })`;
+  const { stdout } = await runProgram(
+    process.execPath,
+    [
+      '-e',
+      `
+    const wentOn = new Int32Array(new SharedArrayBuffer(4));
+    new worker_threads.Worker(${JSON.stringify(inWorker)}, { eval: true, workerData: wentOn })
+      .on('exit', (code) => console.log([code, wentOn[0]].join()));`,
+    ],
+    { cwd: ROOT },
+  );
+  expect(stdout).toBe('3,0\n');
+});
+
 const NO_INSPECTOR = [
   '--import',
   'data:text/javascript,Object.defineProperty(process.features, "inspector", { value: false })',

@@ -6,6 +6,7 @@
 import type * as Inspector from 'node:inspector';
 import { createRequire } from 'node:module';
 import { createContext, runInThisContext, Script } from 'node:vm';
+import { isMainThread } from 'node:worker_threads';
 import { assertFreeDescriptors } from './free-descriptors.ts';
 
 /** Runs `action`. Returns false if it was interrupted after `timeout` ms. */
@@ -40,49 +41,45 @@ export function vmWatchdog(): Watchdog {
 /** The trial waits for this many ms, unless it is interrupted. */
 const TRIAL_MS = 500;
 
-/**
- * Returns the inspector's watchdog if a trial shows that it interrupts, and otherwise that of `vm`.
- * Node can be built without an inspector, and other runtimes may ignore its timeout.
- */
+/** All members of a process share it, since its session never ends. */
+let ofInspector: Watchdog | null | undefined;
+
+/** Returns the inspector's watchdog if it works here, and otherwise that of `vm`. */
 export function cheapestWatchdog(): Watchdog {
+  if (ofInspector === undefined) ofInspector = tryInspector();
+  return ofInspector ?? vmWatchdog();
+}
+
+/** Other runtimes than Node may lack evaluations, or ignore their timeout. */
+function tryInspector(): Watchdog | null {
+  // In a worker, the end of an evaluation would also cancel `terminate` and `process.exit`.
+  if (inspector === null || !isMainThread) return null;
   const cell = new Int32Array(new SharedArrayBuffer(4));
   try {
-    const watchdog = inspectorWatchdog();
-    if (!watchdog(() => void Atomics.wait(cell, 0, 0, TRIAL_MS), 1)) return watchdog;
+    const watchdog = inspectorWatchdog(new inspector.Session());
+    return watchdog(() => void Atomics.wait(cell, 0, 0, TRIAL_MS), 1) ? null : watchdog;
   } catch {
-    // There is no inspector that evaluates.
+    return null;
   }
-  return vmWatchdog();
 }
 
 const ACTION = 'seedraft.watchedAction';
 const EXPRESSION = `globalThis[Symbol.for('${ACTION}')]()`;
-/**
- * While a session is connected, V8 keeps the last thousand objects that the process has logged. So a
- * session ends after this many ms, and releases them. Connecting costs more than an evaluation.
- */
-const SESSION_MS = 1000;
+const RELEASE_LOGGED_EVERY_MS = 1000;
 
-function inspectorWatchdog(): Watchdog {
+/** The session stays connected, since its end would renumber the objects of heap snapshots. */
+function inspectorWatchdog(session: Inspector.Session): Watchdog {
   // A test runner may have loaded this module in another context than the one that evaluates.
   const mainGlobal = runInThisContext('globalThis') as object;
   const setAction = (value: (() => void) | undefined): object =>
     Object.defineProperty(mainGlobal, Symbol.for(ACTION), { value, writable: true });
-  const session = new inspector!.Session();
-  let isConnected = false;
-
-  function connect(): void {
-    session.connect();
-    isConnected = true;
-    setTimeout(() => {
-      if (!isInspectorOpen()) session.post('Runtime.discardConsoleEntries');
-      session.disconnect();
-      isConnected = false;
-    }, SESSION_MS).unref();
-  }
+  session.connect();
+  // While a session is connected, V8 keeps the last thousand objects that the process has logged.
+  setInterval(() => {
+    if (!isInspectorOpen()) session.post('Runtime.discardConsoleEntries');
+  }, RELEASE_LOGGED_EVERY_MS).unref();
 
   return (action, timeout) => {
-    if (!isConnected) connect();
     const run = { hasBegun: false, hasEnded: false, failure: null as { thrown: unknown } | null };
     // The inspector would only describe an exception, so the exception is passed around it.
     setAction(() => {
