@@ -6,7 +6,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { checkLinearizability, register } from 'seedraft/check';
+import { checkLinearizability, defineModel, register } from 'seedraft/check';
 import { afterAll, describe, expect, test, vi } from 'vitest';
 import { checkHistory } from '../../packages/testbed/src/histories/check.ts';
 import { findHistory } from '../../packages/testbed/src/histories/find.ts';
@@ -421,6 +421,24 @@ describe('a long history', () => {
 });
 
 describe('models', () => {
+  test('a model that throws in a guessed initial state keeps its verdict', () => {
+    const rules = {
+      push: { apply: (state, item) => ({ state: [...state, item], output: item }) },
+      top: { apply: (state) => ({ state, output: state.at(-1) }) },
+    };
+    const make = (initial = []) => defineModel({ name: 'stack', initial, operations: rules });
+    const parsed = readHistory(fileOf(operations([0, 'push', 1, 1], [0, 'top', null, 2])));
+    const { verdict, findHints } = checkHistory(
+      parsed,
+      { make, takes: () => true, keys: 'own' },
+      {},
+    );
+    expect([verdict.verdict, findHints().join()]).toEqual([
+      'illegal',
+      expect.stringContaining('No other initial state'),
+    ]);
+  });
+
   test('a custom model is loaded from a file', async () => {
     const file = path.join(place, 'lock.ts');
     writeFileSync(

@@ -183,7 +183,15 @@ function checkOrder(
       'Transactions are checked as single steps (strict serializability); for weaker levels of isolation use Elle.',
     );
   }
-  const findHints = (): string[] => otherInterpretations(operations, choice, assumed, verdict);
+  const findHints = (): string[] => {
+    try {
+      return otherInterpretations(operations, choice, assumed, verdict);
+    } catch (error) {
+      // The model has given its verdict. That it fails under another assumption changes nothing.
+      if (error instanceof ModelError) return [];
+      throw error;
+    }
+  };
   return { verdict, model, notes, findHints };
 }
 

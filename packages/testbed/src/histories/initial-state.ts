@@ -18,6 +18,8 @@ const MAX_STEPS = 1_000_000;
 const MAX_TOTAL_STEPS = 20_000_000;
 /** What it costs to prepare an operation for a search, in steps. */
 const STEPS_PER_OPERATION = 20;
+/** The budget also grows with the history, so that a long one can be searched a few times. */
+const EXTRA_STEPS_PER_OPERATION = 10 * STEPS_PER_OPERATION;
 
 /**
  * Creates the model with an initial state: one for all keys, or an object with a state per key.
@@ -31,12 +33,21 @@ export function modelWithInitial(choice: ModelChoice, initial: unknown, hasKeys:
 /** Returns an initial state that makes the history legal, or undefined if none was found. */
 export function findInitialState(choice: ModelChoice, operations: readonly Operation[]): unknown {
   const usual = choice.make();
-  let stepsLeft = MAX_TOTAL_STEPS;
+  let stepsLeft = MAX_TOTAL_STEPS + EXTRA_STEPS_PER_OPERATION * operations.length;
   const isLegal = (model: Model, part: readonly Operation[]): boolean => {
     if (stepsLeft <= 0) return false;
-    const checked = checkLinearizability(part, model, { maxSteps: MAX_STEPS, windowSteps: 0 });
+    const maxSteps = MAX_STEPS + STEPS_PER_OPERATION * part.length;
+    const checked = checkLinearizability(part, model, { maxSteps, windowSteps: 0 });
     stepsLeft -= checked.steps + STEPS_PER_OPERATION * part.length;
     return checked.verdict === 'ok';
+  };
+  const fits = (initial: unknown, part: readonly Operation[]): boolean => {
+    try {
+      return isLegal(choice.make(initial), part);
+    } catch {
+      // A user's model may throw in a state that it was not written for.
+      return false;
+    }
   };
 
   const parts = new Map<string | null, Operation[]>();
@@ -51,16 +62,15 @@ export function findInitialState(choice: ModelChoice, operations: readonly Opera
   for (const [name, part] of parts) {
     if (isLegal(usual, part)) continue;
     const beginning = beginningOf(part);
-    const initial = candidates(choice, part).find((one) => {
-      const model = choice.make(one);
-      return isLegal(model, beginning) && isLegal(model, part);
-    });
+    const initial = candidates(choice, part).find(
+      (one) => (beginning.length === part.length || fits(one, beginning)) && fits(one, part),
+    );
     if (initial === undefined) return undefined;
     found.set(name, initial);
   }
 
   const [first] = found.values();
-  if (isLegal(choice.make(first), operations)) return first;
+  if (parts.size === 1 || fits(first, operations)) return first;
   return Object.fromEntries(
     Array.from(found, ([name, initial]) => [
       name!.startsWith('"') ? JSON.parse(name!) : name,
