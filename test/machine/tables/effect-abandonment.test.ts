@@ -182,6 +182,45 @@ function restore(leader) {
   leader.isRestored = false;
 }
 
+test.each([true, false])(
+  'an effect at the end of a chain may have run after a restore: %s',
+  (isRestored) => {
+    const next = (name) => ({
+      internal: true,
+      input: anything,
+      run: (_, { input }, { emit }) => void emit[name](input),
+    });
+    const leader = new Leading(
+      defineMachine({
+        state: () => ({ ended: table() }),
+        effects: {
+          reserve: { input: anything, run() {}, onResult: 'reserved' },
+          check: { input: anything, run() {}, onResult: 'checked' },
+          charge: { input: anything, run() {}, ...CANCELLABLE },
+        },
+        commands: {
+          buy: { input: anything, run: (_, order, { emit }) => void emit.reserve(order) },
+          reserved: next('check'),
+          checked: next('charge'),
+          cancel: { input: anything, run: (_, order, { cancel }) => cancel.charge(order) },
+          abandoned: { internal: true, input: anything, run() {} },
+        },
+      }),
+    );
+    leader.command('buy', 1);
+    if (isRestored) restore(leader);
+    leader.send({ effects: ['resume'] });
+    for (const _ of ['reserve', 'check']) {
+      leader.date += 5;
+      leader.end(leader.begin()[0], { result: null });
+    }
+    leader.command('cancel', 1);
+    expect(JSON.stringify(leader.listed)).toContain(
+      `"reason":"cancelled","mayHaveRun":${isRestored}`,
+    );
+  },
+);
+
 const pause = (leader) => leader.send({ effects: ['pause'] });
 
 test.each([

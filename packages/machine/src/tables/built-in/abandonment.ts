@@ -38,7 +38,8 @@ function abandon(
   reason: AbandonReason,
   time: number,
 ): void {
-  const mayHaveRun = row.attempts !== 0 || isInDoubt(transaction, row.timerDueAt ?? row.emittedAt);
+  const mayHaveRun =
+    row.attempts !== 0 || isInDoubt(transaction, row.possibleSince ?? row.emittedAt);
   row.abandoned = { reason, mayHaveRun };
   row.dueAt = time;
 }

@@ -64,8 +64,8 @@ export interface Emitted extends Bounds {
   attempts?: number;
   /** A digest of the key under which the effect can be cancelled. */
   readonly handle?: string;
-  /** If a late timer has emitted an effect that can be abandoned: the timer's deadline. */
-  readonly timerDueAt?: number;
+  /** After a restore: the earlier date from which the original cluster could have emitted this effect. */
+  readonly possibleSince?: number;
   /** Once this is set, no further attempt starts; see abandonment.ts. */
   abandoned?: { readonly reason: AbandonReason; readonly mayHaveRun: boolean };
 }

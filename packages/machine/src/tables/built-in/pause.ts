@@ -1,6 +1,7 @@
 /**
  * The pause of all effects, and the doubt that a restore leaves. The original cluster may have run
- * the waiting effects, and also those of the timers that are due until the effects are resumed.
+ * the waiting effects, those of the timers that are due until the effects are resumed, and all that
+ * their result commands emit.
  */
 import { EFFECT_OWNERS_LEVEL } from '#replica';
 import type { Transaction } from '../transactions/transaction.ts';
@@ -23,7 +24,7 @@ export const arePaused = (transaction: Transaction): boolean =>
 const isAfterRestore = (transaction: Transaction): boolean =>
   countOf(transaction, PAUSED) === PAUSE.afterRestore;
 
-/** `date` is that of an effect's `emit`, or the deadline of the timer that has emitted the effect. */
+/** `date` is the earliest at which an effect could have been emitted. */
 export function isInDoubt(transaction: Transaction, date: number): boolean {
   const until = countOf(transaction, IN_DOUBT_UNTIL);
   return isAfterRestore(transaction) || (until > 0 && date <= until);

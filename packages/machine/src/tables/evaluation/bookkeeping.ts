@@ -133,7 +133,7 @@ export function endRun(
 
 /** A waiting effect, as an operator's `list` returns it. */
 export interface ListedEffect
-  extends Omit<EffectRow, 'input' | 'computed' | 'handle' | 'earlierFailures' | 'timerDueAt'> {
+  extends Omit<EffectRow, 'input' | 'computed' | 'handle' | 'earlierFailures' | 'possibleSince'> {
   readonly key: string;
   readonly input: unknown;
 }
@@ -161,7 +161,14 @@ export function administerEffects(
 function pageAfter(transaction: Transaction, after: string): ListedEffect[] {
   const page: ListedEffect[] = [];
   for (const [key, row] of effectsIn(transaction).entries({ after, limit: PAGE.rows })) {
-    const { input, computed: _, handle: _1, earlierFailures: _2, timerDueAt: _3, ...effect } = row;
+    const {
+      input,
+      computed: _,
+      handle: _1,
+      earlierFailures: _2,
+      possibleSince: _3,
+      ...effect
+    } = row;
     page.push({ key, ...effect, input: decodeWritten(input) });
     if (transaction.bytesRead > PAGE.bytes) break;
   }

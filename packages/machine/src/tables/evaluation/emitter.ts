@@ -16,6 +16,7 @@ import {
   type Owner,
   SHARED_OWNER,
 } from '../built-in/effects.ts';
+import { isInDoubt } from '../built-in/pause.ts';
 import type { Call } from '../operations.ts';
 import { CHANGES_TOO_MANY, exceeded, MAX_ROWS_CHANGED } from '../transactions/limits.ts';
 import type { Transaction } from '../transactions/transaction.ts';
@@ -90,8 +91,9 @@ export class Emitter {
       return;
     }
     const owner = namedOwner(name, effect, parsed.value) ?? this.#ownerOfCall();
+    const doubt = this.#doubt();
     if (effect.onAbandoned === undefined) {
-      this.#add({ owner, ...pinned });
+      this.#add({ owner, ...doubt, ...pinned });
       return;
     }
 
@@ -100,12 +102,11 @@ export class Emitter {
     const key = effect.cancelBy?.(parsed.value) ?? undefined;
     const handle = key === undefined ? undefined : handleOf(key, `effects.${name}.cancelBy`);
     const bounds = boundsOf(effect, this.#time);
-    const late = this.#dueAt < this.#time && { timerDueAt: this.#dueAt };
     const emitted = {
       owner,
       attempts: 0,
       ...(handle && { handle }),
-      ...late,
+      ...doubt,
       ...bounds,
       ...pinned,
     };
@@ -133,6 +134,18 @@ export class Emitter {
     for (const one of unstored) one.abandoned = { reason: 'cancelled', mayHaveRun: false };
     const stored = { name, handle, ending: this.#call?.effect, limit: limit - unstored.length };
     return unstored.length + cancelEffects(transaction, stored, this.#time);
+  }
+
+  /**
+   * After a restore, the original cluster may have run this transaction too: the same timer, or the
+   * result command of the same effect. Its effects then inherit the date that is in doubt.
+   */
+  #doubt(): Pick<Emitted, 'possibleSince'> | undefined {
+    const ending = this.#call?.effect;
+    const row = ending === undefined ? undefined : effectsIn(this.#transaction).get(ending);
+    const date = row === undefined ? this.#dueAt : (row.possibleSince ?? row.emittedAt);
+    const isInherited = date < this.#time && isInDoubt(this.#transaction, date);
+    return isInherited ? { possibleSince: date } : undefined;
   }
 
   /** A result command acts for the owner of its effect, and any other command for its caller. */
