@@ -32,9 +32,11 @@ const MACHINES = {
         mail: { input: any, run: async () => (await fetch(process.env.MAIL)).text(), onResult: 'mailed' },
       },
     });`,
-  'replayed.ts': `import { defineMachine } from 'seedraft/server';
+  'replayed.ts': `import { defineConfig } from 'seedraft';
+    import { defineMachine } from 'seedraft/server';
     import { any } from './any.ts';
-    export default defineMachine({ state: () => ({ count: 0 }), commands: { add: { input: any, run: (state) => ++state.count } } });`,
+    const machine = defineMachine({ state: () => ({ count: 0 }), commands: { add: { input: any, run: (state) => ++state.count } } });
+    export default defineConfig({ machine });`,
   'class.ts': `import { any } from './any.ts';
     export default class Counter {
       inputSchemas = { command: any, query: any };

@@ -113,7 +113,8 @@ export class Loader implements CommonHost {
    * when it imports seedraft, since a member recognises a definition by its class.
    */
   importMachine(file: string, server: object): Promise<unknown> {
-    this.#server = server;
+    // The file may export a config, of which a member reads only the machine.
+    this.#server = { ...server, defineConfig: (config: unknown) => config };
     const { configFolder } = this.#sources!.project.packages;
     return this.import(urlOf(resolvePath(configFolder, file)), `${configFolder}/`);
   }
