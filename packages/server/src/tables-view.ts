@@ -91,12 +91,13 @@ function removedLines(
 }
 
 function effectsLines({ effects, builtIn }: Rows): string[] {
-  if (!effects || (effects.waiting === 0 && !effects.isPaused)) return [];
+  const backlogs = builtIn?.backlogs ?? [];
+  if (!effects || (effects.waiting === 0 && !effects.isPaused && backlogs.length === 0)) return [];
   const { waiting, failing, isPaused } = effects;
   const size = builtIn ? `, ${number(builtIn.effectBytes)} bytes` : '';
   return [
     `effects: ${number(waiting)} waiting, ${number(failing)} failing${isPaused ? ', paused' : ''}${size}`,
-    ...(builtIn?.backlogs ?? []).map(describeBacklog),
+    ...backlogs.map(describeBacklog),
   ];
 }
 

@@ -153,9 +153,10 @@ function assertListensAsListed(
   if (given.has('peer-listen') || given.has('peer-advertise')) return;
   const listening = formatAddress(settings['peer-listen']);
   if (peerAddress.replace(/^localhost:/, '127.0.0.1:') === listening) return;
-  const client = given.has('client-listen') ? '' : ` --client-listen ${clientAddress}`;
+  const isClientKnown = given.has('client-listen') || given.has('client-advertise');
+  const client = isClientKnown ? '' : ` --client-listen ${clientAddress}`;
   throw new UsageError(
-    `--members has this member at ${peerAddress}, but it would listen on ${listening}. Add --peer-listen ${peerAddress}${client} to every start.`,
+    `--members has this member at ${peerAddress}, but it would listen on ${listening}. Add --peer-listen ${peerAddress}${client} to every start. If that address is forwarded to this host, add --peer-listen ${listening} instead.`,
   );
 }
 

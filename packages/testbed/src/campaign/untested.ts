@@ -1,7 +1,7 @@
 /**
  * What a run or a campaign did not test: written faults that never struck, commands and queries
  * that were never accepted, timers and migrations that never ran, effects that were never emitted,
- * and a protocol's moments that were never reached. Runs give counts, which add up in any order,
+ * and moments of `sometimes` that were never reached. Runs give counts, which add up in any order,
  * and a part is untested if its sum is zero.
  */
 

@@ -34,7 +34,7 @@ export function emittedBy({ writes }: Outcome, before: RowView): RuledEffect[] {
   );
 }
 
-/** The oldest come first. */
+/** The oldest come first, but a row does not tell the order among the effects of one millisecond. */
 export function pendingIn(rows: RowView): RuledEffect[] {
   const found: [string, EffectRow][] = [];
   const next = (from: string): string | undefined => rows.seek(from, END_OF_ROWS, false);
