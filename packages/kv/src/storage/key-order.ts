@@ -7,8 +7,8 @@
 import { firstFrom } from '#codec';
 
 /** A larger bucket is split. A smaller one joins its neighbour. */
-const MAX_KEYS = 128;
-const MIN_KEYS = 16;
+const MAX_KEYS = 256;
+const MIN_KEYS = 32;
 /** A bucket is split at the median of this many of its keys. */
 const SAMPLES = 7;
 
