@@ -36,7 +36,8 @@ export interface MachineFinding {
  * These patterns extract names from `MachineFinding.operation`, without arguments, keys or times.
  */
 const CHECKED_BY = /^the (invariant|rule) "(.*?)" (?:after|for) /s;
-const HANDLER = /^(?:(?:at\(\) of )?the timer )?(.*?)(?:\.get\(|\(| of the earlier version$|$)/s;
+const HANDLER =
+  /^(?:(?:at\(\) of )?the timer )?(.*?)(?:\.get\(|\(| for the row | of the earlier version$|$)/s;
 const TIME_PASSES = /^the time \d/;
 
 /**

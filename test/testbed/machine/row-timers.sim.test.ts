@@ -77,6 +77,15 @@ test.each([
   expect(sentence ?? reason).toMatch(message);
 });
 
+test('a finding names the timer without the key of its row, so that it can be set aside', () => {
+  const machine = machineWith(() => {
+    throw new Error('a bug');
+  });
+  const { sentence, identity } = simulate({ machine }, SCENARIO, 1);
+  expect(sentence).toContain('for the row');
+  expect(identity).toMatchObject({ rule: 'MACHINE.exception', operation: 'expire' });
+});
+
 test('a timer that keeps adding rows for the same deadline is reported', () => {
   const app = testMachine(
     machineWith(({ holds }, { key, row }) => {
