@@ -90,6 +90,7 @@ export { asHandler, firstExecution, withHandlerLogs } from './machine/handler-lo
 export { callerOf, culpritOf, HOST_ADVICE, HostUses, isFromNode } from './machine/host-uses.ts';
 export { askInMix } from './machine/in-mix.ts';
 export type {
+  RanStep,
   UserClient,
   UserDraw,
   UserOperation,

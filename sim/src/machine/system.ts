@@ -221,7 +221,7 @@ export interface MachineView {
   /** Like `result`, for what the state machine returned. */
   answer(answer: unknown): string;
   /** @internal With tables: the timers and commands of an entry that this machine has applied. */
-  entry?(machine: StateMachine, index: number): readonly string[];
+  entry?(machine: StateMachine, index: number): readonly RanStep[];
   /** The state of a member's machine. It must not be changed. */
   state(machine: StateMachine): unknown;
 }
@@ -259,4 +259,11 @@ export function runUserCode<T>(what: string, action: () => T): T {
     if (thrown instanceof UserMistake || thrown instanceof Violation) throw thrown;
     throw new UserMistake(`${what} threw`, thrown);
   }
+}
+
+/** A timer or command of an entry, for display. */
+export interface RanStep {
+  readonly text: string;
+  /** The number of effects that the step has emitted. */
+  readonly effects: number;
 }

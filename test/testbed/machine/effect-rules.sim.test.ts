@@ -7,6 +7,7 @@ import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { defineScenario, planOptionsOf, record, scenarioToPlan } from '#simulator';
 import { systemOf, validateConfig } from '../../../packages/testbed/src/config/define.ts';
+import { listText } from '../../../sim/src/recording/diagnosis/text.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 import { simulate } from '../../tools/struck.ts';
 import { search } from '../search/searching.ts';
@@ -111,6 +112,21 @@ test('the corrected machine passes, and a moment that never comes is not tested'
     expect(items).toContain('moment a result is discarded');
     return !items.includes('moment a charge is late');
   });
+});
+
+test('a moment is waived as `moment NAME`', () => {
+  const config = { machine: shop(), sometimes: { 'pigs fly': () => false } };
+  const waivedBy = (name) => {
+    const { untested } = simulate({ ...config, waive: { [name]: 'why' } }, QUICK, 1);
+    return untested.find(({ item }) => item === 'moment pigs fly').waived;
+  };
+  expect(['moment pigs fly', 'sometimes pigs fly'].map(waivedBy)).toEqual(['why', undefined]);
+});
+
+test('an explanation counts the effects of the commands that it leaves out', () => {
+  const ran = [1, 0, 0, 2, 3].map((effects, at) => ({ text: `buy(${at})`, effects }));
+  expect(listText(ran)).toBe('`buy(0)` and `buy(1)` and `buy(2)` and 2 more (emitting 5 effects)');
+  expect(listText(ran.slice(0, 2))).toBe('`buy(0)` and `buy(1)`');
 });
 
 test('in a unit test, a rule sees what each step has to do with effects', () => {

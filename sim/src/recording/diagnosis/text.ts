@@ -1,5 +1,6 @@
 /** Formats operations, values and changes for a diagnosis. */
 import type { Entry } from '#core';
+import type { RanStep } from '../../machine/system.ts';
 import { compare, type Part, pathText } from '../../values/compare.ts';
 import { shown } from '../../values/show.ts';
 import type { RecordedOperation, StateComparison } from '../format/recording.ts';
@@ -21,11 +22,16 @@ export function entryText(entry: Entry, inspector: Inspector): string {
 }
 
 /** The timers and commands of one entry. A timer may have run many times. */
-export function listText(ran: readonly string[]): string {
-  const distinct = [...new Set(ran)];
-  const more = distinct.length - MAX_CHANGES;
-  const texts = distinct.slice(0, MAX_CHANGES).map(code);
-  return texts.join(' and ') + (more > 0 ? ` and ${more} more` : '');
+export function listText(ran: readonly RanStep[]): string {
+  const distinct = [...new Set(ran.map(({ text }) => text))];
+  const listed = distinct.slice(0, MAX_CHANGES);
+  const texts = listed.map(code).join(' and ');
+  if (distinct.length === listed.length) return texts;
+  let hidden = 0;
+  for (const { text, effects } of ran) if (!listed.includes(text)) hidden += effects;
+  const emitted =
+    hidden === 0 ? '' : ` (emitting ${hidden} ${hidden === 1 ? 'effect' : 'effects'})`;
+  return `${texts} and ${distinct.length - listed.length} more${emitted}`;
 }
 
 export function operationText({ f, input }: RecordedOperation, inspector: Inspector): string {

@@ -28,6 +28,7 @@ import {
   type HostedMachine,
   type MachineHost,
   msg,
+  type RanStep,
 } from '#simulator';
 import { effectLabel, showEffect } from '../view.ts';
 import { EMPTY_READ } from '../workload.ts';
@@ -305,7 +306,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   }
 
   /** Describes the timers and commands of an entry, for display. */
-  ranAt(index: number): string[] {
+  ranAt(index: number): RanStep[] {
     return this.#reference.ranAt(index);
   }
 

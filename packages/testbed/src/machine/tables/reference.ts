@@ -19,7 +19,7 @@ import {
   type Task,
 } from '#machine';
 import { MachineError } from '#replica';
-import type { MachineHost, RunSetting } from '#simulator';
+import type { MachineHost, RanStep, RunSetting } from '#simulator';
 import type { Checker } from '../checks/checker.ts';
 import type { ReferenceStep } from '../checks/hooks.ts';
 import { NEAR } from '../look-ahead.ts';
@@ -248,7 +248,7 @@ export class TableReference {
   }
 
   /** Describes the timers and commands of an entry, for display. */
-  ranAt(index: number): string[] {
+  ranAt(index: number): RanStep[] {
     const head = this.headAt(index);
     if (head.index !== index) return [];
     const before = this.headAt(index - 1).rows;
@@ -259,7 +259,8 @@ export class TableReference {
       .map(({ ran: { task }, kept }) => {
         const emitted = emittedBy(kept, before).filter(({ key }) => !known.has(key));
         for (const { key } of emitted) known.add(key);
-        return taskText(task) + effectsText(emitted, discardsResult(task, kept));
+        const text = taskText(task) + effectsText(emitted, discardsResult(task, kept));
+        return { text, effects: emitted.length };
       });
   }
 
