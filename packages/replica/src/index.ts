@@ -80,6 +80,7 @@ export {
   type LiveQueries,
   type QueryResult,
   type Refusal,
+  type ReportedEffect,
   type Sender,
   type Supervisor,
   type TransactionKind,

@@ -96,7 +96,7 @@ function effectsLines({ effects, builtIn }: Rows): string[] {
   const { waiting, failing, isPaused } = effects;
   const size = builtIn ? `, ${number(builtIn.effectBytes)} bytes` : '';
   return [
-    `effects: ${number(waiting)} waiting, ${number(failing)} failing${isPaused ? ', paused' : ''}${size}`,
+    `effects: ${number(waiting)} waiting, ${number(failing)} failing repeatedly${isPaused ? ', paused' : ''}${size}`,
     ...backlogs.map(describeBacklog),
   ];
 }
@@ -106,12 +106,15 @@ function describeBacklog({
   waiting,
   dueAt = Infinity,
   failedRuns,
+  abandoned,
 }: BuiltInStatus['backlogs'][number]): string {
   const seconds = Math.floor((Date.now() - dueAt) / 1000);
   const parts = [`${number(waiting)} waiting`];
   if (seconds > 0) parts.push(`the first due for ${number(seconds)} s`);
   if (failedRuns > 0)
     parts.push(`the last ${failedRuns === 1 ? 'run' : `${number(failedRuns)} runs`} failed`);
+  if (abandoned !== undefined && Date.now() < abandoned.until)
+    parts.push(`${number(abandoned.effects)} lately abandoned after failed attempts`);
   return `effect ${name}: ${parts.join(', ')}`;
 }
 

@@ -60,6 +60,7 @@ export class Alone {
       now: () => this.clock,
       cpuTime: () => this.cpuTime,
       onTransaction: (report) => this.reports.push(report),
+      onAbandoned: (name, effect, bound) => this.reports.push({ name, effect, bound }),
       wake() {},
       propose: (command, done) => this.proposed.push({ command, done }),
       onRecovered: (kind, name) => this.reports.push({ kind, name, outcome: 'recovered' }),

@@ -271,7 +271,7 @@ test.each([
     return describeFailingEffects({ machine });
   });
   expect(leader.listed).toEqual([]);
-  expect(problems).toEqual([null, null, expect.stringContaining('All runs of call keep failing')]);
+  expect(problems).toEqual([null, null, expect.stringContaining('call are being abandoned')]);
   expect(machine.evaluation.builtIn().backlogs).toMatchObject([{ waiting: 0, failedRuns: 3 }]);
 
   vi.setSystemTime(leader.date + 600_000);
@@ -279,8 +279,41 @@ test.each([
   vi.setSystemTime(leader.date);
   leader.command('emit', 4);
   leader.end(settle(leader)[0], { result: 'sent' });
-  expect(describeFailingEffects({ machine })).toBe(null);
+  expect(describeFailingEffects({ machine })).toBe(problems[2]);
   expect(leader.chunks().flat().join()).not.toContain('backlog');
+});
+
+test("one owner's abandoned effects are reported steadily, while another's succeed", () => {
+  const effect = { maxAttempts: 3, owner: (input) => input, onAbandoned: 'abandoned' };
+  const leader = new Leading(definitionOf(effect));
+  const { machine } = leader;
+  vi.useFakeTimers({ now: START });
+  const problems = new Set();
+  for (let round = 0; round < 2; round += 1) {
+    leader.command('emit', 'dead');
+    for (let attempt = 1; attempt <= 3; attempt += 1) leader.end(settle(leader, 5000)[0], DOWN);
+    problems.add(describeFailingEffects({ machine }) === null);
+    leader.command('emit', 'healthy');
+    leader.end(settle(leader)[0], { result: 'sent' });
+    settle(leader);
+    expect(leader.listed).toEqual([]);
+    expect(describeFailingEffects({ machine })).toMatch(/^Effects of call are being abandoned/);
+    expect(describeFailingEffects({ machine })).not.toContain('dead');
+  }
+  expect([...problems]).toEqual([false]);
+  expect(machine.evaluation.builtIn().backlogs).toMatchObject([
+    { failedRuns: 0, abandoned: { effects: 2 } },
+  ]);
+  const told = leader.reports.filter(({ effect }) => effect?.owner === 'dead').slice(0, 4);
+  expect(told.map(({ effect, bound }) => bound ?? effect.isLastAttempt)).toEqual([
+    false,
+    false,
+    true,
+    'maxAttempts',
+  ]);
+
+  vi.setSystemTime(leader.date + 600_000);
+  expect(describeFailingEffects({ machine })).toBe(null);
 });
 
 test('maxAttempts counts failed attempts and those of lost leaders, also after a retry', () => {

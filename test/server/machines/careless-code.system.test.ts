@@ -77,7 +77,7 @@ test('a member with tables names and survives stray errors, but not its own', as
   await member.said(stray('caller.fromToken', 'Error: bad <token>'));
   await call('emit', 'open');
   await member.said(stray('The effect open', 'Error: open'));
-  await member.said(/The effect open failed, and is tried again: Error: open/);
+  await member.said(/The effect open \(key [\w-]+\) failed, and is tried again: Error: open/);
   await call('emit', 'aborted');
   await member.said(stray('The effect aborted', 'Error: aborted'));
   expect((await statusAt(http)).problems).toContainEqual(

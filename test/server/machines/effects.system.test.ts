@@ -42,7 +42,7 @@ test('failing effects are reported, and wait for an operator after a restore', a
     /mail\({"to":"kept"}\)\n {2}failed \d+ times, next at .*: Error: no /,
   );
   expect(listed.stdout).not.toContain('\u001b');
-  expect(status.stdout).toContain('effects: 2 waiting, 2 failing');
+  expect(status.stdout).toContain('effects: 2 waiting, 2 failing repeatedly');
   expect(status.stdout).toMatch(/effect mail: 2 waiting, .*the last \d+ runs failed/);
   expect([refused.stderr, called.stdout]).toEqual([
     expect.stringContaining('UNAUTHORIZED'),

@@ -5,6 +5,7 @@
  */
 import {
   type Evaluation,
+  type ReportedEffect,
   type Supervisor,
   type TransactionKind,
   type TransactionReport,
@@ -86,7 +87,15 @@ export class TableSupervisor implements Supervisor {
     this.#log({ type: 'HardStop', code: 'HARD_STOP', handler, sentence });
   }
 
-  onTransaction({ kind, name, milliseconds, outcome, error, row }: TransactionReport): void {
+  onTransaction({
+    kind,
+    name,
+    milliseconds,
+    outcome,
+    error,
+    row,
+    effect,
+  }: TransactionReport): void {
     if (kind === 'command' || kind === 'query' || kind === 'timer' || kind === 'effect') {
       const metrics = this.#metricsOf(kind, name);
       metrics[outcome] += 1;
@@ -95,16 +104,28 @@ export class TableSupervisor implements Supervisor {
     if (error === undefined) return;
 
     const subject = describeCode(kind, name);
-    const consequence = CONSEQUENCES[kind] ?? 'failed, and changed nothing';
+    const consequence = effect?.isLastAttempt
+      ? 'failed in its last attempt'
+      : (CONSEQUENCES[kind] ?? 'failed, and changed nothing');
     this.#log({
       type: 'MachineFailed',
       handler: subject,
-      sentence: describeError(`${subject} ${consequence}`, error),
+      sentence: describeError(`${subject}${describeEffect(effect)} ${consequence}`, error),
     });
     // The error may quote rows, and problems are shown to anyone.
     const problem = problemOf(kind, name);
     if (problem !== null)
       this.#problems.raise(...problem, describeProblem(kind, subject, row), row);
+  }
+
+  onAbandoned(name: string, effect: ReportedEffect, bound: string): void {
+    const subject = describeCode('effect', name);
+    this.#log({
+      type: 'MachineFailed',
+      // The log is throttled by handler, and the failed attempts must not crowd out this line.
+      handler: `${subject}, abandoned`,
+      sentence: `${subject}${describeEffect(effect)} has reached its ${bound}, and is abandoned.`,
+    });
   }
 
   onRecovered(kind: TransactionKind, name: string): void {
@@ -121,6 +142,13 @@ export class TableSupervisor implements Supervisor {
     }
     return metrics;
   }
+}
+
+/** This is only for the log: problems are shown to anyone, and name no key or owner. */
+function describeEffect(effect: ReportedEffect | undefined): string {
+  if (effect === undefined) return '';
+  const { key, owner } = effect;
+  return owner === '' ? ` (key ${key})` : ` (key ${key}, owner ${JSON.stringify(String(owner))})`;
 }
 
 function describeProblem(kind: Kind, subject: string, row: string | undefined): string {

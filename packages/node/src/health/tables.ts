@@ -55,9 +55,14 @@ export function describeFailingEffects({ machine }: NodeEnvironment): string | n
   const failed = backlogs.filter(
     ({ isFailing, failsUntil = Infinity }) => isFailing && Date.now() < failsUntil,
   );
+  const abandoning = backlogs.filter(
+    (one) =>
+      (one.abandoned?.isFailing && Date.now() < one.abandoned.until) ||
+      (failed.includes(one) && one.failsUntil !== undefined),
+  );
+  if (abandoning.length > 0)
+    return `Effects of ${abandoning.map(({ name }) => name).join(' and ')} are being abandoned after failed attempts. The leader's log has their owners and errors, and \`npx seedraft effects list --failing\` shows those that still wait: fix the cause.`;
   const names = failed.map(({ name }) => name);
-  if (failed.some(({ failsUntil }) => failsUntil !== undefined))
-    return `All runs of ${names.join(' and ')} keep failing, and effects are being abandoned. The leader's log has the errors, unless the runs hang: fix their cause.`;
   if (failing === 0) return null;
   const some = failing === 1 ? 'An effect keeps' : `${failing} effects keep`;
   const subject = names.length > 0 ? `All runs of ${names.join(' and ')} keep` : some;

@@ -166,6 +166,14 @@ export interface BuiltInStatus {
     readonly isFailing: boolean;
     /** After such an abandonment: the date at which the failures cease to count. */
     readonly failsUntil?: number;
+    /** The effects that were lately abandoned at a bound, after failed attempts. */
+    readonly abandoned?: {
+      readonly effects: number;
+      /** Whether they had at least three attempts together. */
+      readonly isFailing: boolean;
+      /** The date at which they cease to count, unless another one follows. */
+      readonly until: number;
+    };
   }[];
 }
 
@@ -270,6 +278,14 @@ export interface TransactionReport {
   readonly error?: { readonly message: string; readonly frames: readonly string[] };
   /** The key, as JSON, of the row for which a timer or a migration has failed. */
   readonly row?: string | undefined;
+  /** For a failed run of an effect. */
+  readonly effect?: ReportedEffect & { readonly isLastAttempt: boolean };
+}
+
+/** @internal Tells an effect from the others of its name. The shared owner is ''. */
+export interface ReportedEffect {
+  readonly key: string;
+  readonly owner: unknown;
 }
 
 /** @internal An error whose text may quote data, and which a caller or a visitor has run into. */
@@ -319,6 +335,8 @@ export interface Supervisor {
   readonly around?: (<T>(code: UserCode, run: () => T) => T) | undefined;
   /** A transaction may be evaluated more than once, and is reported each time. */
   onTransaction(report: TransactionReport): void;
+  /** An effect has reached a bound. It is reported each time that the leader calls its command. */
+  onAbandoned?(name: string, effect: ReportedEffect, bound: string): void;
   /** Without this, as in tests and under `dev`, callers and visitors get the text of errors. */
   readonly hideError?: HideError | undefined;
   /** A timer, a migration or the catalog has succeeded after a failure. */

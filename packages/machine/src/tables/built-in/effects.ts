@@ -30,7 +30,7 @@ const FAILING = 3;
  * even a short outage fails all concurrent runs.
  */
 const FAILING_TIME = 3000;
-/** Failed runs whose effects were abandoned are reported for this many ms, unless a run succeeds. */
+/** Failed runs whose effects were abandoned are reported for this many ms. */
 const ABANDONED_TIME = 600_000;
 const FIRST_RETRY = 1000;
 const LAST_RETRY = 300_000;
@@ -97,6 +97,16 @@ interface Streak {
 interface Backlog {
   waiting: number;
   failed: Streak | null;
+}
+
+/**
+ * The effects of one name that have used up a bound with failed attempts, each within
+ * `ABANDONED_TIME` of the one before. Unlike a streak, this outlasts the successes of other effects.
+ */
+interface Losses {
+  readonly effects: number;
+  readonly attempts: number;
+  readonly lastAt: number;
 }
 
 /** What an effect waits for, in its entry in the index `due`. */
@@ -263,7 +273,24 @@ export function removeEffect(transaction: Transaction, key: string): boolean {
       waiting: waiting - 1,
       failed: streakAfter(key, row, failed),
     });
+    countLoss(transaction, row);
   });
+}
+
+function recentLosses(transaction: Transaction, name: string, date: number): Losses | undefined {
+  const losses = countersIn(transaction).get(['losses', name]) as Losses | undefined;
+  return losses !== undefined && date < losses.lastAt + ABANDONED_TIME ? losses : undefined;
+}
+
+function countLoss(transaction: Transaction, ended: EffectRow): void {
+  const { name, abandoned, attempts = 0, dueAt } = ended;
+  if (abandoned === undefined || abandoned.reason === 'cancelled' || attempts === 0) return;
+  const earlier = recentLosses(transaction, name, dueAt) ?? { effects: 0, attempts: 0, lastAt: 0 };
+  countersIn(transaction).set(['losses', name], {
+    effects: earlier.effects + 1,
+    attempts: earlier.attempts + attempts,
+    lastAt: Math.max(earlier.lastAt, dueAt),
+  } satisfies Losses);
 }
 
 /** An abandonment is no success. If it ended the streak, a low bound would hide every outage. */
@@ -322,9 +349,11 @@ export function statusOfBacklogs(
   date: number,
 ): BuiltInStatus['backlogs'] {
   const { view } = transaction.context;
-  const counted = Array.from(
-    countersIn(transaction).keys({ prefix: ['backlog'] }),
-    (key) => (key as [string, string])[1],
+  const counted = ['backlog', 'losses'].flatMap((counter) =>
+    Array.from(
+      countersIn(transaction).keys({ prefix: [counter] }),
+      (key) => (key as [string, string])[1],
+    ),
   );
   return [...new Set([...waitingNames(view), ...counted])].flatMap((name) => {
     const { waiting, failed } = currentBacklog(transaction, name);
@@ -332,7 +361,9 @@ export function statusOfBacklogs(
     const failsUntil = (abandonedAt ?? Infinity) + ABANDONED_TIME;
     const { from, before } = dueEntriesOf(name);
     const first = view.seek(from, before, false);
-    if (first === undefined && (abandonedAt === undefined || failsUntil <= date)) return [];
+    const losses = recentLosses(transaction, name, date);
+    const hasRecentStreak = abandonedAt !== undefined && date < failsUntil;
+    if (first === undefined && !hasRecentStreak && losses === undefined) return [];
 
     // A short outage matters too if it has cost an effect for good.
     const isLasting = abandonedAt === undefined ? date - since >= FAILING_TIME : date < failsUntil;
@@ -343,6 +374,13 @@ export function statusOfBacklogs(
       failedRuns: runs,
       isFailing: runs >= FAILING && isLasting,
       ...(abandonedAt !== undefined && { failsUntil }),
+      ...(losses !== undefined && {
+        abandoned: {
+          effects: losses.effects,
+          isFailing: losses.attempts >= FAILING,
+          until: losses.lastAt + ABANDONED_TIME,
+        },
+      }),
     };
   });
 }

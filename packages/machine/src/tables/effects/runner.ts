@@ -249,13 +249,16 @@ export class EffectRunner {
     // A result that cannot be sent uses up the attempts, although `run` is not called again.
     const isCounted = kept !== undefined && isFailure(kept) && attempts !== undefined;
     if (kept !== undefined && !isCounted) this.#propose(key, started, repeated(kept, row));
-    else if (abandoned) this.#propose(key, started, abandonmentDelivery(this.#spec(), key, row));
-    else if (attempts === undefined) this.#run(key, row, started);
+    else if (abandoned) {
+      if (abandoned.reason !== 'cancelled')
+        this.#supervisor().onAbandoned?.(name, { key, owner }, abandoned.reason);
+      this.#propose(key, started, abandonmentDelivery(this.#spec(), key, row));
+    } else if (attempts === undefined) this.#run(key, row, started);
     else this.#propose(key, started, { effect: key, begin: attempts + 1 });
   }
 
   #run(key: string, row: EffectRow, started: Started): void {
-    const { name, input, computed, attempts } = row;
+    const { name, input, computed, attempts, maxAttempts = Infinity } = row;
     const attempt = attempts ?? failuresOf(row) + 1;
     const began = this.#supervisor().now();
     const run = { name, key, input: decodeWritten(input), computed, attempt };
@@ -268,10 +271,11 @@ export class EffectRunner {
         name,
         milliseconds: this.#supervisor().now() - began,
       } as const;
+      const effect = { key, owner: started.owner, isLastAttempt: attempt >= maxAttempts };
       this.#supervisor().onTransaction(
         failure === null
           ? { ...report, outcome: 'ok' }
-          : { ...report, outcome: 'failed', error: errorOf(failure.thrown) },
+          : { ...report, outcome: 'failed', error: errorOf(failure.thrown), effect },
       );
       this.#propose(key, started, command);
     });
