@@ -58,6 +58,12 @@ export interface GatewayOptions extends Partial<GatewayLimits> {
    * them. Without it, these requests work only on the leader.
    */
   readonly askLeader?: (request: ClientRequest, within: number) => Promise<ClientReply>;
+  /**
+   * Set this if callers see the revisions of their writes. A revision is the index of a log entry, so
+   * two writes of one key then get separate entries. Otherwise a guard on the revision of the first
+   * write would not notice the second.
+   */
+  readonly showsRevisions?: boolean;
 }
 
 export interface GatewayLimits {

@@ -107,14 +107,18 @@ export class MemberGateway implements Gateway {
   readonly #host: GatewayHost;
   readonly #limits: GatewayLimits;
   readonly #sendToLeader: GatewayOptions['askLeader'];
-  readonly #batcher = new WriteBatcher((write) => this.#write(write, this.#deadline()));
+  readonly #batcher: WriteBatcher;
   readonly #hasFixedTimeout: boolean;
   #session: Session | null = null;
   #opening: Promise<Session | ClientReply> | null = null;
   #open = 0;
   #isStopped = false;
 
-  constructor(host: GatewayHost, { askLeader, ...limits }: GatewayOptions = {}) {
+  constructor(host: GatewayHost, { askLeader, showsRevisions, ...limits }: GatewayOptions = {}) {
+    this.#batcher = new WriteBatcher(
+      (write) => this.#write(write, this.#deadline()),
+      showsRevisions,
+    );
     this.#host = host;
     this.#sendToLeader = askLeader;
     this.#limits = { ...defaultGatewayLimits, ...limits };

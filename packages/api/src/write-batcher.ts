@@ -5,7 +5,7 @@
  * commands with small results are batched, since the results of an entry share a size limit. Each
  * client has one write in progress, so its writes keep their order.
  */
-import { type KvResult, smallWriteBytes } from '#kv';
+import { type KvResult, revisedKeys, smallWriteBytes } from '#kv';
 import type { ClientReply } from '#replica';
 import type { GatewayRequest } from './gateway.ts';
 
@@ -34,10 +34,16 @@ export class WriteBatcher {
   #waiting: Waiting[] = [];
   #commands = 0;
   #bytes = 0;
+  /** The keys that the waiting writes change, or null if several writes may change one key. */
+  readonly #keys: Set<string> | null;
 
-  /** `submit` resolves with the reply to a write, and rejects only for a broken invariant. */
-  constructor(execute: (write: Write) => Promise<ClientReply>) {
+  /**
+   * `execute` resolves with the reply to a write, and rejects only for a broken invariant.
+   * `showsRevisions` is the gateway's option.
+   */
+  constructor(execute: (write: Write) => Promise<ClientReply>, showsRevisions = false) {
     this.#execute = execute;
+    this.#keys = showsRevisions ? new Set() : null;
   }
 
   ask(write: Write): Promise<ClientReply> {
@@ -45,9 +51,11 @@ export class WriteBatcher {
     const bytes = write.type === 'Batch' && commands.some(hasGuards) ? Infinity : bytesOf(commands);
     if (bytes > MAX_BYTES) return this.#execute(write);
 
-    if (this.#bytes + bytes > MAX_BYTES || this.#commands + commands.length > MAX_COMMANDS) {
-      this.#send();
-    }
+    const isFull =
+      this.#bytes + bytes > MAX_BYTES || this.#commands + commands.length > MAX_COMMANDS;
+    const keys = this.#keys === null ? [] : commands.flatMap(revisedKeys);
+    if (isFull || keys.some((key) => this.#keys!.has(key))) this.#send();
+    for (const key of keys) this.#keys!.add(key);
     return new Promise((resolve) => {
       // Runs after the poll phase, so that requests of other connections belong to the same turn.
       if (this.#waiting.length === 0) setImmediate(() => this.#send());
@@ -62,6 +70,7 @@ export class WriteBatcher {
     this.#waiting = [];
     this.#commands = 0;
     this.#bytes = 0;
+    this.#keys?.clear();
 
     const [first, ...others] = all;
     if (first === undefined) return;

@@ -4,7 +4,7 @@
 
 export { keysGuard } from './commands/guards.ts';
 export { splitPage } from './commands/reads.ts';
-export { smallWriteBytes } from './commands/small-write.ts';
+export { revisedKeys, smallWriteBytes } from './commands/small-write.ts';
 export { fitsEach } from './commands/validate.ts';
 export * from './contract/builders.ts';
 export * from './contract/command.ts';

@@ -101,6 +101,7 @@ export class NodeHandle implements RunningNode {
     const askLeader = leaderAsker(() => node.status(BRIEF), credentials);
     this.#gateway = new MemberGateway(node, {
       askLeader,
+      showsRevisions: true,
       within: TIMEOUT_MS,
       leaderless: TIMEOUT_MS,
     });

@@ -19,6 +19,13 @@ export function smallWriteBytes(command: unknown): number {
   return sumOf(command[1], bytesOfGuard) + sumOf(command[2], bytesOfStep) + COMMAND_BYTES;
 }
 
+/** The keys that get a new revision from a command for which `smallWriteBytes` is finite. */
+export function revisedKeys(command: unknown): string[] {
+  const [name, namespace, key] = command as unknown[];
+  if (name === 'transact') return (key as unknown[]).flatMap(revisedKeys);
+  return name === 'deleteMany' ? [] : [`${String(namespace)}\0${String(key)}`];
+}
+
 function bytesOfStep(step: unknown): number {
   if (!Array.isArray(step)) return Infinity;
   const [name, namespace, key, value, options] = step as unknown[];
