@@ -240,3 +240,24 @@ test('STRLEN fetches no text, and measures other values as GET returns them', as
   expect(replies).toEqual([':200000\r\n', ':7\r\n', ':0\r\n']);
   expect(JSON.stringify(reads).length).toBeLessThan(500);
 });
+
+test('a command behind a script reads the clock once the script has run', async () => {
+  let date = 1_000_000;
+  vi.spyOn(Date, 'now').mockImplementation(() => date);
+  beforeEntry = () => {
+    date += 1000;
+  };
+  const replies = await peer.pipeline([
+    counting('slow'),
+    ['SET', 'dated', 'v', 'pxat', 1_060_000],
+    ['PTTL', 'dated'],
+    counting('slow'),
+    ['TIME'],
+  ]);
+  expect(replies[2]).toBe(':59000\r\n');
+  expect(replies[4]).toContain(bulk(`${date / 1000}`));
+});
+
+test('the rings of a small request cannot fill the memory', () => {
+  expect(machine.query(['each', [['ring', 'default', 'r']]])).toMatchObject({ status: 'refused' });
+});

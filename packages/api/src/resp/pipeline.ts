@@ -15,6 +15,7 @@
 import { each, fitsEach, type KvCommand, type KvEach, type KvResult } from '#kv';
 import type { ClientReply } from '#replica';
 import type { GatewayRequest } from '../gateway.ts';
+import { readsClock } from './codec/expiry.ts';
 import { asFailure, bytesOfReply, Failure, type Reply, type RespVersion } from './codec/reply.ts';
 import type { Arguments } from './codec/request-parser.ts';
 import { bytesIn, dispatch } from './dispatch.ts';
@@ -74,26 +75,30 @@ export class Pipeline {
 
     let steps: AnyCommand[] = [];
     let bytes = 0;
+    let hasOptimistic = false;
+    const flush = (): Promise<boolean> => {
+      const planned = steps;
+      [steps, bytes, hasOptimistic] = [[], 0, false];
+      return this.#flush(planned);
+    };
     for (const args of commands) {
+      // Earlier scripts may take seconds, by which a date would be wrong.
+      if (hasOptimistic && readsClock(args) && !(await flush())) return;
       const plan = dispatch(args, this.#session);
       const { version, readsStale } = this.#session;
       if (plan.kind === 'deferred') {
-        if (!(await this.#flush(steps)) || !(await this.#execute(plan, version))) return;
-        steps = [];
-        bytes = 0;
+        if (!(await flush()) || !(await this.#execute(plan, version))) return;
         continue;
       }
 
       steps.push({ plan, version, readsStale });
+      hasOptimistic ||= plan.kind === 'optimistic';
       bytes += bytesIn(args) + (plan.kind === 'answer' ? bytesOfReply(plan.reply) : 0);
       if (this.#session.shouldClose) break;
-      if (!isBarrier(plan) && bytes < MAX_ENTRY_BYTES) continue;
-      if (!(await this.#flush(steps))) return;
-      steps = [];
-      bytes = 0;
+      if ((isBarrier(plan) || bytes >= MAX_ENTRY_BYTES) && !(await flush())) return;
     }
 
-    await this.#flush(steps);
+    await flush();
   }
 
   /** Executes the steps and sends their replies. Returns false if the client has disconnected. */

@@ -263,9 +263,12 @@ const QUERIES: ReadonlyMap<unknown, Shape> = new Map([
   ['bloomInfo', shape([KEY, KEY])],
 ]);
 
+/** `each` bounds its answer by the items in it, which the answers of these queries can far exceed. */
+const NOT_IN_EACH: readonly unknown[] = ['scan', 'keys', 'ring', 'meets', 'each'];
+
 /** Whether `each` takes the query. The query itself is validated when it is answered. */
 export function fitsEach(query: unknown): boolean {
-  return Array.isArray(query) && !['scan', 'keys', 'meets', 'each'].includes(query[0]);
+  return Array.isArray(query) && !NOT_IN_EACH.includes(query[0]);
 }
 
 /** Queries that cannot be sent as commands. */

@@ -202,7 +202,7 @@ export interface KvOperands extends Writes, Queries {
   textLength: [namespace: string, key: string];
   /**
    * Answers the first of these queries, and as many of the next ones as a short answer allows. None
-   * of them may list keys. It is only a query.
+   * of them may list keys or a ring. It is only a query.
    */
   each: [queries: readonly (KvQuery | KvTextLength)[]];
   /** Watches every key of a namespace that begins with `prefix`. */

@@ -36,6 +36,8 @@ import {
 const UNCOUNTED_NAMESPACE_BYTES = 8192;
 /** From this many keys on, a namespace has its orders before anybody lists its keys. */
 const MIN_ORDERED_KEYS = 256;
+/** With fewer keys, the orders would take more memory than the size of the keys allows for. */
+const MIN_KEYS_TO_KEEP_ORDERS = 8;
 
 export class MemoryTable implements Table {
   readonly deletions = new Deletions();
@@ -104,6 +106,7 @@ export class MemoryTable implements Table {
     namespace.entries.delete(key);
     namespace.orders?.byText.remove(key);
     namespace.orders?.byHash.remove(key);
+    if (namespace.entries.size < MIN_KEYS_TO_KEEP_ORDERS) namespace.orders = null;
     if (namespace.entries.size === 0) this.#close(namespace);
   }
 
@@ -246,11 +249,12 @@ const rankByHash = (key: string): number => (hashOfKey(key) - HASH_OFFSET) | 0;
 const sameRank = (): number => 0;
 
 function ordersOf(namespace: Namespace): Orders {
-  namespace.orders ??= {
+  const orders = namespace.orders ?? {
     byText: new KeyOrder(sameRank, namespace.entries.keys()),
     byHash: new KeyOrder(rankByHash, namespace.entries.keys()),
   };
-  return namespace.orders;
+  if (namespace.entries.size >= MIN_KEYS_TO_KEEP_ORDERS) namespace.orders = orders;
+  return orders;
 }
 
 /** Call it after the key was added to the map. */

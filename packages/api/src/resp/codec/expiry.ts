@@ -2,13 +2,19 @@
  * Converts expiries of Redis commands to remaining milliseconds. Keys expire by cluster time, which
  * has no dates, so a date is converted with this member's clock when the command arrives.
  */
-import { failure, integerOf } from './arguments.ts';
+import { failure, integerOf, upperCase } from './arguments.ts';
 
 /** Up to this many ms, adding cluster time is exact. */
 const MAX_EXPIRY_MS = 2n ** 52n;
 
 export type ExpiryUnit = 'EX' | 'PX' | 'EXAT' | 'PXAT';
 export const EXPIRY_UNITS: readonly ExpiryUnit[] = ['EX', 'PX', 'EXAT', 'PXAT'];
+
+/** Whether the plan of this command depends on the member's clock. */
+export function readsClock([name, ...rest]: readonly Buffer[]): boolean {
+  const isDate = (one: Buffer): boolean => one.length === 4 && /^[EP]XAT$/.test(upperCase(one));
+  return /^(TIME|P?EXPIREAT)$/.test(upperCase(name)) || rest.some(isDate);
+}
 
 /** The ms until an expiry. Zero or negative if it has passed. */
 export function timeLeft(argument: Buffer | undefined, unit: ExpiryUnit, command: string): number {
