@@ -49,6 +49,39 @@ test('the named host is followed, and its repeated error is counted', async () =
   expect(story).not.toContain('worker-2 begins');
 });
 
+test('a rule about an exposed value shows each request with the id that it quotes', async () => {
+  const files = {
+    'hooks.js': `import { createServer } from 'node:http';
+      import { json } from 'node:stream/consumers';
+      import { expose } from 'seedraft/programs';
+      const seen = new Set();
+      createServer(async (request, response) => {
+        const { id, due } = await json(request);
+        if (seen.has(due)) expose('twice', id + '@' + due);
+        seen.add(due);
+        response.end();
+      }).listen(80);`,
+    'sender.js': `import { setTimeout as sleep } from 'node:timers/promises';
+      for (const [round, due] of [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 5].entries()) {
+        const body = JSON.stringify({ round, id: 'job7', due: 1000000 + due });
+        await fetch('http://hooks/', { method: 'POST', body });
+        await sleep(100);
+      }`,
+    'hooks.config.js': `import { defineConfig, program } from 'seedraft/programs';
+      export default defineConfig({
+        programs: { hooks: program('./hooks.js'), sender: program('./sender.js', { ready: false }) },
+        always: { once: ({ exposed }) => exposed['hooks-1']?.twice?.concat(' came twice') ?? true },
+      });`,
+  };
+  for (const [name, text] of Object.entries(files))
+    writeFileSync(path.join(project.path, name), text);
+  const { play } = await recorderOf(path.join(project.path, 'hooks.config.js'));
+  const { recording, result } = play({ workload: { for: '3s' } });
+  expect(result.sentence).toBe('job7@1000005 came twice');
+  const story = relevantPast(recording).steps.map(({ why }) => why);
+  expect(story.join()).toMatch(/"round":5,.*"round":12,/s);
+});
+
 test('the lines of one event are shown together', async () => {
   const { story } = (await workers('prints'))();
   expect(story).toContain('worker-1 prints: error: gave up; worker-1 prints: complete');

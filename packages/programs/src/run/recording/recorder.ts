@@ -351,6 +351,9 @@ export class ProgramRecorder {
     const isExposed = exposed && !subject && (followed.length === 0 || exposed.event === violation);
     for (const host of [...about.members, ...(isExposed ? [exposed.host] : [])])
       trace.addHost(host);
+    // The last request alone does not explain a rule that compares it with an earlier one.
+    if (isExposed && named.length > 0 && deliveries.length === 0)
+      trace.addReadBy(exposed.host, [...named, ...(header.sentence!.match(LONG_NUMBERS) ?? [])]);
     trace.addDeliveries();
     if (lost !== null) {
       const [began] = this.#operations.get(lost.write.id)!;
@@ -395,6 +398,8 @@ export class ProgramRecorder {
 }
 
 const MAX_OPERATIONS = 6;
+/** Numbers that are more likely dates or ids than counts. */
+const LONG_NUMBERS = /(?<![\w-])\d{6,}(?![\w-])/g;
 
 /**
  * Returns the last operation that has ended, and the first that is stuck, of the hosts that the

@@ -121,6 +121,16 @@ export class RequestTrace {
     for (const message of ends) this.#addMessage(message);
   }
 
+  /** Adds the first and last messages that `host` has read with all of these values in them. */
+  addReadBy(host: string, values: readonly string[]): void {
+    const found = this.#journal.messages.filter(
+      ({ to, detail, read }) =>
+        to === host && read !== null && values.every((value) => mentions(detail, value)),
+    );
+    const ends = [...found.slice(0, MAX_REQUESTS), ...found.slice(-MAX_REQUESTS)];
+    for (const message of ends) this.#addMessage(message);
+  }
+
   /**
    * Adds the messages that carried the traced values. Call this last: a message that is already
    * added would not be followed again as part of a request.
