@@ -84,6 +84,7 @@ test('a finding names the timer without the key of its row, so that it can be se
   const { sentence, identity } = simulate({ machine }, SCENARIO, 1);
   expect(sentence).toContain('for the row');
   expect(identity).toMatchObject({ rule: 'MACHINE.exception', operation: 'expire' });
+  expect(search({ machine }).diagnosis.test.name).toBe('the timer expire keeps MACHINE.exception');
 });
 
 test('a timer that keeps adding rows for the same deadline is reported', () => {

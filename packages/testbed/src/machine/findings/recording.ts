@@ -41,7 +41,8 @@ function diagnosisOf(
 ): Diagnosis {
   const { problem, state, advice, invariant, rule, operation } = failure.finding;
   const { taken, runner } = replayed;
-  const name = invariant ?? rule ?? `${operation.replace(/\(.*/s, '')} keeps ${failure.check}`;
+  const handler = operation.replace(/(?:\(| for the row ).*/s, '');
+  const name = invariant ?? rule ?? `${handler} keeps ${failure.check}`;
   // The state is printed only if there are no steps, since steps already show their rows.
   const details = [calls.length === 0 && state && `State: ${state}`, advice].filter(
     (line) => typeof line === 'string',
