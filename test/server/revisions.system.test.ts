@@ -19,3 +19,11 @@ test('writes of one key get their own revisions, and writes of other keys share 
   expect([other.revision, later.revision]).toEqual([own, own + 1]);
   expect(await node.propose(guarded(own, 'lost update'))).toMatchObject({ status: 'unmet' });
 });
+
+test('more writes of one key than a session can hold keep their order', async () => {
+  const node = await startMember({ id: 1 });
+  const increment = () => node.propose(['increment', 'default', 'n', 1]);
+  await increment();
+  const results = await Promise.all(Array.from({ length: 5000 }, increment));
+  expect(results.findIndex(({ value }, at) => value !== `${at + 2}`)).toBe(-1);
+});

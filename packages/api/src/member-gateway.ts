@@ -41,6 +41,9 @@ export function isTransient(code: ClientRefusalCode): boolean {
 
 const BRIEF = { digest: false } as const;
 
+/** This is below the window of a session, beyond which writes would back off and lose their order. */
+const MAX_BATCHES_UNDER_WAY = 1024;
+
 const MIN_BACKOFF_MS = 10;
 const MAX_BACKOFF_MS = 100;
 /**
@@ -112,11 +115,14 @@ export class MemberGateway implements Gateway {
   #session: Session | null = null;
   #opening: Promise<Session | ClientReply> | null = null;
   #open = 0;
+  #batchesUnderWay = 0;
+  /** Each resumes a batch that waits for its turn. */
+  readonly #waitingBatches: (() => void)[] = [];
   #isStopped = false;
 
   constructor(host: GatewayHost, { askLeader, showsRevisions, ...limits }: GatewayOptions = {}) {
     this.#batcher = new WriteBatcher(
-      (write) => this.#write(write, this.#deadline()),
+      (write) => this.#writeInTurn(write, this.#deadline()),
       showsRevisions,
     );
     this.#host = host;
@@ -192,6 +198,19 @@ export class MemberGateway implements Gateway {
       const reply = await this.#within(deadline, isRead, send(request));
       if (reply.type !== 'Refused' || !isTransient(reply.code)) return reply;
       if (!(await this.#backOff(deadline))) return reply;
+    }
+  }
+
+  /** The earlier batches have earlier deadlines, so the wait for a turn ends in time. */
+  async #writeInTurn(request: Write, deadline: Deadline): Promise<ClientReply> {
+    if (this.#batchesUnderWay < MAX_BATCHES_UNDER_WAY) this.#batchesUnderWay += 1;
+    else await new Promise<void>((resume) => this.#waitingBatches.push(resume));
+    try {
+      return await this.#write(request, deadline);
+    } finally {
+      const next = this.#waitingBatches.shift();
+      if (next === undefined) this.#batchesUnderWay -= 1;
+      else next();
     }
   }
 

@@ -2,8 +2,8 @@
  * Batches the writes that arrive in one turn of the event loop into one log entry, because every
  * entry has a fixed cost on every member. Each client gets the results of its own commands. If the
  * batch is refused, each write is sent alone, so that an invalid one affects no others. Only
- * commands with small results are batched, since the results of an entry share a size limit. Each
- * client has one write in progress, so its writes keep their order.
+ * commands with small results are batched, since the results of an entry share a size limit. Batches
+ * are sent in the order of their writes.
  */
 import { type KvResult, revisedKeys, smallWriteBytes } from '#kv';
 import type { ClientReply } from '#replica';
