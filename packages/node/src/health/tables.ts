@@ -60,9 +60,15 @@ export function describeFailingEffects({ machine }: NodeEnvironment): string | n
       (one.abandoned?.isFailing && Date.now() < one.abandoned.until) ||
       (failed.includes(one) && one.failsUntil !== undefined),
   );
-  if (abandoning.length > 0)
-    return `Effects of ${abandoning.map(({ name }) => name).join(' and ')} are being abandoned after failed attempts. The leader's log has their owners and errors, and \`npx seedraft effects list --failing\` shows those that still wait: fix the cause.`;
-  const names = failed.map(({ name }) => name);
+  const names = failed.filter((one) => !abandoning.includes(one)).map(({ name }) => name);
+  if (abandoning.length === 0) return describeRetried(failing, names);
+  const abandoned = `Effects of ${abandoning.map(({ name }) => name).join(' and ')} are being abandoned after failed attempts. The leader's log has their owners and errors, and \`npx seedraft effects list --failing\` shows those that still wait: fix the cause.`;
+  const retried = names.length > 0 ? describeRetried(failing, names) : null;
+  return retried === null ? abandoned : `${abandoned} ${retried}`;
+}
+
+/** `failing` counts the effects that fail repeatedly, and all runs under `names` fail. */
+function describeRetried(failing: number, names: readonly string[]): string | null {
   if (failing === 0) return null;
   const some = failing === 1 ? 'An effect keeps' : `${failing} effects keep`;
   const subject = names.length > 0 ? `All runs of ${names.join(' and ')} keep` : some;

@@ -39,6 +39,8 @@ export class MonitoredMember {
   }
 
   onEvent(event: NodeEvent): void {
+    // This event may quote the state, so it is kept off the page, which anyone can read.
+    if (event.type === 'MachineFailed') return;
     if (this.node === null) this.starting = `starting: ${describeEvent(event)}`;
     if (event.type === 'Started') this.#id = event.id;
     const { level, type } = event;
@@ -46,8 +48,6 @@ export class MonitoredMember {
       this.onStuck(type === 'ProblemRaised');
       return;
     }
-    // This event may quote the state, so it is kept off the page, which anyone can read.
-    if (type === 'MachineFailed') return;
     // Unauthenticated clients must not be able to evict other events, or to put text on the page.
     if (level === 'debug' || UNAUTHENTICATED_EVENTS.has(type) || isOwnLeadership(event, this.#id))
       return;

@@ -265,6 +265,7 @@ export function addEffects(
 /** Returns false if there is no such effect. */
 export function removeEffect(transaction: Transaction, key: string): boolean {
   return change(transaction, key, (row) => {
+    countLoss(transaction, row);
     row.failures = 0;
     effectsIn(transaction).delete(key);
     addToOwner(transaction, row, -1);
@@ -273,7 +274,6 @@ export function removeEffect(transaction: Transaction, key: string): boolean {
       waiting: waiting - 1,
       failed: streakAfter(key, row, failed),
     });
-    countLoss(transaction, row);
   });
 }
 
@@ -283,7 +283,10 @@ function recentLosses(transaction: Transaction, name: string, date: number): Los
 }
 
 function countLoss(transaction: Transaction, ended: EffectRow): void {
-  const { name, abandoned, attempts = 0, dueAt } = ended;
+  const { name, abandoned, dueAt } = ended;
+  // An attempt that hangs until `maxAge` has failed too, unlike one that was lost with its leader.
+  const hasHung = abandoned?.reason === 'maxAge' && ended.attempts! > failuresOf(ended);
+  const attempts = failuresOf(ended) + Number(hasHung);
   if (abandoned === undefined || abandoned.reason === 'cancelled' || attempts === 0) return;
   const earlier = recentLosses(transaction, name, dueAt) ?? { effects: 0, attempts: 0, lastAt: 0 };
   countersIn(transaction).set(['losses', name], {
