@@ -117,7 +117,7 @@ test.each([
 
 test('the refusal first names the remedy that loads no stale value', () => {
   expect(deployed(earlier, define('lastId')).results[1].details).toMatch(
-    /now or earlier.*removed: \['lastIssue'\].*Only if .*renamed:/,
+    /now or earlier.*removed: \['lastIssue'\].*If you renamed .*renamed:/,
   );
 });
 
@@ -151,13 +151,13 @@ test('a renamed field cannot be dropped by its earlier name', () => {
 
 test.each([
   [{ renamed: { lastId: 'lastIssue' } }, 'renamed.lastId must name a field'],
-  [{ renamed: { tickets: 'issues', bugs: 'issues' } }, 'Keep only that one of tickets and bugs'],
-  [{ renamed: { $keys: 'issues' } }, 'renamed.$keys is built in'],
+  [{ renamed: { tickets: 'issues', bugs: 'issues' } }, 'several earlier names: tickets and bugs'],
+  [{ renamed: { $keys: 'issues' } }, 'renamed.$keys names a built-in table'],
   [{ renamed: { a: 'b', b: 'lastId' } }, 'each earlier name of a field, to the current one'],
   [{ renamed: { lastIssue: null } }, 'renamed.lastIssue must be the name of a field'],
   [{ removed: 'fee' }, 'removed must be a list'],
   [{ removed: ['lastId'] }, 'lastId is still in the state'],
-  [{ renamed, state: () => ({ lastId: 0 }) }, 'without tables'],
+  [{ renamed, state: () => ({ lastId: 0 }) }, 'need a definition with tables'],
 ])('%j is refused', (more, message) => {
   expect(() => define('lastId', more)()).toThrow(message);
 });

@@ -198,7 +198,7 @@ function explainUnknownOperation(answer: unknown): unknown {
   const { code, details } = decodeAnswer(answer) as Rejection;
   if (typeof details !== 'string') return answer;
   const remedy =
-    'An idempotencyKey also needs a definition with tables, and members of 0.10.0 or later';
+    'If the name is correct, the cause is the idempotencyKey, which needs a definition with tables, and members of 0.10.0 or later';
   return encodeAnswer(new Rejection(code, `${details}. ${remedy}`));
 }
 

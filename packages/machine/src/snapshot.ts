@@ -27,13 +27,15 @@ export function assertOwnSnapshot(own: Omit<Writer, 'version'>, head: unknown): 
   const [mark, format, name] = Array.isArray(head) ? head : [];
   if (mark !== MARK) {
     throw new SnapshotError(
-      'the snapshot is not of defineMachine: start the machine that wrote it',
+      'the snapshot was not written by a machine of defineMachine: start the machine that wrote it',
     );
   }
   if (!FORMATS.includes(format))
-    throw new SnapshotError(`the snapshot has format ${format}: upgrade seedraft`);
+    throw new SnapshotError(
+      `the snapshot has format ${format}, which this version cannot read: upgrade seedraft`,
+    );
   if (name !== null && name !== own.name) {
-    throw new SnapshotError(`the snapshot is of the machine ${name}: start that machine`);
+    throw new SnapshotError(`the snapshot was written by the machine ${name}: start that machine`);
   }
   if ((format === TABLES_FORMAT) !== (own.hasTables === true)) {
     throw new SnapshotError(`the snapshot ${own.hasTables ? HAS_NO_TABLES : HAS_TABLES}`);

@@ -75,9 +75,13 @@ export const hasPublicOperations = ({ commands, queries }: Pick<Spec, Group>): b
 export function assertReplayable(spec: Spec): void {
   const { migrations, renamed, removed, effects, caller, commands, queries } = spec;
   if (renamed.size + removed.length > 0)
-    fail('without tables, migrate renames and removes fields: migrate: (state, version) => ...');
+    fail(
+      'renamed and removed need a definition with tables. Without tables, rename and remove fields in migrate: migrate: (state, version) => ...',
+    );
   if (migrations.size > 0)
-    fail('without tables, migrate is one function: migrate: (state, version) => ...');
+    fail(
+      'in a definition without tables, migrate must be one function for the whole state: migrate: (state, version) => ...',
+    );
   assertNoRowTimers(spec.timers);
   const hasInternal = publicNames(commands).length < commands.size;
   const feature =
@@ -141,7 +145,7 @@ function validated(definition: unknown): Spec {
   const [blind] = [...spec.migrations].find(([, { length }]) => length === 1) ?? [];
   if (blind !== undefined && spec.version > 2) {
     fail(
-      `migrate.${blind} must test its second parameter, or it would convert the rows of an earlier migration again: (row, version) => (version < 2 ? ... : row)`,
+      `migrate.${blind} must test its second parameter, the version of the row, or it would convert the rows of an earlier migration again: (row, version) => (version < 2 ? ... : row)`,
     );
   }
   if (spec.commands.size === 0) fail('commands must have at least one command');

@@ -52,7 +52,8 @@ export function timerOf(path: string, value: unknown): TimerSpec {
   if (table === undefined && index === undefined)
     return { at: functionOf(`${path}.at`, at), run: functionOf(`${path}.run`, run) };
 
-  if (at !== undefined) fail(`${path} takes its deadlines from an index: remove at`);
+  if (at !== undefined)
+    fail(`${path} takes its deadlines from an index, so it cannot have at() too: remove at`);
   if (typeof table !== 'string' || typeof index !== 'string')
     fail(`${path} needs the names of a table and of its index: table: 'orders', index: 'payBy'`);
   const firstDeadline = (state: object): number | undefined => {
@@ -67,6 +68,8 @@ export function timerOf(path: string, value: unknown): TimerSpec {
 export function assertNoRowTimers(timers: ReadonlyMap<string, TimerSpec>): void {
   for (const [name, { rows }] of timers) {
     if (rows !== undefined)
-      fail(`timers.${name} names a table, but the state has none: give it at and run instead`);
+      fail(
+        `timers.${name} names a table, but the state has none: replace table and index with a function at(state) that returns the next deadline`,
+      );
   }
 }

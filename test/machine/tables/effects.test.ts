@@ -379,7 +379,7 @@ test.each([
   [{ effects: { call: { run() {}, onAbandoned: 'open' } } }, 'takes the abandonments of'],
   [{ queries: { hidden: { internal: true, run() {} } } }, 'queries.hidden cannot be internal'],
   [{ caller: { fromToken() {} } }, 'caller.schema must be a Standard Schema'],
-  [{ state: () => ({ $keys: table() }) }, 'state.$keys is built in'],
+  [{ state: () => ({ $keys: table() }) }, 'state.$keys has the name of a built-in table'],
   [{ state: () => ({}), effects: { call: { run() {} } } }, 'effects need a definition with tables'],
   [
     { state: () => ({}), caller: { schema: anything, fromToken() {} } },

@@ -230,5 +230,7 @@ test('no handler runs on rows of a later version', () => {
   alone.dryRun();
   alone.tick();
   alone.restart(first);
-  expect(() => alone.query('get', 1)).toThrow('version 1 met rows of version 2');
+  expect(() => alone.query('get', 1)).toThrow(
+    'runs version 1 of the machine, but the rows have version 2',
+  );
 });

@@ -371,11 +371,11 @@ test.each([
   [{ state: () => ({ a: table() }), migrate: (state) => state }, 'a function for each table'],
   [
     { state: () => ({ a: table() }), migrate: { b: (row) => row } },
-    'migrate.b is not in the state',
+    'migrate.b names no table or field of the state',
   ],
   [
     { state: () => ({ a: 1 }), migrate: { a: (row) => row } },
-    'without tables, migrate is one function',
+    'without tables, migrate must be one function',
   ],
   [{ state: () => ({ a: table().index('x', String).unique('x', String) }) }, 'two indexes named x'],
 ])('a malformed definition is refused: %#', (definition, message) => {

@@ -113,7 +113,7 @@ export class LiveStream {
     if (this.#followed.size >= MAX_QUERIES)
       throw new RequestError(
         'TOO_MANY_LIVE_QUERIES',
-        `a client has at most ${MAX_QUERIES}. End some`,
+        `a client can have at most ${MAX_QUERIES} live queries at a time. End those that you no longer need`,
         'not applied',
       );
     const json = input === undefined ? undefined : toJson(input);

@@ -281,7 +281,7 @@ export class Members {
     if (isCancelled(signal)) throw aborted('the call was aborted by its signal');
     if (policy.token === undefined && !policy.isSameUser())
       throw aborted(
-        'the user changed before the call had its token. Await it before userChanged()',
+        'the user changed before the call had its token, so the call was not sent. Await the call before you call userChanged()',
       );
     if (lastError) throw errorOf(name, lastError, outcome, key);
     const why = policy.isStillQueued

@@ -75,7 +75,7 @@ function joined(parts: readonly Uint8Array[]): Uint8Array {
 function versionIn(spec: Spec, head: unknown): number {
   assertOwnSnapshot(spec, head);
   const { version } = writerOf(head)!;
-  const versions = `the snapshot has version ${version}, and the machine ${spec.version}`;
+  const versions = `the snapshot has version ${version}, but the definition has version ${spec.version}`;
   if (version > spec.version)
     throw new SnapshotError(`${versions}: start version ${version} or later`);
   if (version < spec.version && spec.migrate === undefined) {

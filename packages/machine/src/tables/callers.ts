@@ -29,7 +29,8 @@ const MAX_CALLER_BYTES = 16_384;
 const INVALID: Refusal = { code: 'UNAUTHORIZED', reason: 'The token is not valid. Get a new one.' };
 const NO_CALLERS: Refusal = {
   code: 'UNAUTHORIZED',
-  reason: "This machine has no callers: send no caller's token.",
+  reason:
+    "This machine has no callers, since its definition lacks the key caller. Send the call without a user's token.",
 };
 const TIMED_OUT: Refusal = {
   code: 'TOKEN_UNCHECKED',
@@ -141,7 +142,9 @@ export class Callers {
       }
       const parsed = parseInput(schema, returned);
       if (parsed.ok) return callerOf(parsed.value);
-      throw new TypeError(`what it returned does not fit caller.schema: ${parsed.message}`);
+      throw new TypeError(
+        `the caller that fromToken returned does not fit caller.schema: ${parsed.message}`,
+      );
     } catch (thrown) {
       this.#report(thrown, token);
       return INVALID;
@@ -224,6 +227,8 @@ export function callerOf(value: unknown): Caller {
     );
   const bytes = encodeRow(value, MAX_CALLER_BYTES, () => 'caller');
   if (bytes === null)
-    throw new TypeError(`a caller must have at most ${formatBytes(MAX_CALLER_BYTES)}`);
+    throw new TypeError(
+      `a caller must have at most ${formatBytes(MAX_CALLER_BYTES)}. Return a smaller object from fromToken`,
+    );
   return { id: typeof id === 'number' ? `#${id}` : `:${id}`, bytes };
 }

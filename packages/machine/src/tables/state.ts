@@ -25,18 +25,21 @@ export function declarationsOf(
 ): Declarations {
   if (migrate !== undefined) {
     throw new TypeError(
-      'with tables, migrate has a function for each table or field that changes: migrate: { accounts: (row, version) => ... }',
+      'in a definition with tables, migrate must be an object with a function for each table or field that changes: migrate: { accounts: (row, version) => ... }',
     );
   }
   const unknown = [...migrations.keys()].find((name) => !Object.hasOwn(state, name));
   if (unknown !== undefined) {
     throw new TypeError(
-      `migrate.${unknown} is not in the state; use ${Object.keys(state).join(', ')}`,
+      `migrate.${unknown} names no table or field of the state; use one of ${Object.keys(state).join(', ')}`,
     );
   }
 
   const reserved = Object.keys(state).find(isBuiltInName);
-  if (reserved !== undefined) throw new TypeError(`state.${reserved} is built in: rename yours`);
+  if (reserved !== undefined)
+    throw new TypeError(
+      `state.${reserved} has the name of a built-in table of seedraft: choose another name`,
+    );
 
   const all = Object.entries(state);
   const fields = all.filter(([, value]) => !(value instanceof Table));
@@ -52,7 +55,9 @@ export function declarationsOf(
         `renamed.${earlier} must name a field or table of the state, as in renamed: { earlierName: 'currentName' }. After a second rename, map the first name of a table, or each earlier name of a field, to the current one`,
       );
     if (isBuiltInName(earlier))
-      throw new TypeError(`renamed.${earlier} is built in: take it out of renamed`);
+      throw new TypeError(
+        `renamed.${earlier} names a built-in table of seedraft: take it out of renamed`,
+      );
   }
   const kept = [...renamed.keys(), ...removed].find((name) => Object.hasOwn(state, name));
   if (kept !== undefined)
@@ -75,7 +80,7 @@ function storedNameOf(table: string, renamed: Spec['renamed']): string {
   const earlier = [...renamed.keys()].filter((name) => renamed.get(name) === table);
   if (earlier.length <= 1) return earlier[0] ?? table;
   throw new TypeError(
-    `the table ${table} stays stored under its first name. Keep only that one of ${earlier.join(' and ')} in renamed`,
+    `renamed gives the table ${table} several earlier names: ${earlier.join(' and ')}. A table stays stored under its first name, so keep only that name in renamed`,
   );
 }
 

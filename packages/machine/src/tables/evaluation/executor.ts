@@ -141,8 +141,11 @@ export class Executor {
   run(task: Task, taskContext: TaskContext, catalog = this.catalogOf(taskContext.view)): Outcome {
     const { declarations, isLate } = this;
     if (catalog.version > declarations.version) {
-      const versions = `version ${declarations.version} met rows of version ${catalog.version}`;
-      throw new MemberStopped('NEWER_MACHINE', `a handler of ${versions}: start the later version`);
+      const versions = `this member runs version ${declarations.version} of the machine, but the rows have version ${catalog.version}`;
+      throw new MemberStopped(
+        'NEWER_MACHINE',
+        `${versions}. Start the member with the later version`,
+      );
     }
     const { view, maxBytes, changedIndexes, uncheckedIndexes, level = HIGHEST_LEVEL } = taskContext;
     const context = {

@@ -36,11 +36,13 @@ const WORK_OF_RUN = 10;
 const TOO_MANY = encodeAnswer(
   reject(
     'TOO_MANY_LIVE_QUERIES',
-    `this member has ${formatCount(MAX_SUBSCRIBERS)} live queries. End some, or ask another member`,
+    `this member has reached its limit of ${formatCount(MAX_SUBSCRIBERS)} live queries. End some of them, or connect to another member`,
   ),
 );
 const TOO_LARGE = encodeAnswer(
-  exceeded(`the input of a live query has at most ${formatBytes(MAX_INPUT_BYTES)}`),
+  exceeded(
+    `the input of this live query is larger than the limit of ${formatBytes(MAX_INPUT_BYTES)}`,
+  ),
 );
 /**
  * This replaces a refused request, which then neither waits for a log index nor holds its input.

@@ -65,7 +65,7 @@ export function convertToTables(
 function fieldsOf(state: unknown): ReadonlyMap<string, unknown> {
   if (isRecord(state)) return new Map(Object.entries(state));
   throw new SnapshotError(
-    'the state has no fields that could become tables. First deploy a new version without tables whose migrate returns an object, and then take another backup',
+    'the state in the backup is not a plain object, so it has no fields that could become tables. First deploy a new version without tables whose migrate returns an object, and then take another backup',
   );
 }
 
@@ -100,7 +100,7 @@ class Converter {
     const lost = [...earlier.keys()].filter((name) => !names.includes(name));
     if (lost.length > 0) {
       throw new SnapshotError(
-        `${lost.map(pathOf).join(', ')} would be lost. Keep each field in state() for the conversion, where migrate can empty it; a later deployment may drop it`,
+        `${lost.map(pathOf).join(', ')} would be lost. For the conversion, state() must declare every field of the backup. If you no longer need a field, empty it in migrate, and remove it in a later deployment`,
       );
     }
 

@@ -98,7 +98,7 @@ export class TableReader {
     }
     if (!this.#isMigrating || fits) return;
     throw new SnapshotError(
-      `${table} is being migrated, and has rows from before version ${catalog.version}. Give --machine FILE with version ${catalog.version}${owner === null ? '' : ` of ${owner}`}, which migrates them for the output, or export it when the migration has ended`,
+      `${table} is being migrated, and has rows from before version ${catalog.version}. Give --machine FILE with version ${catalog.version}${owner === null ? '' : ` of ${owner}`}, so that the export can migrate those rows, or export the table after the migration has ended`,
     );
   }
 

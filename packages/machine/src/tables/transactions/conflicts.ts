@@ -21,7 +21,7 @@ export function nameOfOtherKind(
 export function describeConflict(declarations: Declarations, catalog: Catalog): string | null {
   const changed = nameOfOtherKind(declarations, catalog);
   if (changed !== undefined)
-    return `state.${changed} cannot change between a table and another field: give the new one another name, and move the data by a command`;
+    return `state.${changed} cannot change between a table and a field, since its data is already stored. Declare the new table or field under another name, and move the data with a command`;
   return describeBadRename(declarations, catalog) ?? describeReplacement(declarations, catalog);
 }
 
@@ -29,13 +29,13 @@ function describeBadRename(declarations: Declarations, catalog: Catalog): string
   for (const [earlier, current] of declarations.renamed) {
     const stored = storedNamesOf(declarations, catalog, current);
     if (stored.length > 1 && stored.includes(earlier))
-      return `the fields ${stored.join(' and ')} each have a stored value, so a rename would lose one. Take ${earlier} out of renamed, and copy its value by a command if you need it`;
+      return `the fields ${stored.join(' and ')} each have a stored value, so a rename would lose one. Take ${earlier} out of renamed, and copy its value with a command if you need it`;
   }
   for (const { name, property } of declarations.tables) {
     if (name === property || recordOf(catalog, property) === undefined) continue;
     return recordOf(catalog, name) === undefined
-      ? `the table ${property} is stored under that name, and not as ${name}. Take ${name} out of renamed`
-      : `the tables ${name} and ${property} are both stored, so a rename would lose one. Take ${name} out of renamed. If you need its rows, declare ${name} in state() too, and copy them by a command`;
+      ? `renamed says that the table ${property} was called ${name}, but the table is stored as ${property}. Take ${name} out of renamed`
+      : `the tables ${name} and ${property} are both stored, so a rename would lose one. Take ${name} out of renamed. If you need its rows, declare ${name} in state() too, and copy them with a command`;
   }
   return null;
 }
@@ -53,7 +53,7 @@ function describeReplacement(declarations: Declarations, catalog: Catalog): stri
     .filter(({ name, isUnused }) => !isUnused && isUnexplained(name))
     .map(({ name }) => name);
   if (lostTables.length > 0 && newTables.length > 0)
-    return `${describeLoss('table', lostTables, 'table', newTables)} Only if it should take over the stored rows, add ${renaming(lostTables, newTables)}`;
+    return `${describeLoss('table', lostTables, 'table', newTables)} If you renamed the table instead, add ${renaming(lostTables, newTables)}`;
 
   const newFields = addedFields(declarations, catalog);
   const lostFields = lackedFields(declarations, catalog).filter(
@@ -61,18 +61,18 @@ function describeReplacement(declarations: Declarations, catalog: Catalog): stri
   );
   if (lostFields.length === 0) {
     if (lostTables.length === 0 || newFields.length === 0) return null;
-    return `${describeLoss('table', lostTables, 'field', newFields)} If it should take over the stored rows, keep ${lostTables[0]} in state(), and move the rows by a command`;
+    return `${describeLoss('table', lostTables, 'field', newFields)} If the new field should take over the stored rows, keep ${lostTables[0]} in state(), and move the rows with a command`;
   }
   if (newFields.length > 0)
-    return `${describeLoss('field', lostFields, 'field', newFields)} Only if it should take over the stored value, add ${renaming(lostFields, newFields)}`;
+    return `${describeLoss('field', lostFields, 'field', newFields)} If you renamed the field instead, add ${renaming(lostFields, newFields)}`;
   if (newTables.length === 0) return null;
-  return `${describeLoss('field', lostFields, 'table', newTables)} If it should take over the stored value, keep ${lostFields[0]} in state(), and move the value by a command`;
+  return `${describeLoss('field', lostFields, 'table', newTables)} If the new table should take over the stored value, keep ${lostFields[0]} in state(), and move the value with a command`;
 }
 
 type Kind = 'field' | 'table';
 
 const describeLoss = (lostKind: Kind, lost: string[], newKind: Kind, added: string[]): string =>
-  `state() lacks the stored ${listed(lostKind, lost)}, and has the new ${listed(newKind, added)}. If it is unrelated to what you removed, now or earlier, add removed: [${lost.map(quoted).join(', ')}] to the definition.`;
+  `state() lacks the stored ${listed(lostKind, lost)}, and has the new ${listed(newKind, added)}. If you removed the stored ${lostKind}, now or earlier, add removed: [${lost.map(quoted).join(', ')}] to the definition.`;
 
 function renaming([earlier]: string[], [current]: string[]): string {
   const key = /^[a-z_$][\w$]*$/i.test(earlier!) ? earlier : quoted(earlier!);

@@ -111,7 +111,9 @@ export class TableRows {
 
   #assertWritable(): void {
     if (this.#transaction.context.mode === 'write') return;
-    throw new TypeError(`only commands and timers' run can change ${this.#table.property}`);
+    throw new TypeError(
+      `only commands and the run() of a timer can change ${this.#table.property}`,
+    );
   }
 
   #setThere(cell: Cell, isThere: boolean): void {
