@@ -518,7 +518,7 @@ describe('a field under another name', () => {
   test('is named if it would explain a violation', async () => {
     expect(await check(writeThenRead({}, { result: 1 }), 'register')).toMatchObject({
       verdict: 'illegal',
-      explanation: expect.stringContaining('as the value it makes the history linearizable'),
+      explanation: expect.stringContaining('read as the value, the history is linearizable'),
     });
   });
 

@@ -72,7 +72,7 @@ test('a machine has the files of its project, and newer ones from the next signa
 
   write('seedraft.config.mjs', CONFIG.replace("'./second.txt'", "'./fourth.txt'"));
   await expect(loadConfig(path.join(folder, 'seedraft.config.mjs'))).rejects.toThrow(
-    /\.\/fourth\.txt, named in .*seedraft\.config\.mjs, cannot be put on a machine: ENOENT/,
+    /\.\/fourth\.txt, named in .*seedraft\.config\.mjs, cannot be copied to a simulated host: ENOENT/,
   );
   write('seedraft.config.mjs', CONFIG.replace("'/app/views'", "'./views'"));
   await expect(loadConfig(path.join(folder, 'seedraft.config.mjs'))).rejects.toThrow(

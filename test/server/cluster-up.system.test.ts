@@ -230,7 +230,9 @@ test('all taken ports are named before anything starts, with their owners', asyn
 test('status shows what is known of a killed member, and a restart command that works', async () => {
   const [first] = runningMembers();
   process.kill(first!.pid, 'SIGKILL');
-  await output(/n1 was ended by SIGKILL; 2 of 3 are left, a majority\. Start it again/);
+  await output(
+    /n1 was ended by SIGKILL; 2 of 3 are left, which is still a majority\. Start it again/,
+  );
   await expect.poll(async () => (await command('status')).code).toBe(0);
   const { stdout } = await command('status');
   expect(stdout).toMatch(/^1 +n1 +no answer +voter( +\?){7} +127\.0\.0\.1:\d+$/m);

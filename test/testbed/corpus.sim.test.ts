@@ -183,7 +183,7 @@ test('a block that cannot be written is the only one lost, and is reported', () 
   take(BLOCK, 3 * BLOCK - 1);
   expect(recorder.problem).toBe(
     `--results ${file} cannot be written: it is a folder; name a file. ` +
-      `It lacks ${2 * BLOCK} seeds, from seed ${BLOCK} on: run them again.`,
+      `The file lacks ${2 * BLOCK} seeds, from seed ${BLOCK} on: run them again.`,
   );
   rmSync(file, { recursive: true });
   writeFileSync(file, `${text}{"corpus":1,"ty`);

@@ -239,7 +239,9 @@ describe('the command', () => {
       'To explain a run of a scenario, add its seed, such as --seed 17.',
     );
     expect(dull).toMatchObject({ code: 64, stdout: '' });
-    expect(dull.stderr).toContain('short.yaml: pass. Only a broken rule can be explained.');
+    expect(dull.stderr).toContain(
+      'short.yaml: pass. Only a run that breaks a rule can be explained.',
+    );
   });
 
   test('writes logs of any run', async () => {

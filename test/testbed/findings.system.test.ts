@@ -200,7 +200,7 @@ describe('without disk space', () => {
     expect(failed.code).toBe(10);
     expect(failed.stdout).toContain('calm, in story, seed 1');
     expect(failed.stderr).toContain(
-      `--results r.ndjson ${nowhere}. It lacks 1 seed, from seed 1 on: run them again.`,
+      `--results r.ndjson ${nowhere}. The file lacks 1 seed, from seed 1 on: run them again.`,
     );
     await fill(plain, 'short.yaml');
     const passed = await cramped({ cwd: plain }, 'fuzz', 'short.yaml', ...words);

@@ -51,7 +51,7 @@ test('a pass counts what was tried, and names the outermost uncalled functions',
     leaderChanges: 96,
   });
   expect(json.warnings).toEqual([
-    'never called in 3 sampled seeds: compact (seedraft.config.js:1), #trim (seedraft.config.js:4)',
+    'functions that were never called in 3 sampled seeds: compact (seedraft.config.js:1), #trim (seedraft.config.js:4)',
   ]);
 });
 

@@ -65,7 +65,7 @@ test('replay accepts changed code while the events are equal, and names the firs
   expect(text).toMatch(
     /event #2 differs .* Recorded: Tick of n1 at 0.200000 s. Now: Tick of n1 at 0.250000 s/,
   );
-  expect((await seedraft(/recorded one: .* (replay .*mjs)/.exec(text)[1])).code).toBe(10);
+  expect((await seedraft(/recorded code: .* (replay .*mjs)/.exec(text)[1])).code).toBe(10);
   expect((await seedraft('replay runs/calm-seed-1 --break-at 5')).code).toBe(64);
 });
 

@@ -68,7 +68,7 @@ test('keys go back to a time or an entry, and a flawed archive is refused before
   await refuses(restore('--latest', 'time-0'), /DIRECTORY_NOT_EMPTY/);
   await refuses(
     `${restore(`--to ${states[0].time}`)} --cluster named --id 1 --members 2=b:1/b:2`,
-    `give --to ${states[0].appliedIndex} on all`,
+    `give --to ${states[0].appliedIndex} on every host`,
   );
   const alone = restore('', 'alone').replace(PREFIX, cluster.backupsOf(history.id)[0]);
   expect((await cluster.seedraft(alone)).stderr).toContain(
@@ -76,7 +76,10 @@ test('keys go back to a time or an entry, and a flawed archive is refused before
   );
   const stranger = 'bucket/team/other/20010101T000000.000Z-entry-5.backup';
   store.objects.set(stranger, { bytes: Buffer.alloc(1), metadata: {}, modified: new Date() });
-  await refuses(restore(`--to ${states[0].time}`), /several clusters have backups there/);
+  await refuses(
+    restore(`--to ${states[0].time}`),
+    /several clusters have backups under this prefix/,
+  );
   store.objects.delete(stranger);
   await refuses('rows export users --to 5 --history 0', /--to requires --backup/);
   await refuses(

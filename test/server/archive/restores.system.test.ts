@@ -250,7 +250,11 @@ test('changes reports a segment that was deleted after the listing', async () =>
 test.each([
   ['--from 1400', /OUT_OF_RANGE: .*write\s+14:00/s, 64],
   ['--from 1893456000', /write\s+2030-01-01T00:00/, 64],
-  ['--table defualt', /no namespace defualt has changed; these have: default/, 0],
+  [
+    '--table defualt',
+    /no namespace defualt has changed; these namespaces have changed: default/,
+    0,
+  ],
 ])('changes %s suggests what was meant', async (flags, pattern, code) => {
   const { seedraft } = await copyArchive();
   expect(await seedraft(`changes ${PREFIX} ${flags}`)).toMatchObject(saying(pattern, code));

@@ -110,11 +110,11 @@ test('a result that wins over a cancellation is found, and its steps replay as a
 test('a schema that refuses a reason is found, with and without a cluster', () => {
   const config = shop({ reason: z.enum(['cancelled', 'maxAge']) });
   const found = search(config, { size: 1000 });
-  expect(found.sentence).toContain('can never end');
+  expect(found.sentence).toContain('can never be delivered');
   expect(found.source).toContain('?.abandon()');
-  expect(() => found.test(config)).toThrow('can never end');
+  expect(() => found.test(config)).toThrow('can never be delivered');
   withSomeSeed('maxAttempts', 1, (seed) =>
-    simulate(config, CHANGES, seed).sentence?.includes('can never end'),
+    simulate(config, CHANGES, seed).sentence?.includes('can never be delivered'),
   );
 });
 

@@ -54,7 +54,7 @@ test('an invariant over two tables is explained by the rows that it read last', 
   });
   const { details, steps } = recordingOf({ machine }).header.diagnosis;
   expect(details).toContain(
-    'The invariant read last: state.pets.get(2) is {"owner":2}; state.owners has no 2.',
+    'The last rows that the invariant read: state.pets.get(2) is {"owner":2}; state.owners has no 2.',
   );
   expect(steps.map(({ why }) => why)).toEqual([
     expect.stringMatching(/adopt.*get\(2\)/),

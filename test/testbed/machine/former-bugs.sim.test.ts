@@ -65,7 +65,7 @@ const BUGS = [
       faults: [{ at: '300ms', 'slow-handlers': 'pause', share: '50%', for: '2700ms' }],
     },
     seed: 1,
-    sentence: /the index .* and its function returns/,
+    sentence: /the index .* but its function returns/,
   },
 ];
 

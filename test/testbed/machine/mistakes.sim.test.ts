@@ -314,7 +314,7 @@ const MISTAKES = [
     }),
     'upgrade onMismatch',
     { operation: BOOK, actual: expect.stringMatching(/^rejected: TAKEN/) },
-    /^The upgrade changes how an operation behaves.*Give the new behaviour a new command/,
+    /^The upgrade changes how an operation behaves.*Put the new behaviour into a new command/,
   ],
   [
     'a new field without migrate',
@@ -341,7 +341,7 @@ const MISTAKES = [
     }),
     'index onRows',
     { path: expect.stringMatching(/^state\.seats\.get\(\d+\)$/) },
-    /the index seats\.guest has .* under \d+, and its function returns -\d+\. .* Raise version/,
+    /the index seats\.guest has .* under \d+, but its function returns -\d+\. .* Raise version/,
   ],
   [
     'a key that is too long',
@@ -365,7 +365,7 @@ const MISTAKES = [
     () => mailing({ run: (_, { signal }) => signal }),
     'idempotent onEffect',
     { operation: MAIL, effect: 'mail' },
-    /twice, .*: n\d ran it, .*, and n\d ran it again\. .* Pass it on .* idempotent: true/,
+    /twice, .*: n\d ran it, .*, and n\d ran it again\. .* Pass the key .* idempotent: true/,
   ],
   [
     "a command that refuses its effect's input",

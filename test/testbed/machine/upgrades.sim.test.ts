@@ -90,7 +90,7 @@ test.each([
   [
     'a changed query',
     seatsWith({}, { queries: { taken: ({ seats }) => seats.size } }),
-    /taken\(\) returned .* add one with a new name/,
+    /taken\(\) returned .* add a query with a new name/,
   ],
   [
     'a new timer for old state',

@@ -73,7 +73,7 @@ test('a finding shows its calls, their rows and the origin of its caller', () =>
          users.get("ID").end: 2030-01-02T12:00Z -> null
     4. the effect charge("ID") returns true
          users.get("ID").isPro: false -> true
-    Callers: "ID" is a key of users from step 1. If no token can stand for such a caller, say in the config who exists: callers: (state) => [...]
+    Callers: "ID" is a key of users from step 1. If no real token can stand for such a caller, list the callers that exist in the config: callers: (state) => [...]
     testMachine(config).replay((app) => {
       const step1 = app.commands.signUp('aaaa');
       app.as({ id: step1.id }).commands.subscribe();
@@ -403,7 +403,10 @@ test('a test runner has the search, and prints its calls and its test', () => {
 test.each([
   [{ machine: seatsWith(), rules: {} }, /rules needs a definition with tables/],
   [{ machine: seatTable(), rules: [() => true] }, /a function for each name/],
-  [{ machine: seatTable(), callers: () => [] }, /callers needs a definition with caller/],
+  [
+    { machine: seatTable(), callers: () => [] },
+    /has callers, but the definition has no key caller/,
+  ],
   [{ machine: blog(), callers: [] }, /callers must be a function/],
 ])('a config that cannot work says why (%#)', (config, message) => {
   expect(() => search(config)).toThrow(message);
@@ -414,7 +417,7 @@ test.each([
   [seatTable(), { f: 'taken', caller: { id: 1 } }, 'is not a valid caller'],
   [seatTable(), { f: 'book', input: 3 }, 'the schema of book refuses 3'],
   [seatTable(), { f: 'book', input: { $no: 1 } }, 'calls[0].input'],
-  [seatTable(), { upgrade: true }, 'needs before'],
+  [seatTable(), { upgrade: true }, 'needs an earlier definition as before'],
   [seatsWith(), { wait: 1 }, 'needs a definition with tables'],
 ])('written calls that cannot run are a mistake (%#)', (machine, call, reason) => {
   expect(simulate(machine, { name: 'written', calls: [call] }, 1)).toMatchObject({

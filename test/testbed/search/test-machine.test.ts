@@ -181,7 +181,10 @@ test('an invariant runs again only if a table that it reads has changed, or if i
 test.each([
   [() => testMachine(seatsWith()), 'needs a definition with tables'],
   [() => testMachine(undefined), 'needs a definition with tables'],
-  [() => testMachine(seatTable(), { before: true }), 'names no earlier version'],
+  [
+    () => testMachine(seatTable(), { before: true }),
+    'needs a config that names the earlier version',
+  ],
   [() => testMachine(seatTable()).as({ id: 1 }), 'has no caller'],
   [() => testMachine(blog()).as('ann').commands.write(), 'a caller must be an object'],
   [() => testMachine(blog()).effects('mail'), 'the definition has: charge'],
@@ -200,7 +203,7 @@ test('replay skips a last step that a fix has made impossible, with a note', () 
     app.effects('charge')[0]?.resolve(true);
   });
   expect(warn.mock.calls.flat()).toEqual([
-    'note: a step of the regression test was skipped, since that effect charge is not waiting',
+    'note: a step of the regression test was skipped, since the effect charge that the step refers to is not waiting',
   ]);
 });
 

@@ -65,7 +65,7 @@ function onOutputError(error: NodeJS.ErrnoException): void {
   closing.abort();
   if (error.code === 'EPIPE' || isLost) return;
   isLost = true;
-  warn(`standard output ${writeProblem(error)}. The exit code says how it ended.`);
+  warn(`standard output ${writeProblem(error)}. The exit code still says how the command ended.`);
 }
 
 /** Tested code may print by itself, as a config does while it loads. */

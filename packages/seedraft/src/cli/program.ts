@@ -80,7 +80,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     fuzz: 'test scenarios on simulated clusters, under many seeds',
     replay: 'reproduce a failed run exactly',
     explain: 'explain why a run failed',
-    'cluster up': 'start a real cluster on this machine',
+    'cluster up': 'start a real cluster on this host',
     serve: 'run one member of a cluster in production',
     status: 'show the leader, the members and their problems',
   },
@@ -90,7 +90,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     report: 'draw a run as an HTML page',
     explore: 'model-check every interleaving of a small cluster',
     check: 'check a recorded history for linearizability',
-    corpus: 'merge the results of many machines',
+    corpus: 'merge the results of many hosts',
     chaos: 'inject faults into a real local cluster, and check the client history',
   },
   'Operate a cluster:': {

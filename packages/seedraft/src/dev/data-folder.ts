@@ -41,7 +41,7 @@ export class DataFolder {
     this.#versionFile = path.join(this.current, VERSION_FILE);
     if (!existsSync(this.current) && isDataDirectory(root))
       throw new UsageError(
-        `${root} is the data directory of a member, and dev keeps its rows one level below --data. To use these rows, move the folder to DIR/current, and give --data DIR.`,
+        `${root} is the data directory of a member, but dev keeps its rows in the folder current under --data. To use these rows, create a folder DIR, move the data directory to DIR/current, and give --data DIR.`,
       );
     try {
       const isNew = mkdirSync(root, { recursive: true }) !== undefined;

@@ -6,7 +6,7 @@ import type { DataFolder } from './data-folder.ts';
 import type { MigrationCode } from './migration-code.ts';
 import type { Problem } from './problems.ts';
 
-/** It is null if the current rows are right, or 'migrate' if they can be replaced unasked. */
+/** A plan is null if the current rows are right, or 'migrate' if dev may replace them without asking. */
 type Plan = Problem | 'migrate' | null;
 
 export function planMigration(data: DataFolder, version: number, code: MigrationCode): Plan {
@@ -17,9 +17,9 @@ export function planMigration(data: DataFolder, version: number, code: Migration
   const hasCopy = data.hasCopy(done.from);
   if (code.exists && hasCopy && !done.hasCommands && !code.isForNextVersion) return 'migrate';
   return {
-    title: `Another migrate has brought the rows to version ${version}`,
-    detail: `The saved one would not run on them.${done.hasCommands ? ' Commands have run since that migration.' : ''}`,
-    remedy: `To convert the rows as they are now, write version: ${version + 1}, and test for it in migrate.`,
+    title: `The rows were migrated to version ${version} by a different migrate function`,
+    detail: `Each row is migrated only once, so the migrate function that you have just saved would not run on these rows.${done.hasCommands ? ' Commands have run since that migration.' : ''}`,
+    remedy: `To convert the rows as they are now, write version: ${version + 1}, and add a step for that version to migrate.`,
     choices: hasCopy ? ['migrate', 'keep'] : ['keep', 'reset'],
   };
 }
@@ -28,14 +28,14 @@ function planNewVersion(data: DataFolder, version: number, code: MigrationCode):
   const ask = (title: string, detail: string): Problem => ({
     title,
     detail,
-    remedy: `Choose the rows for version ${version}.`,
+    remedy: `Choose which rows version ${version} should start from.`,
     choices: ['migrate', 'keep'],
   });
   if (data.version > 0 && data.hasRowsOf(version, code.hash)) {
     if (code.exists) return 'migrate';
     return ask(
-      `Version ${version} has had other rows`,
-      'It has no migrate, so they may be those of this code or of another branch.',
+      `dev has kept rows from an earlier run of version ${version}`,
+      'The saved code has no migrate function, so dev cannot tell whether the kept rows belong to this code or to another Git branch.',
     );
   }
 
@@ -44,12 +44,12 @@ function planNewVersion(data: DataFolder, version: number, code: MigrationCode):
   if (!done?.isRerun || !data.hasCopy(done.from)) return null;
   if (done.hash !== code.hash)
     return ask(
-      `An edited migrate has brought the rows to version ${data.version}`,
-      `If that edit was meant for version ${version}, it would convert them twice.`,
+      `The rows were migrated to version ${data.version} by an edited migrate function`,
+      `If that edit was meant for version ${version}, migrating the current rows would convert them twice.`,
     );
   if (!done.hasCommands) return 'migrate';
   return ask(
-    `This migrate has already brought the rows to version ${data.version}`,
-    `If it was written for version ${version}, it would convert them twice. Commands have run since that migration.`,
+    `This migrate function has already migrated the rows to version ${data.version}`,
+    `If the function was written for version ${version}, migrating the current rows would convert them twice. Commands have run since that migration.`,
   );
 }

@@ -79,8 +79,11 @@ export function checkRows(
     const drop =
       name === undefined
         ? ''
-        : `\nTo delete the stored ${name} and free its name, save once without it, and run: ${commandLine('rows', 'drop', name)}`;
-    return misfit(`${conflict}.`, `To keep the rows, do that and save again.${drop}`);
+        : `\nTo delete the stored ${name} and free its name, remove it from state(), save, and run: ${commandLine('rows', 'drop', name)}`;
+    return misfit(
+      `${conflict}.`,
+      `To keep the rows, change the definition as described, and save again.${drop}`,
+    );
   }
 
   const { failure, invariants } = checkFit(

@@ -142,7 +142,9 @@ export class Reloader {
     }
     if (this.running !== null) {
       const effect =
-        from < version ? `it runs again on the rows of version ${from}` : 'its own rows are back';
+        from < version
+          ? `the migration runs again on the rows of version ${from}`
+          : 'dev has returned to the rows that this code had before';
       logger.info(
         `migrate or its version has changed, so ${effect}. The previous rows are kept in ${aside}`,
       );
@@ -219,7 +221,7 @@ export class Reloader {
     const stored = data.version;
     if (stored === 0 || version <= stored || stored === this.#copiedVersion) return;
     logger.info(
-      `the rows of version ${stored} are kept in ${await data.keepCopy()}. A migration runs once: to return to them, write version: ${stored} again`,
+      `the rows of version ${stored} are kept in ${await data.keepCopy()}. A migration runs only once. To return to those rows, write version: ${stored} again`,
     );
     this.#copiedVersion = stored;
   }

@@ -70,7 +70,8 @@ function search({ file, config }: Subject, variables: readonly string[]): FuzzRe
   const passed: RunResult[] = [];
   do {
     const plan = searchPlan(scenario, String(passed.length + 1), planOptions(config));
-    if (plan === null) throw new Error(`${file} tests no definition with tables.`);
+    if (plan === null)
+      throw new Error(`${file} has no definition with tables, which the search needs.`);
     (withoutClusterFor(plan, own) as RunsWithoutCluster).application.deadline = clock;
     const { result, recording } = record(plan, { own });
     if (result.rule !== null) {
@@ -110,10 +111,10 @@ export function describePass(results: readonly RunResult[], extent: string): str
   return [
     `Nothing ${results.some(({ known }) => known) ? 'new ' : ''}broke in ${operations.toLocaleString('en')} operations, up to ${steps.toLocaleString('en')} steps deep (${extent}).`,
     ...(untested.size > 0
-      ? [`These never succeeded, and so are untested: ${[...untested].join(', ')}.`]
+      ? [`These handlers never succeeded, and so are untested: ${[...untested].join(', ')}.`]
       : []),
     ...(rare.length > 0
-      ? [`These seldom succeeded, and so are hardly tested: ${rare.join(', ')}.`]
+      ? [`These commands seldom succeeded, and so are hardly tested: ${rare.join(', ')}.`]
       : []),
     ...new Set(results.flatMap((one) => one.warnings ?? [])),
   ].join('\n');

@@ -28,7 +28,7 @@ interface Parts {
 
 const CHOICES: Readonly<Record<Choice, string>> = {
   migrate:
-    'To run the saved migrate on the rows from before the migration, or to return to the rows that it has had, type migrate and Enter. The current rows are moved aside, and return with their migrate.',
+    'To run the saved migrate on the rows from before the migration, type migrate and Enter. If dev has kept rows that this code had before, it returns to those rows instead. The current rows are moved aside, and come back if you return to the migrate function that produced them.',
   keep: 'To go on with the rows as they are, type keep and Enter.',
   restore: 'To return to the rows from before the migration, type restore and Enter.',
   reset: 'To begin with empty tables, type reset and Enter. The rows are moved aside.',
@@ -116,7 +116,8 @@ export class Session {
     const reload = this.#reloads.then(async () => {
       const isOffered =
         choice === undefined || choice === 'reset' || this.problem?.choices.includes(choice);
-      if (definition === null || !isOffered) throw new Error(`There is nothing to ${choice}.`);
+      if (definition === null || !isOffered)
+        throw new Error(`The choice ${choice} is not available at the moment.`);
       const problem = await reloader.load(definition, choice);
       if (problem === null || problem.isWarning)
         logger.info(`loaded ${this.file} in ${Math.round(performance.now() - began)} ms`);

@@ -49,7 +49,7 @@ export class CampaignWorker {
         const handler = this.#thread.running?.name;
         if (!handler || watched === undefined)
           return failedUnit(campaign, task, `its worker died: ${String(error)}`);
-        const message = `its worker died in ${handler}: ${String(error)}. That would end a member too`;
+        const message = `its worker died in ${handler}: ${String(error)}. The same handler would crash a real member too`;
         return { ...failedUnit(campaign, task, message, 'unfinished'), culprit: ENDLESS };
       }
       if (watched.endless !== null) {

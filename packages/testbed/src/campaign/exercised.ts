@@ -89,7 +89,7 @@ function partsOf(scenario: Scenario, result: RunResult): PartCount[] {
   if (!drawsFaults(scenario) || (search ?? calls) !== undefined) return parts;
   const { name } = scenario;
   const hasStruck = Object.keys(strikes).length > 0 || OF_MESSAGES.some((one) => faults[one]);
-  const sentence = `the swarm of ${name} struck no fault. Run more seeds, and check that its faults have a target: a fault of a process strikes no client, and no program that is spared`;
+  const sentence = `the swarm of ${name} struck no fault. Run more seeds, and check that its faults have a target: faults such as crash and pause never strike a client, or a program that the scenario spares`;
   return [...parts, { kind: 'swarm', name, sentence, tested: Number(hasStruck) }];
 }
 

@@ -160,7 +160,7 @@ const canRunAgain = ({ verdict }: UnitResult): boolean =>
   verdict !== 'error' && verdict !== 'unfinished';
 
 const UNREPEATABLE =
-  'The same seed gave another run the second time, so something keeps its value from run to run, such as a variable of the module.';
+  'The same seed gave a different run the second time, so something keeps its value from run to run, such as a module-level variable.';
 
 function unrepeatable(cause: Cause): Cause {
   return { ...cause, details: [...cause.details, UNREPEATABLE] };

@@ -188,7 +188,7 @@ export function runnerOf(
 function differenceOf(first: UnitResult, second: UnitResult, found: Divergence | null): string {
   const hashes = `the same plan gave ${first.hash} and then, after other runs, ${second.hash}`;
   return found === null
-    ? `${hashes}; two more runs agreed, so it depends on what ran before`
+    ? `${hashes}; two more runs agreed with each other, so the result depends on what ran before`
     : `${hashes}; they diverge where ${found.sentence}`;
 }
 

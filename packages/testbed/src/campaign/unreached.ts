@@ -32,7 +32,7 @@ export class Unreached {
   get notes(): string[] {
     const idle = this.#swarms.flatMap((file, at) => {
       if (file === null || this.#hasStruck.get(at) !== false || !this.#disturbed.has(at)) return [];
-      return `the swarm of ${file} disturbed only single messages, so this pass says nothing about its other faults. Try more seeds, and check that they have a target: a fault of a process strikes no client, and no program that is spared.`;
+      return `the swarm of ${file} disturbed only single messages, so this pass says nothing about its other faults. Try more seeds, and check that those faults have a target: faults such as crash and pause never strike a client, or a program that the scenario spares.`;
     });
     return [...idle, ...(this.#testsClients ? [CLIENTS] : [])];
   }

@@ -186,7 +186,9 @@ function untestedFault(count: FaultCount, namesScenario: boolean): Untested {
   const { scenario, fault, target, at, missed, notDue } = count;
   const where = namesScenario ? ` in ${scenario}` : '';
   const why =
-    notDue === missed ? 'the workload ended before' : 'it had no target, or its moment never came';
+    notDue === missed
+      ? 'the workload ended before the fault was due'
+      : 'it had no target, or its moment never came';
   const sentence = `the fault ${fault} at ${formatDuration(at)}${where} never struck: ${count.isAfterKnown ? 'a known finding had already ended the run' : why}`;
   return {
     kind: 'fault',

@@ -78,7 +78,7 @@ export function campaignVerdict(
   const applied = isFull ? { ...standard, strictness: 'full' as const } : standard;
   const untested = judgeParts(untestedIn(deciding, vacuity), deciding.exercised, applied);
   if (result.interrupted) {
-    const message = 'interrupted: this covers only what had finished';
+    const message = 'interrupted: this result covers only the runs that had finished';
     return { exit: EXIT.interrupted, message, untested };
   }
   const inconclusive = undecidedEnding(result.tally) ?? inconclusiveEnding(deciding);

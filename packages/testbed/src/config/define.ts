@@ -235,7 +235,7 @@ function validateMachine(config: Readonly<Record<string, unknown>>): string | nu
   const { settles, settled } = config;
   if (settled === undefined && settles === undefined) return null;
   if (typeof settled === 'function' && (settles === undefined || Number(settles) >= 0)) return null;
-  return 'settles is a number of milliseconds, after which settled checks the machine: settles: 2000, settled(machine) { ... }';
+  return 'settled must be a function that checks the machine, and settles the number of milliseconds to wait before that check: settles: 2000, settled(machine) { ... }';
 }
 
 function validateDefinition(config: DefinitionConfig): string | null {

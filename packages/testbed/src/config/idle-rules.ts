@@ -22,7 +22,7 @@ export function ruleWarnings(config: Config): string[] {
     )) {
       if (mayFail(rule, true)) continue;
       warnings.push(
-        `the rule "${name}" neither returns nor throws anything, and so always holds. Add its return`,
+        `the rule "${name}" neither returns nor throws anything, and so always holds. Add a return statement`,
       );
     }
   }

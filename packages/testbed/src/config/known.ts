@@ -22,12 +22,14 @@ function problemOf(entry: unknown): string | null {
   const unknownKey = keys.find((key) => !KEYS.includes(key));
   if (unknownKey !== undefined) return `has ${unknownKey}, but the keys are ${KEYS.join(', ')}`;
   const notText = keys.find((key) => typeof entry[key] !== 'string' || entry[key].trim() === '');
-  if (notText !== undefined) return `needs a text for ${notText}`;
+  if (notText !== undefined) return `needs a non-empty string for ${notText}`;
   if (!keys.includes('reason')) return 'needs a reason';
-  if (keys.length === 1) return 'names no finding, so it would set every bug aside';
+  if (keys.length === 1) return 'has only a reason, so it would match every finding';
   if (entry.rule === 'MACHINE.exception' && !keys.includes('error'))
-    return 'names no error. To cover any exception, remove its rule';
-  return entry.rule === 'MACHINE' ? 'names MACHINE, which stands for many rules' : null;
+    return 'has the rule MACHINE.exception, but names no error. To match any exception, remove the key rule';
+  return entry.rule === 'MACHINE'
+    ? 'has the rule MACHINE, which stands for many rules. Name one of them, such as MACHINE.invariant'
+    : null;
 }
 
 /** Returns an error message, or null if the waivers are valid. */

@@ -363,11 +363,13 @@ function validateLine(parsed: CorpusLine): string | null {
   }
 
   const { first, last, tally: found } = parsed;
-  if (last < first) return `covers no seed: ${first}..${last}`;
+  if (last < first) return `is damaged: its range ${first}..${last} covers no seed`;
   const outcomes = found.passed + found.inconclusive + found.failures.length + knownRuns(found);
   const runs = Object.values(found.scenarios).reduce((sum, one) => sum + one.runs, 0);
   const lengths = [outcomes, runs, found.simulated.length, found.operations.length];
-  return lengths.every((length) => length === found.units) ? null : 'does not add up';
+  return lengths.every((length) => length === found.units)
+    ? null
+    : 'is damaged: its count of runs does not add up';
 }
 
 function problemOf(error: z.ZodError): string {

@@ -39,7 +39,7 @@ export function merge(
   const stray = lines.find(({ id }) => id !== campaign.id);
   if (stray !== undefined) {
     return refused(
-      `Seeds ${formatSeeds(stray)} belong to campaign ${stray.id}, which no line here describes.`,
+      `Seeds ${formatSeeds(stray)} belong to campaign ${stray.id}, but none of these files has the line that describes that campaign.`,
     );
   }
   return mergeSeeds(campaign, lines);
@@ -61,7 +61,7 @@ function mergeSeeds(campaign: CampaignLine, lines: readonly SeedsLine[]): MergeR
       if (line.last > before.last) return refused(overlapOf(before, line));
       if (line.first === before.first && line.last === before.last && disagree(line, before)) {
         disagreements.push(
-          `seeds ${formatSeeds(line)} gave ${before.tally.hash} on one machine and ${line.tally.hash} on another`,
+          `seeds ${formatSeeds(line)} gave ${before.tally.hash} on one host and ${line.tally.hash} on another`,
         );
       }
       continue;
@@ -112,7 +112,7 @@ const disagree = (a: SeedsLine, b: SeedsLine): boolean => a.tally.hash !== b.tal
 
 const overlapOf = (before: SeedsLine, line: SeedsLine): string =>
   `Seeds ${formatSeeds(before)} and ${formatSeeds(line)} overlap in part, so they cannot be added up. ` +
-  'Leave one of the two files out, or rerun the seeds that only it contains.';
+  'Leave one of the two files out, and rerun the seeds that only that file contains.';
 
 function differenceBetween(a: CampaignLine, b: CampaignLine): string {
   const parts: [string, string, string][] = [
@@ -126,7 +126,7 @@ function differenceBetween(a: CampaignLine, b: CampaignLine): string {
     found.length === 0
       ? 'other scenarios or learned seeds'
       : found.map(([name, left, right]) => `other ${name}: ${left} and ${right}`).join('; ');
-  return `These are results of different campaigns (${what}), which do not add up.`;
+  return `These are results of different campaigns (${what}), which cannot be merged.`;
 }
 
 /** The parts of `whole` that are not covered. */

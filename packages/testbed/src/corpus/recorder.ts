@@ -56,7 +56,7 @@ export class CorpusRecorder {
     if (this.#lost === null) return null;
     const { first, seeds, why } = this.#lost;
     const count = `${seeds} seed${seeds === 1 ? '' : 's'}, from seed ${first} on`;
-    return `--results ${this.#file} ${why}. It lacks ${count}: run them again.`;
+    return `--results ${this.#file} ${why}. The file lacks ${count}: run them again.`;
   }
 
   /** Writes the current block if it is not empty. */

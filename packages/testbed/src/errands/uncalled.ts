@@ -22,7 +22,9 @@ export async function uncalledNote(
   const shown = showsAll ? names : names.slice(0, FUNCTIONS_SHOWN);
   const more =
     names.length > shown.length ? `, and ${names.length - shown.length} more (--verbose)` : '';
-  return [`never called in ${sample.length} sampled seeds: ${shown.join(', ')}${more}`];
+  return [
+    `functions that were never called in ${sample.length} sampled seeds: ${shown.join(', ')}${more}`,
+  ];
 }
 
 async function uncalledIn(

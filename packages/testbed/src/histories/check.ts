@@ -55,7 +55,7 @@ export function checkHistory(
   if (alias === undefined) return result;
 
   const { name, field } = alias;
-  const hint = `The field ${name} is ignored, but as the ${field} it makes the history ${VERDICT_TEXT[opposite]}. If it is the ${field}, record it in the field ${field}`;
+  const hint = `The field ${name} is ignored, but if it is read as the ${field}, the history is ${VERDICT_TEXT[opposite]}. If ${name} does hold the ${field}, record it in the field ${field}`;
   if (verdict === 'illegal') return { ...result, notes: [`${hint}.`, ...result.notes] };
   const reason = `${hint}; otherwise ${field === 'time' ? 'give --order lines' : 'remove it'}`;
   return { model: result.model, verdict: { verdict: 'unknown', steps, reason }, notes: [] };
@@ -142,7 +142,7 @@ function combineOrders(
   }
 
   const reason =
-    `${contradiction} In the order of the lines it is ${VERDICT_TEXT[lines.verdict]}, in that of the times ${VERDICT_TEXT[times.verdict]}. ` +
+    `${contradiction} The history is ${VERDICT_TEXT[lines.verdict]} in the order of the lines, but ${VERDICT_TEXT[times.verdict]} in the order of the times. ` +
     'Give --order time if all clients share one clock, or --order lines if one program wrote the lines as the events happened';
   return {
     model: byLines.model,
@@ -201,7 +201,7 @@ function otherModels(operations: readonly Operation[], { operations: known }: Mo
   const fitting = modelsWith(names);
   if (fitting.length === 0) {
     return [
-      'No model here has all these operations; write one (see docs/fuzzing/histories.md in the package) and give its file: --model ./lock.ts.',
+      'No built-in model has all these operations; write one (see docs/fuzzing/histories.md in the package) and give its file: --model ./lock.ts.',
     ];
   }
   return [`Models with all these operations: ${fitting.join(', ')}. Choose one with --model.`];

@@ -47,8 +47,10 @@ export function otherInterpretations(
     if (notes.length > 0) return notes;
   }
 
-  const keys = mayChangeKeys ? ', with keys in the values or without' : '';
-  return mayChangeInitial ? [`No other initial state was found that explains it${keys}.`] : [];
+  const keys = mayChangeKeys ? ', whether or not its values are read as [key value]' : '';
+  return mayChangeInitial
+    ? [`No other initial state was found that explains the history${keys}.`]
+    : [];
 }
 
 /** Describes an interpretation. Returns null if it changes nothing or the history stays illegal. */
@@ -75,7 +77,7 @@ function explanation(
     const learned = read.filter((one) => one.output !== null || !model.isReadOnly(one));
     if (learned.length === read.length) return null;
     read = learned;
-    conditions.push('reads that returned null learned nothing');
+    conditions.push('reads that returned null are treated as having an unknown result');
   }
 
   if (!hasOtherKeys && remainsFromAnyState(read, model, violation)) return null;

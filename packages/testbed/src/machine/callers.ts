@@ -147,7 +147,7 @@ export function candidatesOf({ caller }: Spec): SimulatedCaller[] {
   }
   if (candidates.length > 0) return candidates;
   throw new UsageError(
-    `no caller can be drawn from caller.schema, since ${refusal}. Correct the schema, or list valid callers next to it: examples: [...]`,
+    `no caller can be generated from caller.schema, since ${refusal}. Correct the schema, or list valid callers next to it: examples: [...]`,
   );
 }
 

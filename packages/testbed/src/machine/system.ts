@@ -64,7 +64,7 @@ function complete(config: DefinitionConfig): UserSystem {
   const { machine, before, workload: create, settles } = config;
   if (before !== undefined && !isMachineDefinition(before)) {
     throw new UsageError(
-      "before must be the earlier definition itself: import before from './machine.v1.ts'",
+      "in the config, before must be the earlier definition itself: import before from './machine.v1.ts'",
     );
   }
   if (create !== undefined && typeof create !== 'function') {
@@ -90,7 +90,7 @@ function complete(config: DefinitionConfig): UserSystem {
   };
   if (kinds.has(true) && kinds.has(false)) {
     throw new UsageError(
-      `before and machine must both have tables, or both have none: data gets from one kind to the other by \`${commandLine('migrate')}\`, not by a rolling upgrade. Remove before`,
+      `before and machine must both have tables, or both have none. A move to tables needs \`${commandLine('migrate')}\`, and cannot be a rolling upgrade. Remove before from the config`,
     );
   }
   if (kinds.has(true)) return tablesSystem(config, common, workload);

@@ -225,7 +225,9 @@ function isTakable(
     throw new UserMistake(`calls[${at}]: ${problem}`);
   };
   if ('upgrade' in step && !isEarlier)
-    refuse('an upgrade needs before in the config, and can happen only once. Remove this step');
+    refuse(
+      'an upgrade needs an earlier definition as before in the config, and can happen only once. Remove this step',
+    );
   if ('effect' in step && !waiting.some(({ key }) => key === step.effect))
     session.parts.checker.watch.warn(
       'no effect',

@@ -39,13 +39,15 @@ export function sourcesOf(
         const one = path.join(location, below);
         left -= statSync(one).size;
         if (left < 0)
-          throw new Error(`the files of all machines exceed ${MAX_BYTES / 1024 ** 2} MiB`);
+          throw new Error(
+            `the files of all simulated hosts together exceed ${MAX_BYTES / 1024 ** 2} MiB`,
+          );
         accessSync(one, constants.R_OK);
         found[below] = machinePathOf(root, realpathSync(one));
       }
     } catch (error) {
       throw new UsageError(
-        `${source}, named in ${file}, cannot be put on a machine: ${(error as Error).message}`,
+        `${source}, named in ${file}, cannot be copied to a simulated host: ${(error as Error).message}`,
       );
     }
     paths[source] = found;

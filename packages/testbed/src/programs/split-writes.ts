@@ -6,7 +6,7 @@ import type { Plan, Recorded, RunResult } from '#simulator';
 import { isSameFinding, withoutSplitWrites } from '#simulator';
 
 const ADVICE =
-  'This failure needs split writes: TCP may deliver one write in two reads. Buffer the bytes until a message is complete. To look for other bugs first, give the scenario network: { splitWrites: false }.';
+  'This failure needs split writes: TCP may deliver one write in two reads. If your code parses the bytes of a socket or a body, buffer them until a message is complete. If Node or a library parses them, look for a race that the delay of the second read exposes. To look for other bugs first, give the scenario network: { splitWrites: false }.';
 
 /**
  * Repeats a failed run without split writes. If the finding then disappears, adds a note and

@@ -201,7 +201,7 @@ function statisticsLines(result: CampaignReport['result'], failed: number): stri
 function vacuityLines({ isEnforced, gaps, runs }: Vacuity, areListed: boolean): string[] {
   if (isEnforced || gaps.length === 0) return [];
   return [
-    `${plural(gaps.length, 'kind')} of faults, rules and messages did not occur; all must in campaigns of at least ${VACUITY_RUNS} fully random runs (here ${runs})`,
+    `${plural(gaps.length, 'kind')} of faults, rules and messages did not occur; all kinds must occur in campaigns of at least ${VACUITY_RUNS} fully random runs (here ${runs})`,
     ...(areListed ? [] : gaps.map(({ sentence }) => `  ${sanitizeLine(sentence)}`)),
   ];
 }

@@ -71,7 +71,7 @@ export function oneChunkLines(counts: RunResult['sometimes']): string[] {
   const untested = counts[CLASS_COUNTS.lateChunk]
     ? 'no snapshot had a second chunk, except after a command that may have added its rows'
     : 'no snapshot had a second chunk, so no command ran between two chunks';
-  const warning = `${untested}. If a larger state has several, give the size of a chunk to the constructor, and set it to one row in the config.`;
+  const warning = `${untested}. If a larger state has several chunks, make the size of a chunk a parameter of your constructor, and set that size to one row in the config.`;
   return caveatLines({ warnings: [warning] });
 }
 

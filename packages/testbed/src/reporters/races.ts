@@ -87,7 +87,8 @@ function coverageLine({
   refusal,
 }: RaceReport['coverage'][number]): string {
   const calls = rounds.length > 1 ? ` (calls ${rounds.join(', ')})` : '';
-  const refused = refusal === null ? '' : `. The flow only gets it refused: ${refusal}`;
+  const refused =
+    refusal === null ? '' : `. In the flow of your client, this step is always refused: ${refusal}`;
   const how = kinds.map((kind) => KINDS[kind]).join(', ');
   return `  "${name}"${calls}: ${how}; ${plural(orders, 'order')}${refused}`;
 }

@@ -43,7 +43,10 @@ export function agreementOf(
       message: `${equal}, but the verdict is ${result.rule ?? result.verdict}, recorded ${record.rule ?? record.verdict}`,
     };
   if (result.hash !== record.hash)
-    return { agrees: true, message: `${equal}, and the changed code has another state()` };
+    return {
+      agrees: true,
+      message: `${equal}, but state() of the changed code returns something else`,
+    };
   return { agrees: true, message: `hash ${result.hash} agrees over all ${result.events} events` };
 }
 

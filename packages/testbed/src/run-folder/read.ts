@@ -299,7 +299,7 @@ export function configNeeded(
   const tried = other === undefined ? '' : `, and ${other} does not reproduce the run`;
   return new UsageError(
     `${folder} was recorded by a test whose config is not the default export of a file${tried}. ` +
-      `Export it from a file, and pass that file: ${commandLine(command, folder, '--config', 'YOUR_CONFIG')}` +
+      `Export the config from a file, and pass that file: ${commandLine(command, folder, '--config', 'YOUR_CONFIG')}` +
       (trapped ? `\n${trapped}` : ''),
   );
 }
@@ -328,7 +328,7 @@ function assertSameConfig(
     `${folder} was recorded with another ${other}. ` +
       (existsSync(kept)
         ? `${command === 'replay' ? 'Replay it with' : 'Use'} the recorded one: ${commandLine(command, folder, '--config', kept)}\n`
-        : 'The folder has no copy of the recorded one, which held a secret.\n') +
+        : 'The folder has no copy of the recorded config, since that config held a secret.\n') +
       `To test the current code, ${freshRunAdvice(record, here)}`,
   );
 }
@@ -356,7 +356,7 @@ function reproductionAdvice(
     return `It was recorded from files that were not committed: ${afresh}`;
   }
   if (commit === buildIdentity().commit)
-    return `Both come from commit ${commit}: build again (npm run build), or ${afresh}`;
+    return `The recorded build and this build both come from commit ${commit}: build again (npm run build), or ${afresh}`;
   return `Replay it with: git checkout ${shellWord(commit)} && npm ci && npm run build && npx seedraft replay ${[folder, ...currentConfigWords(record, config)].map((word) => shellWord(word)).join(' ')}`;
 }
 

@@ -12,7 +12,7 @@ export function trappedCallText(file: string, { sentence, identity }: RunResult)
   if (identity?.rule !== 'MACHINE.ambient' && !sentence.includes('AmbientAccess')) return null;
   return (
     `Outside the test, ${file} fails in another way: ${sanitizeLine(sentence)}. ` +
-    'A test misses such a call if a library has stored the function while it loaded, and its runs then cannot be replayed. ' +
+    'A test does not notice such a call if a library kept a reference to the function when the library was loaded. The runs of that test then cannot be replayed. ' +
     'See "Libraries that use the clock or random numbers" in docs/fuzzing/properties.md in the package.'
   );
 }

@@ -29,7 +29,7 @@ export function readSeedsFile(flag: string, file: string): SeedsByScenario {
   const format = (value as { learnedSeeds?: unknown } | null)?.learnedSeeds;
   if (typeof format === 'number' && format > FORMAT) {
     throw new UsageError(
-      `${name} has format ${format}; this seedraft reads ${FORMAT}. Upgrade it.`,
+      `${name} has format ${format}; this seedraft reads ${FORMAT}. Upgrade seedraft.`,
     );
   }
   throw refusal(name, z.prettifyError(error).replace('✖ ', '').split('\n', 2).join(''));

@@ -51,7 +51,7 @@ export class Evidence {
     try {
       this.#kept += 1;
       if (this.#kept <= DETAILED_FAILURES) return this.#keep(run, again);
-      const why = `only the first ${DETAILED_FAILURES} failures get one; run this test alone`;
+      const why = `only the first ${DETAILED_FAILURES} failures get a run folder; to get one for this test, run it alone`;
       return [line('No run folder', why), ...command('Replay it', again)];
     } catch (error) {
       return [line('No run folder', (error as Error).message), ...command('Replay it', again)];

@@ -118,13 +118,13 @@ export function replayCalls<App extends ReplayedApp>(
 function reportSkipped({ name, waiting, position }: SkippedStep, stepCount: number): void {
   if (position === stepCount) {
     console.warn(
-      `note: a step of the regression test was skipped, since that effect ${name} is not waiting`,
+      `note: a step of the regression test was skipped, since the effect ${name} that the step refers to is not waiting`,
     );
     return;
   }
   throw new SimulationFailure(
     [
-      `the regression test skipped a step before its last one, so it has not tested the bug: that effect ${name} is not waiting`,
+      `the regression test skipped a step before its last one, so it has not tested the bug: the effect ${name} that the step refers to is not waiting`,
       'If that is your fix, replace the step and all later ones with this line, and import assert from node:assert:',
       `  assert.equal(app.effects(${quoted(name)}).length, ${waiting});`,
       'Otherwise, change the calls so that the effect is waiting again.',

@@ -201,13 +201,14 @@ export function testMachine(
       return skew;
     },
     set skew(given) {
-      if (!Number.isSafeInteger(given)) throw new UsageError(`skew must be whole ms, not ${given}`);
+      if (!Number.isSafeInteger(given))
+        throw new UsageError(`skew must be a whole number of milliseconds, not ${given}`);
       skew = given;
     },
     upgrade() {
       if (runner.version === parts.current)
         throw new UsageError(
-          'the current version runs already: begin with testMachine(config, { before: true })',
+          'upgrade() cannot be called, since the current version runs already: begin with testMachine(config, { before: true })',
         );
       take({ upgrade: true });
     },
@@ -226,7 +227,7 @@ function createRunner(tested: AnyDefinition | DefinitionConfig, startsEarlier: b
   const { before, current } = session.parts;
   if (startsEarlier && before === undefined)
     throw new UsageError(
-      'the config names no earlier version: testMachine({ machine, before }, { before: true })',
+      'the option before: true needs a config that names the earlier version: testMachine({ machine, before }, { before: true })',
     );
   return new Runner(session, startsEarlier ? before! : current);
 }
@@ -245,7 +246,7 @@ function checked<T>(runner: Runner, action: () => T): T {
 function assertForward(milliseconds: number): number {
   if (Number.isSafeInteger(milliseconds) && milliseconds >= 0) return milliseconds;
   throw new UsageError(
-    `the clock starts on 1 January 2030, and moves only forward by whole ms, not by ${milliseconds}`,
+    `the clock starts on 1 January 2030, and moves only forward by whole milliseconds, not by ${milliseconds}`,
   );
 }
 
@@ -254,7 +255,7 @@ function advance(runner: Runner, milliseconds: number, skew: number): void {
   for (let steps = 0; steps === 0 || runner.time < end; steps += 1) {
     if (steps === MAX_TIMER_STEPS)
       throw new UsageError(
-        `advance(${milliseconds}) has met ${MAX_TIMER_STEPS} deadlines. To jump, write: app.time += ${milliseconds}`,
+        `advance(${milliseconds}) has stopped after ${MAX_TIMER_STEPS} deadlines of timers. To move the clock in one jump, write: app.time += ${milliseconds}`,
       );
     runner.take(
       {

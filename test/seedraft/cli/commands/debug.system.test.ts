@@ -46,7 +46,10 @@ test('force-configuration needs --yes or the name of the cluster, typed at a ter
     const stdin = Object.assign(Readable.from([`${name}\n`]), { isTTY: true });
     return seedraft(`debug force-configuration ${data} --cluster second`, { stdin });
   };
-  await refuses(`debug force-configuration ${data}`, /If it goes on alone:.*nothing was changed/s);
+  await refuses(
+    `debug force-configuration ${data}`,
+    /continues as the only voter:.*nothing was changed/s,
+  );
   await refuses(`debug force-configuration ${data} --yes --also nowhere`, 'nowhere');
   expect([(await typing('yes')).code, await cluster()]).toEqual([64, 'seedraft']);
   expect([(await typing('seedraft')).code, await cluster()]).toEqual([0, 'second']);

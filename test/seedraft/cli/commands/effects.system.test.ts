@@ -61,7 +61,9 @@ test('list and retry select in the same way, and remove nothing', async () => {
   const listed = async (line) => labels((await json(line)).effects);
   expect(await listed('effects list --name mail --json')).toEqual(['mail bad', 'mail good']);
   expect(await listed('effects list --failing --json')).toEqual(['charge bad', 'mail bad']);
-  expect(await text('effects list --name other')).toBe('No such effect waits.\n');
+  expect(await text('effects list --name other')).toBe(
+    'No waiting effect matches these options.\n',
+  );
 
   const { keys } = await json('effects retry --failing --name mail --json');
   expect(labels(all.filter(({ key }) => keys.includes(key)))).toEqual(['mail bad']);
@@ -87,7 +89,7 @@ test('the list shows the owner of an effect, and that it is abandoned', async ()
   await text('pause effects');
   await node.commands.regret();
   expect(await text('effects list')).toContain(
-    'mail()  for acme\n  abandoned (cancelled), has not run, and waits for its command',
+    'mail()  for acme\n  abandoned (cancelled), has not run, and waits for its onAbandoned command',
   );
   expect((await json('effects list --json')).effects).toMatchObject([
     { owner: 'acme', attempts: 0, expiresAt: expect.stringMatching(/Z$/) },

@@ -97,8 +97,8 @@ describe('a backup with tables', () => {
       {
         "code": 0,
         "stderr": "warning: the machine no longer has notes. Members keep that data, unused.
-      warning: after migrate.users, row.age is NaN in 2 rows, and was not before. Look for a misspelled property: the switch cannot be undone.
-      warning: after migrate.total, total is NaN, and was not before. Look for a misspelled property: the switch cannot be undone.
+      warning: after migrate.users, row.age is NaN in 2 rows, and was not before. Look for a misspelled property before you deploy, since a migration cannot be undone.
+      warning: after migrate.total, total is NaN, and was not before. Look for a misspelled property before you deploy, since a migration cannot be undone.
       ",
         "stdout": "users: the migration changes 2 of 2 rows
         key     'ada'
@@ -128,7 +128,7 @@ describe('a backup with tables', () => {
         "error": {
           "code": "MIGRATION_FAILS",
           "message": "the invariant "never" does not hold on the migrated rows.
-      the invariant "adult" does not hold on the migrated rows. It read last: state.users.get('bob') is { age: 7 }
+      the invariant "adult" does not hold on the migrated rows. The last rows that it read: state.users.get('bob') is { age: 7 }
       the invariant "throws" threw on the migrated rows: Error: oh",
         },
         "passed": false,
@@ -147,9 +147,15 @@ describe('a backup with tables', () => {
   test('is refused for another machine, an earlier version, or --out', async () => {
     const { define, refuses, file } = await withTables();
     define("name: 'other'");
-    await refuses('migrate old', /IDENTITY_MISMATCH: .*app.*, not of .*other.* with that name/);
+    await refuses(
+      'migrate old',
+      /IDENTITY_MISMATCH: .*app.*, not of .*other.* has the same name as in the backup/,
+    );
     define('version: 1');
-    await refuses('migrate old', 'has version 2, and the machine 1: give it version 2');
+    await refuses(
+      'migrate old',
+      'has version 2, but the definition has version 1: give the definition version 2',
+    );
     define('', 'total: 0');
     await refuses('migrate old', 'app.ts has no tables');
     define('');
@@ -161,7 +167,7 @@ describe('a backup with tables', () => {
     await store.refuses('migrate keys', 'give --machine FILE');
     await store.refuses(
       `migrate keys --machine ${file('app.ts')}`,
-      'Only the state of defineMachine',
+      'Only the state of a machine that is written with defineMachine',
     );
   });
 
@@ -233,7 +239,9 @@ describe('a backup without tables', () => {
     define(TIMERS);
     const { stdout, stderr } = await seedraft('migrate old --out new --json');
     expect(JSON.parse(stdout)).toMatchObject({ file: 'new', sharedObjects: 1 });
-    expect(stderr).toMatch(/several places: 1\..*\nwarning: .*no migration has called dateOf/);
+    expect(stderr).toMatch(
+      /held 1 object in several places\..*\nwarning: .*no migration has called dateOf/,
+    );
     define(`${TIMERS}, migrate: { total: (time, _, { dateOf }) => dateOf(time) }`);
     expect((await seedraft('migrate old')).stderr).toMatch(/^warning: objects .*\n$/);
 

@@ -35,7 +35,10 @@ test('--no-config tests the built-in machine, beside a config that would fail', 
   expect(await text('replay runs/s-seed-1 --no-config --verbose')).toContain('replayed: hash');
   expect(await text('replay runs/s-seed-1 --no-config --trace')).toMatch(/^#0 .* boots/);
   expect((await json('report s.yaml --seed 1 --no-config --json')).runs[0].verdict).toBe('pass');
-  await refuses('explain s.yaml --seed 1 --no-config', 'pass. Only a broken rule can be explained');
+  await refuses(
+    'explain s.yaml --seed 1 --no-config',
+    'pass. Only a run that breaks a rule can be explained',
+  );
   expect((await json('shrink s.yaml --seed 1 --no-config --json', 64)).error).toContain(
     'can be shrunk',
   );

@@ -96,7 +96,8 @@ async function checkOnce(location: OpenedLocation, flags: ArchiveFlags): Promise
   const causes: Flaw[] = [...faults, ...(isShort ? unread : [])];
   if (newest !== undefined && causes.length === 0 && !isShort) {
     const cold = unread.filter(({ code }) => code === 'S3_COLD');
-    if (cold.length > 0) note(`warning: not checked: S3_COLD: ${describeFlaws(cold)}`);
+    if (cold.length > 0)
+      note(`warning: some objects were not checked: S3_COLD: ${describeFlaws(cold)}`);
     const { about, chunks, bytes, digest } = newest;
     return {
       outcome: 'ok',
@@ -124,7 +125,7 @@ async function checkOnce(location: OpenedLocation, flags: ArchiveFlags): Promise
     );
   else if (newest !== undefined)
     sentences.push(
-      `Restores that need this object will fail. ${backups.url(newest.key)} is intact; name it to check only what follows it`,
+      `Restores that need this object will fail. ${backups.url(newest.key)} is intact. To check only that backup and the archive after it, give its URL in place of the prefix`,
     );
   return {
     outcome: 'refused',

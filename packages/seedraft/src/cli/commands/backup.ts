@@ -56,7 +56,7 @@ export interface BackupFlags extends ConnectFlags, S3Flags {
 
 const STDOUT = '-';
 const WRONG_DIGEST_REMEDY =
-  'Use an earlier backup, or take one from a member that does not report STATE_CORRUPT, with --at. `restore` takes this one only with --ignore-digests';
+  'Use an earlier backup, or take a new one with --at and the address of a member that does not report STATE_CORRUPT. `restore` accepts this backup only with --ignore-digests';
 
 export function addBackup(program: CliCommand): void {
   program

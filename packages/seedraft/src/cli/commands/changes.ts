@@ -36,27 +36,31 @@ interface ChangesFlags extends ArchiveFlags, MachineFlag {
   readonly json?: boolean;
 }
 
-const NO_REPLAY = 'they lie between a gap or a deployment and the next backup';
+const NO_REPLAY =
+  'they lie between a gap or a deployment and the next backup, so no backup exists from which to replay them';
 
 export function addChanges(program: CliCommand): void {
   program
     .command('changes')
     .description(
-      'Lists each changed row or key with its time, its entry, and its values before and after. Of a machine without tables it lists the commands. ' +
-        'It reads the archive of `serve --archive`, and needs no cluster. It exits with 1 if it has to leave out a gap, or entries that other code ran. To go back before a change, give its entry minus 1 to `restore --to`.',
+      'Lists each changed row or key with its time, its entry, and its values before and after. For a machine without tables, it lists the commands instead. ' +
+        'It reads the archive of `serve --archive`, and needs no cluster. It exits with 1 if it has to leave out a gap, or entries that other code ran. To restore the state before a change, subtract 1 from the number of its entry, and give the result to `restore --to`.',
     )
     .argument('<prefix>', 's3://BUCKET/PREFIX/, as for serve --backup')
     .option(
       '--from <moment>',
-      'list what follows this time (2030-01-31T14:00:00Z, or 14:00 for today) or entry (default: the newest backup)',
+      'list the changes after this time (2030-01-31T14:00:00Z, or 14:00 for today) or log entry (default: the newest backup)',
     )
     .option('--to <moment>', 'stop at this time or entry (default: the end of the archive)')
     .option(
       '--table <name>',
       "only this table (`'$fields'` for the rest of the state), or this namespace of the key-value store",
     )
-    .option('--key <key>', 'only this key, as text or JSON, or the keys whose first part it is')
-    .option('--machine <file>', 'the code that ran, for a machine without tables')
+    .option('--key <key>', 'only this key, as text or JSON, and the tuple keys that begin with it')
+    .option(
+      '--machine <file>',
+      'for a machine without tables: the code that the members ran at that time',
+    )
     .option('--json', 'print one JSON object per line, with whole values')
     .use(addHistoryOption)
     .use(addEndpointOption)
@@ -163,7 +167,11 @@ class Listing {
     this.#reached = after;
     for (const history of histories) {
       const begin = history.listed.backups[0]!.index;
-      if (history !== first) this.#leaveOut(begin, 'they lie between a fork and the next backup');
+      if (history !== first)
+        this.#leaveOut(
+          begin,
+          'they lie between a fork of the history and the next backup, so no backup exists from which to replay them',
+        );
       await this.#printHistory(history, Math.min(end, history.listed.lastIndex)).catch(
         (error: unknown) => {
           throw withRemedy(error, history);
@@ -217,7 +225,7 @@ class Listing {
       lines.push(json ? asJson(change) : sanitizeLine(asText(change)));
       if (change.change === 'flush' && isOnDisk)
         note(
-          `the state is too large to list the keys of the flush in entry ${change.index}: \`rows export\` prints them with --to ${change.index - 1}`,
+          `the state is too large to list the keys that the flush in entry ${change.index} deleted. \`rows export\` prints them with --to ${change.index - 1}`,
         );
     };
     const job = await prepareReplay(history, this.#reached, end, this.#flags, this.#folder);
@@ -278,7 +286,7 @@ class Listing {
     const others =
       changed.length === 0
         ? 'no other namespace has changed either'
-        : `these have: ${changed.slice(0, 20).join(', ')}`;
+        : `these namespaces have changed: ${changed.slice(0, 20).join(', ')}`;
     note(
       sanitizeLine(
         `warning: no namespace ${table} has changed; ${others}.${didYouMean(table, changed)}`,

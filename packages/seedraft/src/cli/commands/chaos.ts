@@ -226,7 +226,7 @@ function parseApis(text: string | undefined, inputs: readonly ChaosInput[]): rea
   const fewest = Math.min(...inputs.map(({ plan }) => plan.workload.clients));
   if (text === undefined || fewest >= apis.length) return apis;
   throw new UsageError(
-    `--api ${text}: ${fewest} clients are too few for ${apis.length} protocols; give more --clients.`,
+    `--api ${text}: ${fewest} clients are too few for ${apis.length} protocols, since each protocol needs a client. Raise --clients.`,
   );
 }
 
@@ -236,10 +236,14 @@ function assertFits(
   apis: readonly ChaosApi[],
 ): void {
   if (apis.some((api) => api !== 'native')) {
-    throw new UsageError('--api: these protocols need the key-value store; leave it out.');
+    throw new UsageError(
+      '--api: these protocols need the key-value store, and cannot call your machine. Leave out --api.',
+    );
   }
   if (inputs.some(({ plan }) => plan.state === 'disk') && create().disk === undefined) {
-    throw new UsageError(`${file} cannot keep its state on disk; use the state memory.`);
+    throw new UsageError(
+      `${file} cannot keep its state on disk. Give --state memory, or write state: memory under cluster in the scenario.`,
+    );
   }
 }
 
@@ -287,7 +291,9 @@ function scenarioRuns(
 ): ChaosInput[] {
   const given = SCENARIO_OPTIONS.find((name) => flags[name] !== undefined);
   if (given !== undefined) {
-    throw new UsageError(`--${given}: the scenario file sets this itself; give one or the other.`);
+    throw new UsageError(
+      `--${given}: the scenario file sets this itself. Leave out either this flag or the scenario.`,
+    );
   }
 
   // Pass the machine's config along, since a scenario's `mix` may refer to its operations.

@@ -169,7 +169,9 @@ async function start(
   const apis = (flags.api ?? []).map(apiSetting);
   const isLarge = backup !== null && flags.state === undefined && needsDisk(backup, machine);
   if (isLarge)
-    note('The state is too large for memory: using --state disk. Give it at each start.');
+    note(
+      'The state is too large for memory: using --state disk. Give --state disk at each later start too.',
+    );
 
   let phase: 'starting' | 'up' | 'stopping' = 'starting';
   let firstExit: Exit | null = null;
@@ -276,7 +278,7 @@ function clusterSettings(
   }
   if (port !== null && port !== before.ports[0]) {
     throw new UsageError(
-      `--port ${port}: the cluster in ${shown} uses ports from ${before.ports[0]} on; leave it out.`,
+      `--port ${port}: the cluster in ${shown} uses ports from ${before.ports[0]} on; leave out --port.`,
     );
   }
   return { cluster: before.cluster, size: count, ports: before.ports };
@@ -355,10 +357,10 @@ function describeExit(cluster: LocalCluster, member: LocalMember, { code, signal
   const left = cluster.running;
   const rest =
     left === 0
-      ? 'none is left'
+      ? 'no member is left'
       : quorumSize(all) <= left
-        ? `${left} of ${all} are left, a majority`
-        : `${left} of ${all} ${left === 1 ? 'is' : 'are'} left, no majority: nothing can be read or written until another one is back`;
+        ? `${left} of ${all} are left, which is still a majority`
+        : `${left} of ${all} ${left === 1 ? 'is' : 'are'} left, which is no majority: nothing can be read or written until another member is back`;
   const line = commandLine('serve', ...cluster.describe(member).start!);
   return `${how}; ${rest}. Start it again with the data it had, from another terminal:\n  ${line}`;
 }
@@ -386,7 +388,8 @@ async function assertPortsFree(
   for (const { what, at } of wanted) {
     const { host, port } = parseAddress(at)!;
     const other = seen.get(at);
-    const problem = other === undefined ? await probePort(host, port) : `is for ${other} too`;
+    const problem =
+      other === undefined ? await probePort(host, port) : `is also needed for ${other}`;
     seen.set(at, what);
     if (problem === null) continue;
     problems.push(`  ${at} (${what}) ${problem}`);
@@ -399,7 +402,7 @@ async function assertPortsFree(
     ? 'Give --api other ports, or stop the processes that use these.'
     : isKept
       ? `Stop the processes that use them: the cluster in ${shownPath(folder)} needs these ports.`
-      : `Stop the processes that use them, or ${flags.port === undefined ? 'try again' : 'give another --port, or none for free ones'}.`;
+      : `Stop the processes that use them, or ${flags.port === undefined ? 'try again' : 'give another --port, or leave out --port to get free ports'}.`;
   throw new UsageError(
     `no member was started, because some ports are not free:\n${problems.join('\n')}\n${help}`,
   );

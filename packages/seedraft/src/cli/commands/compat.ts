@@ -48,7 +48,7 @@ function addRaftnode(compat: CliCommand): void {
 function addDistraft(compat: CliCommand): void {
   compat
     .command('distraft')
-    .summary('HTTP; configured by DISTRAFT_* alone')
+    .summary('HTTP; configured only by DISTRAFT_* variables')
     .addHelpText(
       'after',
       '\nReads DISTRAFT_CLUSTER (name=peer_host:peer_port:client_host:client_port,...), DISTRAFT_NAME, DISTRAFT_HOST,\n' +

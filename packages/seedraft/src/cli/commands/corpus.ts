@@ -1,4 +1,4 @@
-/** `seedraft corpus`: combines the results of several machines into one campaign. */
+/** `seedraft corpus`: combines the results of several hosts into one campaign. */
 import { writeFileSync } from 'node:fs';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { readText } from '#support/read-text';
@@ -40,9 +40,9 @@ export function addCorpus(program: CliCommand): void {
     .description('Works on files that `fuzz --results FILE` wrote.');
   command
     .command('merge')
-    .summary('merge the results of several machines into one campaign')
+    .summary('merge the results of several hosts into one campaign')
     .description(
-      'Gives the same campaign hash and exit code as if one machine had run all seeds. The order ' +
+      'Gives the same campaign hash and exit code as if one host had run all seeds. The order ' +
         'of the files does not matter, and duplicates count once. Missing seeds fail the campaign.',
     )
     .argument('<file...>', 'result files, or - for stdin')
@@ -53,7 +53,7 @@ export function addCorpus(program: CliCommand): void {
     .use(addVerboseFlag)
     .option('--json', 'print one JSON object on stdout')
     .examples(
-      ['fuzz swarm --seeds 3000 --shard 2/3 --results 2.ndjson', 'on one of three machines'],
+      ['fuzz swarm --seeds 3000 --shard 2/3 --results 2.ndjson', 'on one of three hosts'],
       ['corpus merge *.ndjson --seeds 3000', 'one verdict for all seeds'],
     )
     .runs((files: string[], flags: MergeFlags) => mergeFiles(files, flags));
@@ -101,8 +101,8 @@ function readAll(files: readonly string[]): { campaigns: CampaignLine[]; seeds: 
         if (line.type === 'campaign') campaigns.push(line);
         else seeds.push(line);
       } else if (isTorn(text)) {
-        // The machine was stopped while it wrote this line. Its seeds are reported as missing.
-        note(`${file}:${index + 1}: cut off; left out`);
+        // The host was stopped while it wrote this line. Its seeds are reported as missing.
+        note(`${file}:${index + 1}: this line is cut off, so its results are left out`);
       } else throw new UsageError(`${file}:${index + 1}: ${line.error}.`);
     });
   }

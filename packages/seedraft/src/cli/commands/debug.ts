@@ -101,7 +101,7 @@ function logFacts({ member }: OpenedDirectory): Facts {
     snapshot === null
       ? 'none'
       : `${snapshot.lastIncludedIndex}@${snapshot.lastIncludedTerm}, ${where}`;
-  const repair = `no vote and no acknowledgement before entry ${repairUntil} is back`;
+  const repair = `the member neither votes nor acknowledges entries until it has recovered its log up to entry ${repairUntil}`;
 
   return [
     ['hard state', `term ${hardState.term}, vote for ${hardState.votedFor || 'nobody'}`],

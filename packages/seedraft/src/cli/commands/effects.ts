@@ -129,7 +129,9 @@ function listed(effects: readonly ListedEffect[], flags: SelectFlags): Output {
     const shownLines = [first];
     if (abandoned !== undefined) {
       const run = abandoned.mayHaveRun ? 'may have run' : 'has not run';
-      shownLines.push(`  abandoned (${abandoned.reason}), ${run}, and waits for its command`);
+      shownLines.push(
+        `  abandoned (${abandoned.reason}), ${run}, and waits for its onAbandoned command`,
+      );
     }
     const times = failures === 1 ? 'once' : `${failures} times`;
     if (failures > 0)
@@ -145,7 +147,7 @@ function listed(effects: readonly ListedEffect[], flags: SelectFlags): Output {
     ...(expiresAt !== undefined && { expiresAt: date(expiresAt) }),
   }));
   const isFiltered = flags.name !== undefined || flags.failing;
-  const none = isFiltered ? 'No such effect waits.' : 'No effects are waiting.';
+  const none = isFiltered ? 'No waiting effect matches these options.' : 'No effects are waiting.';
   return { text: lines.join('\n') || none, json: { effects: json } };
 }
 

@@ -30,7 +30,7 @@ export function addForceConfiguration(debug: CliCommand): void {
       'A last resort when a majority of the voters is permanently lost or damaged. Run it on ONE ' +
         'stopped survivor, which becomes the only voter of a new cluster; others then join with ' +
         'empty directories. Acknowledged writes may be lost, so restore a majority instead if you ' +
-        'can (moving a disk to another machine is enough). Use `debug persisted` to pick the ' +
+        'can (moving a disk to another host is enough). Use `debug persisted` to pick the ' +
         'survivor whose last entry has the highest term, then the highest index, and copy its ' +
         'directory first.',
     )
@@ -127,11 +127,11 @@ function lossWarning(directory: string, { identity, forcing, sentence }: Forceab
       : [];
   return [
     `${shownPath(directory)}: member ${identity.id} (${identity.name}) of cluster ${identity.clusterId}; members: ${describeMembers(previously)}.`,
-    'If it goes on alone:',
+    'If this member continues as the only voter:',
     `- kept: entries up to ${committed}, committed for certain${committed === 0 ? ' (none is known to be)' : ''}.`,
     lastIndex > committed
       ? `- kept: entries ${committed + 1}..${lastIndex}. Some may never have been committed: unacknowledged writes can take effect now.`
-      : '- its log holds nothing beyond that.',
+      : '- its log holds no later entries.',
     ...gap,
     '- lost: whatever only the other members had, acknowledged or not; the amount cannot be determined here.',
     '- excluded permanently: every other member of the old cluster, with its data. Never restart them where clients can reach them:',

@@ -65,10 +65,10 @@ function initWeb(layout: Layout): number {
   const { text, start } = webManifest(layout);
   const ignored = webIgnoreFile(layout);
   const extended = [
-    { file: 'package.json', about: 'got the scripts and packages that it lacked', text },
+    { file: 'package.json', about: 'extended with the scripts and packages that it lacked', text },
     ...(ignored === null
       ? []
-      : [{ file: '.gitignore', about: 'got .env and the built files', text: ignored }]),
+      : [{ file: '.gitignore', about: 'extended with .env and the built files', text: ignored }]),
   ];
   writeAll(all, () => replaceAll(extended));
   const next: [string, string][] = [

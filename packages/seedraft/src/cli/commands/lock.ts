@@ -1,5 +1,5 @@
 /**
- * `seedraft lock` and `seedraft elect`: run a command on one machine at a time, or only on the
+ * `seedraft lock` and `seedraft elect`: run a command on one host at a time, or only on the
  * elected one.
  */
 import { type Client, type Lock, SeedraftError } from '#client';
@@ -44,8 +44,8 @@ export function addLock(program: CliCommand): void {
     .argument('<name>')
     .argument('[command...]')
     .examples(
-      ['lock nightly -- ./backup.sh', 'one machine at a time'],
-      ['lock nightly --timeout 0 -- ./backup.sh', 'skip it if another machine holds the lock'],
+      ['lock nightly -- ./backup.sh', 'one host at a time'],
+      ['lock nightly --timeout 0 -- ./backup.sh', 'skip it if another host holds the lock'],
     )
     .runs((name: string, command: string[], flags: LockFlags) => hold(name, null, command, flags));
 }
@@ -64,7 +64,7 @@ export function addElect(program: CliCommand): void {
     .argument('[command...]')
     .option('--watch', 'print the elected value whenever it changes')
     .examples(
-      ['elect scheduler 10.0.0.7:80 -- ./scheduler.sh', 'runs on one machine; others take over'],
+      ['elect scheduler 10.0.0.7:80 -- ./scheduler.sh', 'runs on one host; others take over'],
       ['elect scheduler', 'where it runs now'],
     )
     .runs((name: string, value: string | undefined, command: string[], flags: ElectFlags) => {
@@ -82,7 +82,7 @@ function addLockCommand(
   return program
     .command(command)
     .use(addOptions)
-    .option('--ttl <time>', 'time after which others get the lock if this machine fails', '15s');
+    .option('--ttl <time>', 'time after which others get the lock if this host fails', '15s');
 }
 
 function hold(

@@ -45,7 +45,7 @@ export function warnOfLostValues({ name, isField, lostValues }: Preview): void {
     const where = isField ? `${name}${lost}` : `row${lost} in ${plural(rows, 'row')}`;
     warn(
       sanitizeLine(
-        `after migrate.${name}, ${where}, and was not before. Look for a misspelled property: the switch cannot be undone.`,
+        `after migrate.${name}, ${where}, and was not before. Look for a misspelled property before you deploy, since a migration cannot be undone.`,
       ),
     );
   }
@@ -92,7 +92,9 @@ export function describeBroken(checked: CheckedInvariant, isMigrated: boolean): 
   const subject = `the invariant "${checked.name}"`;
   if (checked.outcome === 'threw') return `${subject} threw on ${where}: ${checked.error}`;
   if (checked.outcome !== 'broken') return null;
-  const read = isMigrated ? 'It read last' : 'It read last, which need not be the cause';
+  const read = isMigrated
+    ? 'The last rows that it read'
+    : 'The last rows that it read, which need not be the cause';
   const rows = checked.rows.length > 0 ? ` ${read}: ${describeRows(checked.rows, show)}` : '';
   return `${subject} does not hold on ${where}.${rows}`;
 }

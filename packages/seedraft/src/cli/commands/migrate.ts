@@ -95,15 +95,15 @@ function ownerOf(
   if (owner === null || !mayContinue({ name: owner.name }, { name: own.name })) {
     const remedy =
       owner === null
-        ? 'Only the state of defineMachine can be migrated'
-        : 'Give --machine FILE with that name';
+        ? 'Only the state of a machine that is written with defineMachine can be migrated'
+        : 'Give --machine FILE with a definition that has the same name as in the backup';
     throw new UsageError(
       `IDENTITY_MISMATCH: the backup is of ${describeMachine(owner)}, not of ${describeMachine(own)}. ${remedy}.`,
     );
   }
   if (owner.version <= own.version) return owner;
   throw new UsageError(
-    `the backup has version ${owner.version}, and the machine ${own.version}: give it version ${owner.version} or a later one.`,
+    `the backup has version ${owner.version}, but the definition has version ${own.version}: give the definition version ${owner.version} or a later one.`,
   );
 }
 
@@ -123,9 +123,9 @@ function dryRun(
   );
   if (failure !== null) return failed(`the dry run has failed at ${failure}`, flags);
   if (from === to && changedIndexes.length > 0) {
-    const remedy = `Give the machine version ${to + 1}, so that members build it again`;
+    const remedy = `Give the machine version ${to + 1}, so that members rebuild the index`;
     return failed(
-      `the index ${changedIndexes.join(', ')} has other keys than in the backup. ${remedy}.`,
+      `the index ${changedIndexes.join(', ')} has other keys than in the backup, so its function has changed. ${remedy}.`,
       flags,
     );
   }
@@ -187,12 +187,12 @@ function printConversion(
 ): void {
   if (sharedObjects > 0) {
     warn(
-      `objects that the state held in several places: ${sharedObjects}. Each row has its own copy now, so a change of one no longer shows in the others.`,
+      `the old state held ${plural(sharedObjects, 'object')} in several places. Each row has its own copy now, so changing one copy no longer changes the others.`,
     );
   }
   if (spec.timers.size > 0 && !hasDates) {
     warn(
-      'the machine has timers, and no migration has called dateOf. With tables, time is a date: a stored cluster time lies in 1970, and its timer would be due at once.',
+      'the machine has timers, and no migration has called dateOf. With tables, time counts milliseconds since 1970, so a stored cluster time would lie in 1970, and its timer would be due at once. Convert each stored time with dateOf in migrate.',
     );
   }
   if (flags.json) {

@@ -14,7 +14,7 @@ interface ForceFlags extends ConnectFlags {
   readonly force?: boolean;
 }
 
-const FORCE = 'even if the voters that can store entries are then no majority';
+const FORCE = 'make the change even if no majority of the voters could store entries afterwards';
 
 export function addMember(program: CliCommand): void {
   const member = program.command('member');

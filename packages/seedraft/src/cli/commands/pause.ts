@@ -16,7 +16,9 @@ export function addPause(program: CliCommand): void {
         'go on. Requires the admin role.',
     )
     .use(addSwitches)
-    .addOption(new Option('--yes', 'has no effect, since a pause asks nothing').hideHelp())
+    .addOption(
+      new Option('--yes', 'has no effect, since pause does not ask for confirmation').hideHelp(),
+    )
     .examples(['pause commands timers effects', 'stop the damage'])
     .runs((names: string[], flags: ConnectFlags) => setSwitches('Pause', names, flags));
 }
@@ -52,7 +54,7 @@ function setSwitches(
     if (hasEffects) {
       await switchEffects(client, type, timeout).catch((error: unknown) => {
         remark(
-          `The change to effects was not confirmed. Apart from them:\n${describePaused(paused)}`,
+          `The cluster has not confirmed the change to effects. This is the state of commands and timers:\n${describePaused(paused)}`,
         );
         throw error;
       });

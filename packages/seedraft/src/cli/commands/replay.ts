@@ -108,7 +108,7 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
     else if (isVerbose || result.verdict !== 'pass') out(wrap(pc.green(`replayed: ${message}`)));
     if (!agrees && isChanged && CONFIG_FILE in kept.record.files)
       out(
-        `The code has changed. To replay the recorded one: ${commandLine('replay', folder, '--config', `${folder}/${CONFIG_FILE}`)}`,
+        `The code has changed. To replay the run with the recorded code: ${commandLine('replay', folder, '--config', `${folder}/${CONFIG_FILE}`)}`,
       );
   }
   return agrees ? verdictExit(result) : EXIT.nondeterminism;

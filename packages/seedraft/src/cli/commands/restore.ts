@@ -126,7 +126,7 @@ async function restoreFrom(
   const clusterId = flags.cluster ?? restoredClusterId(backup, JSON.stringify(members), source);
   if (flags.cluster !== undefined && members.length > 1 && /\D/.test(flags.to ?? ''))
     throw new UsageError(
-      `with --cluster nothing would notice if a time meant another entry on another host: give --to ${backup.about.index} on all of them.`,
+      `--cluster cannot be combined with a time in --to: the time could select a different entry on each host, and members with the same cluster name would not notice. Instead, give --to ${backup.about.index} on every host.`,
     );
   if (clusterId === backup.about.clusterId || clusterId === '') {
     throw new UsageError(
@@ -168,9 +168,7 @@ async function restoreFrom(
       `${shownPath(flags.data)} is member ${member.id} of the new cluster ${clusterId}, as of entry ${index} (term ${term}), state ${stateDigest}.`,
       describeJump(jump),
       ...describePausedIn(backup),
-      ...(isLarge
-        ? ["The state is too large for this machine's memory: it needs --state disk."]
-        : []),
+      ...(isLarge ? ["The state is too large for this host's memory: it needs --state disk."] : []),
       ...(others.length > 0
         ? [
             `Make the directories of members ${others.join(', ')} with ${same}${flags.pause ? ', --pause' : ''} and --members.`,

@@ -35,7 +35,7 @@ export function addRowsExport(rows: CliCommand): void {
     .description(
       'Prints each row of a table as a line {"key":...,"row":...}, in the order of the keys and as ' +
         'of one moment. From a cluster it reads a whole backup, which requires the admin role. ' +
-        'Of the key-value store it prints a namespace, as {"key":...,"value":...} in any order. ' +
+        'For the key-value store, it prints a namespace, as {"key":...,"value":...} in any order. ' +
         'The output is complete only if the exit code is 0.',
     )
     .argument('<table>')

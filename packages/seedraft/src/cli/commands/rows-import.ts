@@ -82,7 +82,9 @@ class Import {
     try {
       await this.#setAll(rowsIn(file, name, this.#hasKeys));
       if (this.#hasKeys && this.#rows === 0)
-        throw new UsageError(`the key-value store has no tables, and ${name} has no keys.`);
+        throw new UsageError(
+          `nothing was imported: this cluster runs the key-value store, which has no tables, and ${name} has no keys.`,
+        );
       return { text: this.#areSet(` of ${sanitizeLine(this.#table)}`), json: counts() };
     } catch (error) {
       if (this.#rows > 0)

@@ -100,7 +100,7 @@ async function shrink(name: string, flags: ShrinkFlags): Promise<number> {
       ...activeConfig.words,
     );
     throw new UsageError(
-      `A race has two requests and no fault, so it cannot shrink. See it with: ${explain}`,
+      `A race has two requests and no fault, so there is nothing to shrink. See it with: ${explain}`,
     );
   }
   assertSavable(one, flags);

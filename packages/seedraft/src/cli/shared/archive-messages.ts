@@ -28,7 +28,7 @@ export function chooseHistory(problem: string, all: readonly StoredHistory[]): U
   });
   if (all.every(({ backups }) => backups.length === 0))
     return new UsageError(
-      `${problem.replace(/\.$/, '')}. An archive needs a backup to begin with, so put one back:${lines.join('')}`,
+      `${problem.replace(/\.$/, '')}. An archive can be replayed only from a backup, so put a backup back into the bucket:${lines.join('')}`,
     );
   return new UsageError(
     `${problem}. Choose a history (\`${commandLine('status')}\` shows that of a running cluster), or name one backup:${lines.join('')}`,
@@ -38,7 +38,7 @@ export function chooseHistory(problem: string, all: readonly StoredHistory[]): U
 const ENDS = {
   gap: ', then a gap',
   missing: ', then a missing segment',
-  deployment: ', then other code',
+  deployment: ', then a deployment of other code',
 } as const;
 
 function showRange({ backup, last, date, endsAt }: RestorableRange<ArchiveBackup>): string {
@@ -66,7 +66,7 @@ export function noteFlaws(history: StoredHistory): void {
   const flaws = [...history.flaws.values()];
   if (flaws.length > 0)
     note(
-      `warning: other objects were used in place of these: ${flaws[0]!.code}: ${describeFlaws(flaws)}`,
+      `warning: these objects could not be read, so others were used in their place: ${flaws[0]!.code}: ${describeFlaws(flaws)}`,
     );
 }
 
@@ -78,11 +78,12 @@ export function nearestRestore({ catalog, id, url }: StoredHistory, to: number):
     : '';
 }
 
-const BEFORE_IT = 'Give --to with an entry before it, or with one from the next backup on';
+const BEFORE_IT =
+  'Give --to with an entry before that point, or with an entry at or after the next backup';
 const REMEDIES = {
-  OUT_OF_RANGE: 'Give a time or an entry within it',
+  OUT_OF_RANGE: 'Give a time or an entry within the archive',
   ARCHIVE_GAP: 'Give a time or an entry outside the gap',
-  DATES_DIFFER: 'Give an entry in place of a time; `changes` with --from 0 lists them',
+  DATES_DIFFER: 'Give an entry in place of a time; `changes` with --from 0 lists the entries',
   CODE_CHANGED: BEFORE_IT,
   ARCHIVE_DAMAGED: BEFORE_IT,
   ARCHIVE_MIXED: BEFORE_IT,

@@ -119,7 +119,9 @@ export function reportClientError(
   if (flags.json) out(JSON.stringify({ error: { code, message, outcome } }));
 
   const caveat =
-    outcome === 'unknown' ? ' It may have taken effect, or may yet: read to find out.' : '';
+    outcome === 'unknown'
+      ? ' It may have taken effect, or may still do so. Read the current state before you repeat the request.'
+      : '';
   const text = caveat === '' || /[.!?]$/.test(message) ? message : `${message}.`;
   const ca = caFile(flags);
   const trusted = ca === undefined ? '' : `; trusted: ${ca}`;

@@ -149,10 +149,10 @@ async function fromS3(
     return replayTo(history, { index: history.listed.lastIndex }, flags, folder);
 
   const { backups, isObject } = location;
-  if (!isObject) note(`the newest is ${backups.url(key)}`);
+  if (!isObject) note(`the newest backup is ${backups.url(key)}`);
   else if (history && history.listed.lastIndex > history.backups[0]!.index)
     note(
-      `this backup is used alone, although the archive goes on to entry ${history.listed.lastIndex}. To include it, add --latest or --to`,
+      `this backup is used alone, although the archive goes on to entry ${history.listed.lastIndex}. To include the archive, add --latest or --to`,
     );
   try {
     return {
@@ -189,12 +189,12 @@ async function replayTo(
     });
     if (job.machine !== null && !(await verifyCode(history.archive, job, backup)))
       note(
-        `warning: no digest confirms this state, so make sure that ${job.machine.file} has the helpers and packages that ran then`,
+        `warning: no digest confirms this state, so make sure that ${job.machine.file} imports the same helpers and packages that the members ran at that time`,
       );
     const from = job.backup.about.index;
     noteFlaws(history);
     note(
-      `stopped after entry ${to} of ${showDate(backup.about.takenAt)} in history ${history.id} of ${history.url}: the backup of entry ${from}, and ${to - from} more from the archive`,
+      `stopped after entry ${to} of ${showDate(backup.about.takenAt)} in history ${history.id} of ${history.url}: the state comes from the backup of entry ${from}, and ${to - from} more from the archive`,
     );
     return { backup, history: history.id };
   } catch (error) {

@@ -23,13 +23,16 @@ export interface ArchiveFlags extends S3Flags {
 }
 
 export function addHistoryOption(command: CliCommand): CliCommand {
-  return command.option('--history <id>', 'which history, if the prefix has several');
+  return command.option(
+    '--history <id>',
+    'the id of the history (timeline of entries) to use, if the prefix has several',
+  );
 }
 
 export function addIgnoreDigestsOption(command: CliCommand): CliCommand {
   return command.option(
     '--ignore-digests',
-    'restore a backup or replay an archive as it is, although members with corrupt rows wrote it',
+    'restore a backup or replay an archive even if its digests do not match, as when members with corrupt rows wrote it',
   );
 }
 
@@ -81,7 +84,10 @@ function namedHistory(
   const named = histories.filter((one) => hasBackup(one) && one.id === id);
   if (named.length === 1) return named[0]!;
   throw histories.some(hasBackup)
-    ? chooseHistory(`--history ${id} does not name one history with a backup there`, histories)
+    ? chooseHistory(
+        `--history ${id} does not name exactly one history with a backup under this prefix`,
+        histories,
+      )
     : noArchive(location);
 }
 
@@ -107,7 +113,7 @@ export async function archivesFor(
   if (flags.history !== undefined || location.isObject) return all;
   // The cluster that is meant may be one without an archive, or with a shorter one.
   if (new Set(backups.map(originalFolder)).size > 1)
-    throw chooseHistory('several clusters have backups there', histories);
+    throw chooseHistory('several clusters have backups under this prefix', histories);
 
   const rootsOf = (some: StoredHistory[]): StoredHistory[] => [
     ...new Set(some.map((one) => one.line[0]!)),
@@ -117,9 +123,10 @@ export async function archivesFor(
       ? !new MomentSearch(one.listed, from.date).isAfterEnd
       : mayHold(one, to ?? from);
   const [root, ...others] = rootsOf(rootsOf(all).length === 1 ? all : all.filter(isMeant));
-  if (root === undefined) throw chooseHistory('no archive there has that moment', histories);
+  if (root === undefined)
+    throw chooseHistory('no archive under this prefix covers that moment', histories);
   if (others.length > 0 || root.parent !== undefined)
-    throw chooseHistory('several histories there may have that moment', histories);
+    throw chooseHistory('several histories under this prefix may cover that moment', histories);
 
   const line = root.line.filter(canReplay);
   const positionOf = (moment: Moment): number =>
@@ -132,7 +139,9 @@ export async function archivesFor(
   noteSuccession(root.line, line[last]!);
   for (const other of histories)
     if (to === undefined && other.url === root.url && !canReplay(other))
-      note(`history ${other.id} is left out, since it has no archive with a backup to begin with`);
+      note(
+        `history ${other.id} is left out, since it lacks an archive, or a backup from which to replay its archive`,
+      );
   return meant;
 }
 
@@ -152,7 +161,10 @@ function noteSuccession(line: readonly StoredHistory[], chosen: StoredHistory): 
   const ancestors = line.slice(0, line.indexOf(chosen));
   if (ancestors.length === 0) return;
   const flags = ancestors.filter(hasBackup).map(({ id }) => `--history ${id}`);
-  const remedy = flags.length > 0 ? `. If it is a copy for a test, give ${flags.join(' or ')}` : '';
+  const remedy =
+    flags.length > 0
+      ? `. If history ${chosen.id} is only a copy for a test, give ${flags.join(' or ')}`
+      : '';
   note(
     `following history ${chosen.id}, since its parent ${ancestors.at(-1)!.id} has written nothing after the fork, as when data directories are moved${remedy}`,
   );
@@ -187,7 +199,7 @@ export async function backupWithHistory(
     // Replace the error: it advises naming a backup, which would lose later archived writes.
     const isAmbiguous = hasArchive && backups.length > 0;
     throw chooseHistory(
-      isAmbiguous ? '--latest: several clusters have backups there' : error.message,
+      isAmbiguous ? '--latest: several clusters have backups under this prefix' : error.message,
       histories,
     );
   });
@@ -208,7 +220,7 @@ export async function backupWithHistory(
   const isAbandoned = (other: StoredHistory): boolean =>
     !hasBackup(other) && other.names.length === 0 && other.claims.every((at) => at < lastStored);
   if (!rivals.every(isAbandoned) || (chosen && !hasBackup(chosen)))
-    throw chooseHistory('--latest: several histories there could be meant', histories);
+    throw chooseHistory('--latest: several histories under this prefix could be meant', histories);
 
   for (const { id } of rivals) note(`history ${id} is left out, since it has stored no data`);
   if (chosen === undefined) return { key, history: undefined };
@@ -248,7 +260,7 @@ async function namedBackup(location: OpenedLocation, flags: ArchiveFlags): Promi
 
 function noArchive({ bucket, key }: OpenedLocation): UsageError {
   return new UsageError(
-    `${urlOf(bucket, key)} has no archive of the log with a backup to begin with. Check the prefix. Members write one with --archive; without it, only the moment of a backup can be restored.`,
+    `${urlOf(bucket, key)} has no archive of the log, or no backup from which to replay the archive. Check the prefix. Members write an archive only with --archive; without an archive, only the moment of a backup can be restored.`,
   );
 }
 

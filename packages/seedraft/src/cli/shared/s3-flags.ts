@@ -76,7 +76,7 @@ export async function selectBackup(
   if (isObject) {
     if (!latest) return key;
     throw new UsageError(
-      `--latest: ${urlOf(bucket, key)} is one backup, and no archive continues it; name a prefix, or leave it out.`,
+      `--latest: ${urlOf(bucket, key)} is one backup, and no archive continues it; name a prefix, or leave out --latest.`,
     );
   }
 

@@ -127,7 +127,7 @@ export function refuseUnbroken(
   assertNoMistake(result);
   const why = result.sentence ?? result.reason;
   const suffix = why === null ? '' : ` (${sanitizeBlock(why)})`;
-  const message = `${name}: ${result.verdict}${suffix}. Only a broken rule can be ${action}.`;
+  const message = `${name}: ${result.verdict}${suffix}. Only a run that breaks a rule can be ${action}.`;
   if (result.verdict === 'pass' && recordedElsewhere === null) throw new UsageError(message);
   note(message);
   return verdictExit(result);

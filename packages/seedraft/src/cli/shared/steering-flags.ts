@@ -26,7 +26,9 @@ export function assertNoConflicts(flags: SteeringFlags): void {
   if (file === undefined) return;
   if (file === '') throw new UsageError('--learn and --steer need a file, such as seeds.json.');
   if (learn !== undefined && steer !== undefined) {
-    throw new UsageError('--learn is steered by its own file. Leave out --steer.');
+    throw new UsageError(
+      '--learn already runs the seeds of its own file first, as --steer would. Leave out --steer.',
+    );
   }
   if (learn !== undefined && results !== undefined) {
     throw new UsageError(

@@ -41,7 +41,11 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
       if (returned !== false) return { ...finding, advice };
       const read = given.readLast?.();
       if (!read) return finding;
-      return { ...finding, advice: `The invariant read last: ${read.text}.`, rows: read.rows };
+      return {
+        ...finding,
+        advice: `The last rows that the invariant read: ${read.text}.`,
+        rows: read.rows,
+      };
     },
   },
   {
@@ -83,7 +87,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
       const { schema, path } = given.thrown;
       const changed = `changed an object that ${schema} returns as ${path} for every call`;
       const advice =
-        'Let the schema create it anew for each call: .default(() => ({ roles: [] })) instead of .default({ roles: [] }), and likewise for catch and transform. If a cluster has applied such commands with seedraft 0.8.0 or older, check its data.';
+        'Let the schema create that object anew for each call: .default(() => ({ roles: [] })) instead of .default({ roles: [] }), and likewise for catch and transform. If a cluster has applied such commands with seedraft 0.8.0 or older, check its data.';
       return { ...blamed({ ...given, location: null }, changed), advice, path };
     },
   },
@@ -95,7 +99,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
       const operation = step.operation();
       const problem = `${operation} returned a new state, with ${changeText(change)}, but no command has changed the state.`;
       const advice =
-        'What run returns is only the result for the caller. Change the state in place: Object.assign(state, next).';
+        'The value that run returns is only the result for the caller, and does not replace the state. Change the state in place: Object.assign(state, next).';
       return { problem, advice, operation, ...change };
     },
   },
@@ -123,7 +127,8 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
       if (change === null) return null;
       const operation = step.operation();
       const problem = `The query ${operation} changed ${changeText(change)}.`;
-      const advice = 'Only one member runs a query. Work on a copy, or make it a command.';
+      const advice =
+        'Only one member runs a query, so the members would differ. Work on a copy of the data, or make the query a command.';
       return { problem, advice, operation, ...change };
     },
   },
@@ -163,7 +168,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
       if (!isEarlier || difference === null) return null;
       return differs('state()', difference, {
         preface: 'The upgrade changes the initial state. ',
-        sides: ['in the current version', 'in the upgraded earlier one'],
+        sides: ['in the current version', 'after an upgrade from the earlier version'],
         advice:
           'Raise version if the state has a new shape, and let migrate turn the earlier initial state into the current one.',
       });
@@ -180,7 +185,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
       return differs(reference.operation(), difference, {
         sides: ['on one member', 'on one that was upgraded at another time'],
         advice:
-          'Likely cause: migrate puts entries in another order than the commands do. Sort them before their order matters.',
+          'Likely cause: migrate puts entries in another order than the commands do. Sort the entries wherever their order matters.',
       });
     },
     onEffect(run) {
@@ -204,14 +209,14 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
     onEffect(run) {
       if (run.misfit === null) return null;
       if (run.isAbandoned) {
-        const problem = `After its abandonment, ${run.operation()}, can never end: ${run.misfit}.`;
+        const problem = `The abandonment of ${run.operation()}, can never be delivered to its onAbandoned command: ${run.misfit}.`;
         const advice =
-          "The onAbandoned command gets { input, reason, mayHaveRun }. Give its input that schema: z.object({ input: ..., reason: z.enum(['cancelled', 'maxAttempts', 'maxAge']), mayHaveRun: z.boolean() }).";
+          "The onAbandoned command gets { input, reason, mayHaveRun }. Give that command this input schema: z.object({ input: ..., reason: z.enum(['cancelled', 'maxAttempts', 'maxAge']), mayHaveRun: z.boolean() }).";
         return { problem, advice, operation: run.operation(), effect: run.name };
       }
       const problem = `No run of ${run.operation()} can ever succeed: ${run.misfit}.`;
       const advice =
-        'The onResult command gets { input, result }. Give its input the schema of the effect: z.object({ input: ..., result: ... }).';
+        'The onResult command gets { input, result }. Give that command an input schema that includes the schema of the effect: z.object({ input: ..., result: ... }).';
       return { problem, advice, operation: run.operation(), effect: run.name };
     },
   },
@@ -220,7 +225,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
     onEffect(run) {
       if (run.repeat === null || run.mayRepeat) return null;
       const problem = `The external system received ${run.operation()}, twice, and cannot tell that it is a repeat: ${run.repeat}.`;
-      const advice = `Effects run at least once, and effects.${run.name}.run does not use its key. Pass it on as an idempotency key: run: (input, { key }) => ... If a second run does no harm, set idempotent: true.`;
+      const advice = `Effects run at least once, and effects.${run.name}.run does not use its key. Pass the key to the external system as an idempotency key: run: (input, { key }) => ... If a second run does no harm, set idempotent: true.`;
       return { problem, advice, operation: run.operation(), effect: run.name };
     },
   },
@@ -231,7 +236,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
       if (found === null) return null;
       const { index, path, expected, actual } = found;
       const operation = rows.operation();
-      const problem = `After ${operation}, the index ${index} has ${path} under ${actual}, and its function returns ${expected}.`;
+      const problem = `After ${operation}, the index ${index} has ${path} under ${actual}, but its function returns ${expected}.`;
       const advice = rows.isRedeployed
         ? 'Likely cause: the function has changed. Raise version, or give the index a new name.'
         : 'Likely cause: the function reads a variable outside of its arguments.';
@@ -252,8 +257,8 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
         advice:
           reference.cause?.() ??
           (isDuplicateKey
-            ? "DUPLICATE_KEY comes from seedraft's own check of a unique index. One possible cause is module state, such as a counter outside of the state, from which the handler takes a key. Move it into state(). If there is none, report this as a bug of seedraft, with the run folder."
-            : 'Likely cause: module state, such as a cache outside of the state. A handler may run more than once, and on any member. Move it into state(). If there is none, report this as a bug of seedraft.'),
+            ? "DUPLICATE_KEY comes from seedraft's own check of a unique index. One possible cause is module state, such as a counter outside of the state, from which the handler takes a key. Move it into state(). If your code has no module state, report this as a bug of seedraft, with the run folder."
+            : 'Likely cause: module state, such as a cache outside of the state. Move it into state(), since a handler may run more than once, and on any member. If your code has no module state, report this as a bug of seedraft.'),
       });
     },
   },
@@ -287,15 +292,15 @@ const MIGRATE =
 const ROLL_BACK =
   'A rollback works only if the earlier code can read the rows that the current code writes. Raise version if the shape of the rows has changed.';
 const RETURN_A_TIME =
-  'at() runs after every change of the state, and must return a time or undefined for each.';
+  'at() runs after every change of the state, and must return a time or undefined for every possible state.';
 
 const ROLL_OUT = {
   command:
-    'Members run both versions during an upgrade, and replay old commands later. Keep this command as it was, and let migrate compute what it adds. Give the new behaviour a new command, and send that once every member is upgraded.',
+    'Members run both versions during an upgrade, and replay old commands later. Keep this command as it was, and let migrate compute any data that the new version adds. Put the new behaviour into a new command, and send that command only once every member is upgraded.',
   query:
-    'Members run both versions during an upgrade, so callers would get either answer. Keep this query as it was, add one with a new name, and use that once every member is upgraded.',
+    'Members run both versions during an upgrade, so callers would get either answer. Keep this query as it was, add a query with a new name, and use the new query only once every member is upgraded.',
   timers:
-    'Members run both versions during an upgrade. Keep the timer as it was, until a new command sets a flag in the state; send that once every member is upgraded.',
+    'Members run both versions during an upgrade. Let the timer behave as before until a new command sets a flag in the state. Send that command only once every member is upgraded.',
 } as const;
 
 /**

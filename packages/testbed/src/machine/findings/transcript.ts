@@ -176,6 +176,6 @@ export function originOfCallers(
   }
   if (origins.size === 0) return [];
   return [
-    `Callers: ${[...origins.values()].slice(-3).join('; ')}. If no token can stand for such a caller, say in the config who exists: callers: (state) => [...]`,
+    `Callers: ${[...origins.values()].slice(-3).join('; ')}. If no real token can stand for such a caller, list the callers that exist in the config: callers: (state) => [...]`,
   ];
 }

@@ -169,13 +169,13 @@ function assertValid(path: string, schema: Schema | undefined, input: unknown): 
 
   if (withoutAmbient(() => parseInput(schema, input), true).ok) return;
   throw new UsageError(
-    `${path}: the schema uses the clock or randomness for ${shown(input)}, so each member would get another input. Let the caller set that value, or use the time that run gets`,
+    `${path}: the schema uses the clock or randomness for ${shown(input)}, so each member would get a different input. Let the caller set that value, or use the time in the context of the handler`,
   );
 }
 
 function notDrawn(path: string, reason: string, remedy?: string): UsageError {
   const other = remedy === undefined ? '' : `, or ${remedy}`;
   return new UsageError(
-    `no input can be drawn for ${path}, since ${reason}. List valid inputs next to its schema: examples: [...]${other}`,
+    `no input can be generated for ${path}, since ${reason}. List valid inputs next to its schema: examples: [...]${other}`,
   );
 }

@@ -28,7 +28,8 @@ export class DateProbe {
       return;
     this.#watch.warn(
       `${name} date`,
-      () => `${name} compares the cluster time with a date, which it never reaches. ${NO_DATE}`,
+      () =>
+        `${name} compares the cluster time with a date, which the cluster time never reaches. ${NO_DATE}`,
     );
   }
 }

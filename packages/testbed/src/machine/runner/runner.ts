@@ -60,7 +60,8 @@ const MAX_TIMER_RUNS = 2000;
 const CHECKED_TIMER_RUNS = 20;
 /** One call of a model costs about this many operations, besides decoding its state. */
 const COST_OF_MODEL = 2;
-const REPEAT = 'its run threw after it had reached the outside, and the leader ran it again';
+const REPEAT =
+  'its run threw after it had reached the external system, and the leader ran it again';
 
 export class Runner {
   readonly session: Session;

@@ -100,14 +100,16 @@ function assertValid(config: DefinitionConfig, spec: Spec, earlier?: Spec): void
   const { rules, sometimes, callers } = config;
   if (earlier !== undefined && earlier.version > spec.version) {
     throw new UsageError(
-      `before has version ${earlier.version}, and machine ${spec.version}: swap them, or raise version of machine`,
+      `in the config, before has version ${earlier.version}, but machine has the lower version ${spec.version}: swap them, or raise the version of machine`,
     );
   }
   assertConditions('rules', rules);
   assertConditions('sometimes', sometimes);
   if (callers === undefined) return;
   if (spec.caller === undefined)
-    throw new UsageError('callers needs a definition with caller: add that, or remove callers');
+    throw new UsageError(
+      'the config has callers, but the definition has no key caller: add caller to the definition, or remove callers from the config',
+    );
   if (typeof callers !== 'function') {
     throw new UsageError(
       'callers must be a function of the state: callers: ({ users }) => [...users.keys()].map((id) => ({ id }))',

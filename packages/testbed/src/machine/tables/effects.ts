@@ -87,8 +87,8 @@ const PAUSE = { share: 250_000, after: 30, length: 500 };
 const SKEW = 5000;
 
 const REASONS = {
-  timeout: 'the run timed out after it had reached the outside',
-  failed: 'the run threw after it had reached the outside',
+  timeout: 'the run timed out after it had reached the external system',
+  failed: 'the run threw after it had reached the external system',
 };
 
 export class Effects {
@@ -205,7 +205,7 @@ export class Effects {
         this.#parts.checker.watch.warn(
           `result ${name}`,
           () =>
-            `the command ${name} fails with DUPLICATE_KEY for a result, so the effect ${effect.name} is retried for as long as the conflicting row exists. Check for that row in the command, and return or reject instead of writing`,
+            `the command ${name} fails with DUPLICATE_KEY when it receives a result, so the effect ${effect.name} is retried for as long as the conflicting row exists. Check for that row in the command, and return or reject instead of writing`,
         );
       }
     } else if (returned instanceof BuiltInAnswer) note('is ignored');
@@ -255,7 +255,7 @@ export class Effects {
     const isReached = plan.ending !== 'unreached';
     const label = effectLabel(key);
     host.note(label, () => {
-      const how = isReached ? ', and reaches the outside' : '';
+      const how = isReached ? ', and reaches the external system' : '';
       return `${host.name} runs the effect ${label}${runs.length > 0 ? ' again' : ''}${how}`;
     });
 
@@ -325,7 +325,10 @@ export class Effects {
     const effect = this.#all.get(key);
     const starts = msg`${host} runs ${showEffect({ key, name, input })}, at index ${ref.index(index)}`;
     if (effect === undefined || index < effect.from)
-      throw new BrokenRule('S30.commit', msg`${starts}, where no effect with its key is committed`);
+      throw new BrokenRule(
+        'S30.commit',
+        msg`${starts}, although no effect with its key is committed`,
+      );
     if (index >= effect.until)
       throw new BrokenRule(
         'S30.commit',
@@ -334,7 +337,7 @@ export class Effects {
     if (name !== effect.name || shown(input, Infinity) !== shown(effect.input, Infinity))
       throw new BrokenRule('S30.commit', msg`${starts}, where the log has ${showEffect(effect)}`);
     if (this.isPausedAt(index))
-      throw new BrokenRule('S30.paused', msg`${starts}, where effects are paused`);
+      throw new BrokenRule('S30.paused', msg`${starts}, although effects are paused`);
 
     for (const run of this.#running) if (!run.host.isUp) this.#running.delete(run);
     const others = [...this.#running].filter(
@@ -346,7 +349,7 @@ export class Effects {
     if (others.length < concurrency) return effect;
     throw new BrokenRule(
       'S30.concurrency',
-      msg`${starts}, beside ${others.length} runs, and its concurrency is ${concurrency}`,
+      msg`${starts}, while ${others.length} other runs go on, although its concurrency is ${concurrency}`,
     );
   }
 
@@ -447,6 +450,6 @@ function explainRepeat({ host, ending, hasEnded, effect }: DrawnRun, next: Machi
   const lost =
     effect.failedResults > 0
       ? 'the command for its result failed'
-      : `${name} ${cause} before its end was committed`;
+      : `${name} ${cause} before the outcome was committed`;
   return `${name} ran it, ${hasFailed ? REASONS[ending] : lost}, and ${next.name} ran it again`;
 }

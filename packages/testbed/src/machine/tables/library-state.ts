@@ -51,5 +51,5 @@ function callsOf(repeat: () => unknown): ReadonlyMap<string, string | null> {
 
 function advice(library: string | null, kept: string): string {
   const subject = library === null ? 'a library' : `the package ${library}`;
-  return `Likely cause: ${subject} keeps ${kept} between calls. That is harmless on a member, but a simulated run could not be replayed. Use crypto.randomUUID(), or give it new bytes from crypto.getRandomValues() in each call.`;
+  return `Likely cause: ${subject} keeps ${kept} between calls. That is harmless on a member, but a simulated run could not be replayed. Use crypto.randomUUID(), or give the library new bytes from crypto.getRandomValues() in each call.`;
 }

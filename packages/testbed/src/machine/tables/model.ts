@@ -173,7 +173,7 @@ function simplerModel(spec: Spec, effects: readonly string[]): Model<Uint8Array>
     for (let runs = 0; !moment.isBehind && runTimer(state, moment); runs += 1) {
       if (runs > MAX_TIMER_RUNS)
         throw new Error(
-          `a timer of the model is stuck: ${STAYS_DUE}. If it handles one key, the machine's timer has missed a row that is due in the model`,
+          `a timer of the model is stuck: ${STAYS_DUE}. If the model's timer handles only one key, the machine's timer has missed a row that is due in the model`,
         );
     }
   }

@@ -13,6 +13,6 @@ export function checkSwitches(host: MachineHost, task: Task, kept: Outcome, inde
   if (!(isPaused ? hasRun : isRefused)) return;
   throw new BrokenRule(
     'S30.paused',
-    msg`the ${task.kind} ${task.name} ${hasRun ? 'runs' : 'is refused'} at index ${ref.index(index)}, where ${host} has ${isPaused ? 'a' : 'no'} pause`,
+    msg`the ${task.kind} ${task.name} ${hasRun ? 'runs' : 'is refused'} at index ${ref.index(index)}, although ${task.kind}s are ${isPaused ? 'paused' : 'not paused'} on ${host}`,
   );
 }
