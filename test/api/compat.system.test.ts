@@ -174,7 +174,9 @@ launching(
         nth === 3 ? 500 : 503,
         {
           code: 'NOT_JOINED',
-          error: expect.stringMatching(`no cluster yet. POST /node/2 to .*${first}`),
+          error: expect.stringMatching(
+            `no cluster yet. To add it, send POST /node/2 to .*${first}`,
+          ),
         },
       ]);
     }

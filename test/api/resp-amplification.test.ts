@@ -36,7 +36,7 @@ test.each(['COMMAND', 'COMMAND DOCS'])(
     const queued = `${command}\r\n`.repeat(1000);
     const heard = await talk(`MULTI\r\nSELECT 3\r\n${queued}EXEC\r\nCLIENT LIST\r\n`);
     const after = heard.slice(heard.lastIndexOf('+QUEUED'));
-    expect(after).toMatch(/-EXECABORT commands about the member itself/);
+    expect(after).toMatch(/-EXECABORT the replies to commands such as INFO and COMMAND/);
     // Nothing of it was done.
     expect(after).toMatch(/ db=0 /);
   },
@@ -52,7 +52,9 @@ test('a character class of a megabyte is not matched against ten thousand keys',
   gateway.reply = () => ({ type: 'Ok', index: 1, value: { status: 'keys', keys, cursor: 0 } });
   const heard = await talk(`KEYS *[${'x'.repeat(60_000)}]\r\nKEYS *-77\r\n`);
   const all = '*1\r\n$6\r\nkey-77\r\n';
-  expect(heard).toBe(`-ERR the pattern is too long for this number of keys\r\n${all}`);
+  expect(heard).toBe(
+    `-ERR the pattern is too long for this number of keys: use a shorter pattern, or SCAN with a small COUNT\r\n${all}`,
+  );
 });
 
 test('a client name is limited in length, stored, and shown in the client list', async () => {

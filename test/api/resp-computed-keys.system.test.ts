@@ -123,7 +123,7 @@ test('writes and errors of a speculative script run are not visible', async () =
 
 test('a script with too many keys is refused, and changes nothing', async () => {
   const reply = await evaluate("for i = 1, 10001 do redis.call('SET', i, 1) end");
-  expect(reply).toMatch(/^-ERR a script uses at most 10000 keys/);
+  expect(reply).toMatch(/^-ERR the script exceeded its limit of 10000 keys/);
   expect(await peer.ask('DBSIZE')).toBe(':0\r\n');
 });
 
@@ -144,7 +144,9 @@ async function walk() {
 test('a linked list is refused at the time limit', async () => {
   const { walker, reply } = await walk();
   shiftClock(TimeLimit.prototype, 'check', HOUR + 4000);
-  expect(await reply).toMatch(/^-ERR a script takes at most 4000 ms.*Name its keys in KEYS/);
+  expect(await reply).toMatch(
+    /^-ERR the script exceeded its limit of 4000 ms.*Name its keys in KEYS/,
+  );
   expect(await peer.ask('EXISTS', 'walked')).toBe(':0\r\n');
   walker.end();
 });

@@ -131,7 +131,7 @@ test.each(protocols)(
     expect(turnedAway).toMatch(/port speaks TLS.*--api-tls-only=false/s);
     expect(turnedAway).not.toMatch(done);
     expect(warnings.filter((message) => message.startsWith(`${protocol}:`))).toEqual([
-      `${protocol}: 127.0.0.1 connects without TLS, and is accepted; --api-tls-only would refuse it`,
+      `${protocol}: 127.0.0.1 connects without TLS, and is accepted; --api-tls-only would refuse this client`,
     ]);
   },
 );

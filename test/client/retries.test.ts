@@ -173,7 +173,7 @@ describe('a write that was certainly not applied', () => {
     const asked = s.command('x'.repeat(2000));
     expect(asked.outcome).toMatchObject({
       code: 'ENTRY_TOO_LARGE',
-      reason: expect.stringMatching(/has 20\d\d bytes, and one may have 1000\. Split the value/),
+      reason: expect.stringMatching(/has 20\d\d bytes, but the limit is 1000\. Split the value/),
     });
   });
 

@@ -80,7 +80,7 @@ test('a SnapshotNeeded that comes before anything is applied is repeated once', 
     raft.step({ at: 5000, ...message }).events.some(({ type }) => type === 'SnapshotNeeded');
 
   expect(asks({ type: 'Tick' })).toBe(true);
-  expect(() => raft.snapshotMetadata(1)).toThrow(/Skip SnapshotNeeded unless/);
+  expect(() => raft.snapshotMetadata(1)).toThrow(/Ignore the event SnapshotNeeded unless/);
   expect([1, 2].map((seq) => asks({ type: 'Persisted', seq }))).toEqual([false, false]);
   expect([1, 2].map((index) => asks({ type: 'Applied', index }))).toEqual([true, false]);
 });

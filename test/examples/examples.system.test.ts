@@ -249,7 +249,7 @@ test('createNode refuses invalid options with a clear message', async () => {
       { peers: [{ id: 2, address: '127.0.0.1:1' }], join: ['127.0.0.1:1'] },
       /give only one of them/,
     ],
-    [{ apis: { redis: '127.0.0.1:0' } }, /leave out machine/],
+    [{ apis: { redis: '127.0.0.1:0' } }, /without your state machine/],
   ];
   for (const [over, sentence] of cases) {
     await expect(createNode({ ...base, ...over })).rejects.toThrow(sentence);

@@ -102,7 +102,7 @@ test('large frames are accepted only after the welcome', async () => {
   expect(await client.message()).toMatchObject({
     type: 'goodbye',
     code: 'BAD_FRAME',
-    reason: expect.stringContaining('exceeds the cap'),
+    reason: expect.stringContaining('exceeds the limit'),
   });
   const welcome = await welcomed(node);
   welcome.ask(1, command(put('', 'k', text)));

@@ -86,6 +86,6 @@ test('an error while a new member asks for its promotion stops that member', asy
 test('an entry to skip must be named as in the message of the member that stopped', async () => {
   const { cluster } = await stoppedMember();
   await expect(cluster.boot(1, { skipEntries: ['17:9f3a11c2', 'last'] })).rejects.toThrow(
-    '"last" names no entry',
+    '"last" is not the id of a log entry',
   );
 });

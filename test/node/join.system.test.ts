@@ -92,7 +92,7 @@ test('the remedies work for a member that loses its disk while the others are do
   for (const id of [1, 2]) await cluster.boot(id);
   expect(await wiped.stopped).toMatchObject({
     code: 'MEMBER_WIPED',
-    sentence: expect.stringContaining('start it again with the same settings'),
+    sentence: expect.stringContaining('start this member again with the same settings'),
   });
   await cluster.put('b', '2');
   const successor = await cluster.boot(3, withJoin);
@@ -193,7 +193,7 @@ test('a join without a reachable member or a sufficient token is refused with th
   cluster.events.length = 0;
   expect(await attempt(leader.peerAddress, 'operator')).toMatchObject({
     ok: false,
-    sentence: expect.stringMatching(/port for members; give the address of a member for clients/),
+    sentence: expect.stringMatching(/port for members; give the client address of a member/),
     cause: { code: 'WRONG_PORT', address: leader.peerAddress },
   });
   // However often it asked.

@@ -28,6 +28,6 @@ test('missing members are named only if they prevent a majority', () => {
     return leaderless.check({ ...seen, connected: new Set(connected) })!;
   };
   expect(sayOf([])).toMatch(/start the members that are missing.*\(n2 at h:2, n3 at h:3\)/);
-  expect(sayOf([])).toMatch(/start this one with --peers 2=HOST:PORT,3=HOST:PORT$/);
+  expect(sayOf([])).toMatch(/start this member with --peers 2=HOST:PORT,3=HOST:PORT$/);
   expect(sayOf([3])).toMatch(/a majority of the voters is connected/);
 });

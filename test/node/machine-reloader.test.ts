@@ -33,7 +33,7 @@ test('only the log has the error of a load, and the next stop tries again', asyn
   await vi.advanceTimersByTimeAsync(100);
   expect(reloader.pending).toBeNull();
   expect(problem()).toMatch(/^RESTART_NEEDED (?!.*secret).*has failed/);
-  expect(log.mock.lastCall[0].sentence).toBe('The reload has failed: secret');
+  expect(log.mock.lastCall[0].sentence).toBe('Reloading the state machine has failed: secret');
 
   reloader.begin();
   await vi.advanceTimersByTimeAsync(100);

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { SlowLinks } from '../../packages/node/src/health/slow-links.ts';
 
-const SILENT = 'loses large messages, or is too slow for them (the least is 128 kbit/s)';
+const SILENT = 'loses large messages, or is too slow for them (a link needs at least 128 kbit/s)';
 const linkThat = (does) => `the link from member 1 to member 2 at b:1 ${does}. Check the network`;
 
 function leaderWith(health, role = 'voter') {

@@ -254,7 +254,9 @@ test('a torn write and a rolling restart catch a driver that keeps appending aft
     'await this.#rewrite(stored);',
     "if (existsSync(this.#path('log'))) this.#log = await open(this.#path('log'), 'a'); else await this.#rewrite(stored);",
   ]);
-  expect((await driver.simulate(scenario, 1)).sentence).toMatch(/is damaged, and others follow it/);
+  expect((await driver.simulate(scenario, 1)).sentence).toMatch(
+    /is damaged, and other records follow it/,
+  );
   const correct = await driverWith();
   expect(await correct.simulate(scenario, 1)).toMatchObject({
     verdict: 'pass',

@@ -156,7 +156,9 @@ describe('segments', () => {
       for (const bad of [bytes.with(at, bytes[at] ^ 4), bytes.subarray(0, at)])
         expect(() => decodeSegment('h', one.name, bad)).toThrow(/fails its checksum/);
     }
-    expect(() => decodeSegment('other', one.name, bytes)).toThrow(/not of the history other/);
+    expect(() => decodeSegment('other', one.name, bytes)).toThrow(
+      /does not belong to the history other/,
+    );
   });
 
   test('are refused with a right checksum over other contents', async () => {

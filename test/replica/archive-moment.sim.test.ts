@@ -168,7 +168,7 @@ describe('a restore by time, with tables', () => {
       [undated(7000), { at: 8000, data: call }],
     ]);
     expect([1500, 4000, 6500, 7500].map((at) => parseInt(indexAt(at), 10))).toEqual([2, 3, 4, 5]);
-    expect(indexAt(4000)).toMatch(/entry 4 pauses or resumes, and has no date/);
+    expect(indexAt(4000)).toMatch(/entry 4 records a pause or a resume, and has no timestamp/);
   });
 
   test('a date that was estimated too early does not make it include a command after the target time', () => {

@@ -526,7 +526,12 @@ describe('copies of a cluster', () => {
   test.each([
     ['the claim of the original', ORIGINAL, 'h/members/a/other', /is a copy/],
     ['its own record', COPY, 'h/members/b/other', /is a copy/],
-    ['segments without any claim', { ...ORIGINAL, recordedAt: 1 }, null, /has lost the claims/],
+    [
+      'segments without any claim',
+      { ...ORIGINAL, recordedAt: 1 },
+      null,
+      /no longer records which data directories wrote it/,
+    ],
   ])(
     'a member without --archive writes nothing if %s shows that it may be a copy',
     (_, directory, claim, cause) => {

@@ -216,7 +216,7 @@ describe('a replay', () => {
 
   test.each([
     ['another result', () => reject('HAS_HOLDS'), /^entry \d+ has another result/],
-    ['the same result and another state', setting(2), /^entry \d+ leaves another state/],
+    ['the same result and another state', setting(2), /^entry \d+ leads to another state/],
   ])('with %s stops the member', (_, corrected, message) => {
     const code = close(setting(1));
     const { cluster, call, restart, deaths } = clusterOf(code, { members: 1 });

@@ -58,5 +58,5 @@ test('a cluster file whose process id is in use again neither blocks nor attract
 
   // 0.5.0 writes no port.
   withPort(undefined);
-  await expect(claimDirectory(cwd, '')).rejects.toThrow('delete the file');
+  await expect(claimDirectory(cwd, '')).rejects.toThrow('If that process is not a cluster, delete');
 });

@@ -204,7 +204,9 @@ describe('settings that belong together', () => {
     );
     expect(problem({ api: 'redis=0.0.0.0:1' })).toMatch(/^--api redis=0.0.0.0:1: .* could write/);
     expect(problem({ api: 'redis=127.0.0.1:1,raftnode=0.0.0.0:2' })).toMatch(/^--api raftnode=/);
-    expect(problem({ api: 'http=1', insecure: 'true' })).toMatch(/^--api: http serves a machine/);
+    expect(problem({ api: 'http=1', insecure: 'true' })).toMatch(
+      /^--api: http works only with a state machine/,
+    );
     expect(problem({ ...listen, insecure: 'true' })).toBeNull();
     const safe = {
       ...listen,

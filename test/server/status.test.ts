@@ -269,8 +269,8 @@ test('with tables, it names the members whose indexes differ from the rows of th
   const rows = { version: 1, dryRun: null, tables: [], handlers: [], differences };
   const all = [1, 2].map((id) => answers(status(id, three, { machine: { version: id }, rows })));
   expect(reportRows(combineAnswers(all)).lines.slice(1)).toEqual([
-    'n1 lacks the unique index users.email, and removes it as the leader unless a voter that declares it takes over',
-    'n1 has another function for the index users.age, and rebuilds it when it leads',
+    'n1 does not declare the unique index users.email. As the leader it removes the index, unless a voter that declares the index takes over',
+    'n1 has another function for the index users.age, and rebuilds the index when it leads',
   ]);
 });
 

@@ -164,7 +164,7 @@ describe('a machine that breaks its contract is found and named', () => {
         };
       }),
       'S22',
-      /Cannot assign to read only property 'value'.*a later change would reach clients/,
+      /Cannot assign to read only property 'value'.*a later change to the returned object would reach clients/,
     ],
     [
       'an answer that cannot be encoded',

@@ -167,7 +167,9 @@ describe('ownership', () => {
     writeFileSync(file, bytes);
     const [code, sentence] = await refusalOf(directory);
     expect(code).toBe('FORMAT_NEWER');
-    expect(sentence).toContain(`format ${newer}: start the version that wrote it`);
+    expect(sentence).toContain(
+      `format ${newer}, which this version of seedraft cannot read: start the version that wrote it`,
+    );
   });
 });
 

@@ -120,7 +120,7 @@ describe('verdicts', () => {
       expect(member.core).toMatchObject({ hardState: { term: 4, votedFor: 1 }, repairUntil: 8 });
       expect(member.core.entries).toEqual(LOG.slice(0, 6));
       expect(missing).toEqual([{ from: 7, to: 8 }]);
-      expect(sentence).toMatch(/; entries 7 to 8 missing: the log is known up to 6 of 8$/);
+      expect(sentence).toMatch(/; entries 7 to 8 missing: the log is intact up to entry 6 of 8$/);
     }
   });
 
@@ -129,7 +129,7 @@ describe('verdicts', () => {
     expect(member.core.hardState).toEqual({ term: 4, votedFor: 1 });
     expect(member.core.entries).toEqual(entries(1, 2, 1));
     expect(member.core.repairUntil).toBe(8);
-    expect(sentence).toMatch(/known up to 2 of 8/);
+    expect(sentence).toMatch(/intact up to entry 2 of 8/);
   });
 
   it('a valid group from another history of the same member is damage', () => {
@@ -320,7 +320,7 @@ describe('repair', () => {
     const { member, missing, sentence } = repairable(recover(without(empty)));
     expect(missing).toEqual([]);
     expect(member.core).toMatchObject({ entries: LOG, repairUntil: 9 });
-    expect(sentence).toMatch(/known up to 8 of 9/);
+    expect(sentence).toMatch(/intact up to entry 8 of 9/);
   });
 
   it('a corrupt snapshot loses nothing while the log before it exists', () => {

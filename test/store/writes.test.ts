@@ -119,7 +119,7 @@ test('what could not be read back is not written', () => {
 
 test('a file of another format is not taken for an empty one', () => {
   for (const text of ['{"term":3}', '\0\0\0\x02{}', 'SQLite format 3'])
-    expect(() => decodeWrites(Buffer.from(text))).toThrow('no result of encodeWrites');
+    expect(() => decodeWrites(Buffer.from(text))).toThrow('not written with encodeWrites');
   expect(decodeWrites(Buffer.alloc(40)).length).toBe(0);
 });
 

@@ -258,12 +258,21 @@ export class HttpDialect implements Dialect {
 
   #refuseBody(reason: Exclude<Body, Buffer>): HttpAnswer {
     const service = this.#service;
-    if (reason === 'aborted') return service.error(400, 'ABORTED', 'The request ended early.');
+    if (reason === 'aborted')
+      return service.error(
+        400,
+        'ABORTED',
+        'The connection closed before the whole request body had arrived.',
+      );
     if (reason === 'too slow')
-      return service.error(408, 'TIMEOUT', 'The body arrives at less than 128 kbit/s: send less.');
+      return service.error(
+        408,
+        'TIMEOUT',
+        'The request body arrived at less than 128 kbit/s. Send a smaller body, or use a faster link.',
+      );
     if (reason === 'no room')
       return service.error(503, 'OVERLOADED', 'Too many large requests are under way: try again.');
-    const message = `A request has at most ${this.#context.limits.maxRequestBytes} bytes.`;
+    const message = `The request is too large: send at most ${this.#context.limits.maxRequestBytes} bytes.`;
     return service.error(413, 'TOO_LARGE', message);
   }
 

@@ -84,7 +84,7 @@ export function validateHost(
   const url = [origin, `http://${host}`].find(hasName);
   const remedy =
     url === undefined
-      ? 'Use such a host, or give yours to --api-origin.'
+      ? 'Connect by one of these hosts, or start the member with your own host in --api-origin.'
       : `If ${name} is yours, ${howToAllow(new URL(url).origin)}.`;
   return {
     code: 'FOREIGN_HOST',

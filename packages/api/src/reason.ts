@@ -16,7 +16,7 @@ export interface Reason {
 const UNKNOWN: Reason = Object.freeze({
   code: 'UNKNOWN',
   sentence:
-    'No majority answered in time: the request may or may not have taken effect. Read before you try again.',
+    'No majority answered in time: the request may or may not have taken effect. Read the data to find out, before you try again.',
   isDefinite: false,
 });
 

@@ -40,7 +40,7 @@ const TAKEN = answeredAs('stored', 'conflict');
 export async function acquire(driver: Driver, name: string, options: LockOptions): Promise<Lock> {
   assertOptions(options, LOCK_OPTIONS);
   const { ttl = DEFAULT_TTL } = options;
-  if (!(ttl >= MIN_TTL)) throw new TypeError(`ttl: at least ${MIN_TTL} ms, not ${ttl}`);
+  if (!(ttl >= MIN_TTL)) throw new TypeError(`ttl must be at least ${MIN_TTL} ms, not ${ttl}`);
   return new Waiter(driver, name, ttl, options).wait();
 }
 
@@ -189,12 +189,12 @@ class Waiter {
   #timeoutError(): SeedraftError {
     const { name } = this.#lock;
     if (this.#isContended) {
-      const why = `others have held ${name}, or waited for it, for ${this.#timeout} ms`;
-      return failure('LOCK_HELD', `${why}; wait longer, or check who holds it`);
+      const why = `for ${this.#timeout} ms, other clients have held the lock ${name} or were ahead in its queue`;
+      return failure('LOCK_HELD', `${why}; raise the timeout, or check who holds the lock`);
     }
     return failure(
       'TIMEOUT',
-      `${name} was not confirmed within its ttl; allow more time, or raise the ttl`,
+      `the lock ${name} was not acquired, because the cluster did not confirm it within its ttl; raise the timeout or the ttl`,
     );
   }
 }

@@ -154,7 +154,7 @@ async function begin(
   } = options;
   const socket = openSocket(address, options.tls ?? null, tcpOptions);
   const close = (): void => void socket.destroy();
-  const abort = (): void => void socket.destroy(failure('ABORTED', 'it was interrupted'));
+  const abort = (): void => void socket.destroy(failure('ABORTED', 'the backup was interrupted'));
   if (signal?.aborted) abort();
   else signal?.addEventListener('abort', abort, { once: true });
   socket.once('close', () => signal?.removeEventListener('abort', abort));

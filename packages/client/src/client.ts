@@ -152,7 +152,10 @@ export class Client {
     if (leaderAddress !== '') {
       const { heldBack } = await this.status({ ...options, address: leaderAddress });
       if (heldBack !== null)
-        throw failure('LEVEL_HELD_BACK', `${heldBack}: start or upgrade it, then try again`);
+        throw failure(
+          'LEVEL_HELD_BACK',
+          `${heldBack}: start or upgrade that member, then try again`,
+        );
     }
     const request = { type: 'RaiseLevel' } as const;
     return this.#driver.ask({ type: 'admin', request, address: null }, options, answered<number>);

@@ -66,9 +66,15 @@ function resultOf({ value }: Answered): KvResult {
 
 function asKvResult(value: unknown): KvResult {
   if (typeof (value as KvResult | null)?.status === 'string') return value as KvResult;
-  throw failure('BAD_REPLY', 'this cluster runs another machine than the key-value store');
+  throw failure(
+    'BAD_REPLY',
+    'this call needs the key-value store, but the cluster runs another state machine',
+  );
 }
 
 function badReply({ status }: KvResult): SeedraftError {
-  return failure('BAD_REPLY', `the machine answered ${status}; is it the built-in one?`);
+  return failure(
+    'BAD_REPLY',
+    `the state machine gave the unexpected result ${status}; check that the cluster runs the built-in key-value store`,
+  );
 }

@@ -137,7 +137,7 @@ export class Lock {
   }
 
   #lose(): SeedraftError {
-    const why = `${this.name} expired, was released or went to somebody else; stop what it protects`;
+    const why = `the lock ${this.name} has expired, was released or was taken by another client; stop the work that it protects`;
     const error = failure('LOCK_LOST', why);
     this.#end(error);
     return error;

@@ -16,7 +16,7 @@ const UNTRUSTED: ReadonlySet<string> = new Set([
 export function permanentFailure(address: string, error: NodeJS.ErrnoException): Rejection | null {
   const { code = '', message } = error;
   if (/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/.test(code) || /wrong version/.test(message)) {
-    const reason = `${address} does not speak TLS; leave the CA out (--tls-ca), or check the port`;
+    const reason = `${address} does not speak TLS; connect without a CA (remove --tls-ca), or check the port`;
     return { code: 'TLS_UNSUPPORTED', reason };
   }
   const problem = describeCertificateError(code, message);
@@ -31,11 +31,11 @@ function describeCertificateError(code: string, message: string): string | null 
   }
   switch (code) {
     case 'ERR_TLS_CERT_ALTNAME_INVALID':
-      return `its certificate is for another name; connect by a name that it lists. ${message}`;
+      return `its certificate is for another name; connect by a host name that the certificate lists. ${message}`;
     case 'CERT_HAS_EXPIRED':
       return 'its certificate has expired; renew it, and send the member SIGHUP';
     case 'CERT_NOT_YET_VALID':
-      return "its certificate is not valid yet; check this machine's clock";
+      return "its certificate is not valid yet; check this host's clock";
     default:
       return null;
   }

@@ -219,7 +219,7 @@ async function assertNotRunning(desk: TicketDesk, member: Member, within: number
     .status(Math.min(within, PROBE_TIMEOUT_MS), clientAddress)
     .catch(() => null);
   if (status?.id !== id || !['', status.incarnation].includes(incarnation)) return;
-  const reason = `member ${id} (${name}) runs at ${peerAddress} and votes already. For one more member give another address; to replace this one, stop it first.`;
+  const reason = `member ${id} (${name}) runs at ${peerAddress} and is already part of the cluster. To add a member, give another address. To replace member ${id}, stop it first.`;
   throw failure('ADDRESS_IN_USE', reason);
 }
 
@@ -238,7 +238,7 @@ function assertAddressesFree(
     const there = members.find((one) => one[kind] === address && one.role !== 'leaving');
     if (address === '' || there === undefined) continue;
     const { id, name } = there;
-    const reason = `${what} member ${id} (${name}) at ${address}. For one more member give another address; for a member whose disk was lost, request a ticket that says so; or remove member ${id} first.`;
+    const reason = `${what} member ${id} (${name}) at ${address}. To add a member, give another address, or remove member ${id} first. If member ${id} has lost its disk, request the ticket with --lost-disk (in a program: lostDisk: true).`;
     throw failure('ADDRESS_IN_USE', reason);
   }
 }
@@ -249,7 +249,7 @@ const MAX_NAME_LENGTH = 256;
 function assertValid(member: Partial<Pick<Member, 'name' | 'peerAddress'>>): void {
   const { name, peerAddress } = member;
   if (peerAddress !== undefined && parseAddress(peerAddress) === null) {
-    const reason = `${JSON.stringify(peerAddress)} is not an address: write host:port, where members will reach it.`;
+    const reason = `${JSON.stringify(peerAddress)} is not an address: write host:port, with the address at which the other members can reach this member.`;
     throw failure('INVALID_CHANGE', reason);
   }
   if (name !== undefined && !isName(name)) {
@@ -271,7 +271,7 @@ function isName(text: string): boolean {
 function assertNotRemoved({ members, highestId }: Configuration, ids: readonly MemberId[]): void {
   const gone = ids.find((id) => id <= highestId && !members.some((member) => member.id === id));
   if (gone === undefined) return;
-  const reason = `member ${gone} was removed, and its ticket with it: request another id.`;
+  const reason = `member ${gone} was removed, so its ticket is no longer valid: request a new ticket.`;
   throw failure('NO_TICKET', reason);
 }
 
@@ -291,7 +291,7 @@ async function assertKnown(
   const { members } = leader?.configuration ?? seen;
   const unknown = ids.find((id) => !members.some((member) => member.id === id));
   if (unknown === undefined) return;
-  const reason = `no member has the id ${unknown}; check the id, or request one.`;
+  const reason = `no member has the id ${unknown}; check the id, or request a ticket for a new id.`;
   throw new NoSuchMember(reason);
 }
 

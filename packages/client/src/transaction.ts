@@ -62,7 +62,7 @@ export function doneOrUnmet(answer: Answered): KvDone | KvUnmet {
   const failed = results.flatMap((one, at) => (isStepFailure(one) ? [at] : []));
   throw new SeedraftError(
     'PARTLY_APPLIED',
-    `PARTLY_APPLIED: ${describeFailure(step, result)}. All steps except ${failed.join(', ')} were applied, because the cluster is below feature level 6. Correct their keys, and do not repeat the call. Transactions are all or nothing once all members are upgraded and the level has risen: see \`npx seedraft status\``,
+    `PARTLY_APPLIED: ${describeFailure(step, result)}. All steps except ${failed.join(', ')} were applied, because the cluster is below feature level 6. Correct the keys that the applied steps have changed, and do not repeat the call. Transactions are all or nothing once all members are upgraded and the level has risen: see \`npx seedraft status\``,
     'unknown',
   );
 }

@@ -84,7 +84,10 @@ function read(): unknown {
     case 5:
       return readObject(readArgument(low));
     case 6:
-      throw new CodecError('UNSUPPORTED', `a tag at offset ${position - 1}`);
+      throw new CodecError(
+        'UNSUPPORTED',
+        `the CBOR tag at offset ${position - 1} is not supported`,
+      );
     default:
       return readSimple(low);
   }
@@ -121,8 +124,12 @@ function readArgument(low: number): number {
     if (high > 0x1fffff) throw unsafe();
     return high * 0x1_0000_0000 + uint32(at + 4);
   }
-  if (low === 31) throw new CodecError('UNSUPPORTED', 'an indefinite length');
-  throw new CodecError('MALFORMED', `a reserved initial byte at offset ${position - 1}`);
+  if (low === 31)
+    throw new CodecError('UNSUPPORTED', 'a CBOR item of indefinite length is not supported');
+  throw new CodecError(
+    'MALFORMED',
+    `the item at offset ${position - 1} begins with a byte that CBOR reserves`,
+  );
 }
 
 function uint32(at: number): number {
@@ -192,9 +199,10 @@ function readObject(count: number): Record<string, unknown> {
   const object: Record<string, unknown> = {};
   for (let i = 0; i < count; i += 1) {
     const initial = byte();
-    if (initial >> 5 !== 3) throw new CodecError('BAD_KEY', 'a map key that is not a text');
+    if (initial >> 5 !== 3) throw new CodecError('BAD_KEY', 'a map key is not a string');
     const key = readText(readArgument(initial & 0x1f));
-    if (Object.hasOwn(object, key)) throw new CodecError('DUPLICATE_KEY', 'a map key comes twice');
+    if (Object.hasOwn(object, key))
+      throw new CodecError('DUPLICATE_KEY', 'a map has the same key twice');
     if (key === '__proto__') defineOwn(object, key, read());
     else object[key] = read();
   }
@@ -218,7 +226,10 @@ function readSimple(low: number): boolean | null | number {
   if (low === 25) return finite(readHalfFloat(consume(2)));
   if (low === 26) return finite(float(consume(4), 4));
   if (low === 27) return finite(float(consume(8), 8));
-  throw new CodecError('UNSUPPORTED', `a simple value at offset ${position - 1}`);
+  throw new CodecError(
+    'UNSUPPORTED',
+    `the CBOR simple value at offset ${position - 1} is not supported`,
+  );
 }
 
 const floatBytes = new DataView(new ArrayBuffer(8));
@@ -245,7 +256,7 @@ function readHalfFloat(at: number): number {
 }
 
 function finite(value: number): number {
-  if (!Number.isFinite(value)) throw new CodecError('NOT_FINITE', 'a number that is not finite');
+  if (!Number.isFinite(value)) throw new CodecError('NOT_FINITE', 'a number is not finite');
   // Minus zero becomes zero, because values with equal encodings must be equal.
   return value === 0 ? 0 : value;
 }

@@ -190,7 +190,7 @@ function countVote(raft: RaftState, from: MemberId): void {
 function countPreVote(raft: RaftState, from: MemberId): void {
   if (!raft.votesGranted.includes(from)) raft.votesGranted = [...raft.votesGranted, from];
   if (isQuorumGranted(raft, raft.votesGranted)) {
-    campaign(raft, false, 'a majority would vote for it');
+    campaign(raft, false, 'a majority granted its pre-vote');
   }
 }
 
@@ -352,7 +352,7 @@ export function handlePreVote(raft: RaftState, rpc: PreVote): void {
     voteGranted,
   });
   if (voteGranted && shouldWithdrawFor(raft, rpc)) {
-    becomeFollower(raft, raft.currentTerm, 0, 'another member stands at the same time');
+    becomeFollower(raft, raft.currentTerm, 0, 'another member is a candidate at the same time');
   }
   if (isInTheWay(raft, rpc)) preCampaign(raft, 'a voter with an older log asked for its vote');
 }

@@ -176,14 +176,16 @@ export function validateConfig(config: RaftConfig): string[] {
     errors.push('electionTimeoutMax must not be less than electionTimeoutMin.');
   }
   if (config.heartbeatInterval >= config.electionTimeoutMin) {
-    errors.push('heartbeatInterval must be less than electionTimeoutMin, or no leader can stay.');
+    errors.push(
+      'heartbeatInterval must be less than electionTimeoutMin, or followers would start an election between two heartbeats.',
+    );
   }
   if (!(config.clockDriftBound >= 0 && config.clockDriftBound < 1)) {
     errors.push('clockDriftBound must be at least 0 and less than 1.');
   }
   if (config.leaseReads && !config.checkQuorum) {
     errors.push(
-      'leaseReads needs checkQuorum: only then do voters keep the promise that a lease relies on.',
+      'leaseReads needs checkQuorum, since voters could otherwise elect a new leader while the lease lasts. Set checkQuorum to true, or leaseReads to false.',
     );
   }
   return errors;

@@ -294,7 +294,7 @@ function adoptTerm(raft: RaftState, rpc: PeerMessage): boolean {
   if (rpc.type === 'RequestVote' && !rpc.transfer) {
     if (election.isSticky(raft) || election.isFromRemoved(raft, rpc)) return false;
   }
-  becomeFollower(raft, rpc.term, 0, `a message of term ${rpc.term} came`);
+  becomeFollower(raft, rpc.term, 0, `it received a message of term ${rpc.term}`);
   return true;
 }
 

@@ -124,7 +124,7 @@ export function hearLeader(raft: RaftState, from: MemberId): boolean {
   if (raft.role === 'leader') return false;
   if (raft.leader !== from) {
     if (raft.leader !== 0) return false;
-    becomeFollower(raft, raft.currentTerm, from, 'a leader of this term spoke');
+    becomeFollower(raft, raft.currentTerm, from, 'it heard from the leader of this term');
   }
   raft.lastLeaderContact = raft.now;
   raft.leaderlessTimeouts = 0;

@@ -340,7 +340,7 @@ export function metadataOfApplied(raft: RaftState, size: number): SnapshotMetada
   assert(
     term > 0,
     'local',
-    'a snapshot needs applied entries: step Applied first. Skip SnapshotNeeded unless raft.lastApplied > (raft.snapshot?.lastIncludedIndex ?? 0); it comes again',
+    'a snapshot needs applied entries: step Applied first. Ignore the event SnapshotNeeded unless raft.lastApplied > (raft.snapshot?.lastIncludedIndex ?? 0); the core will emit the event again',
   );
 
   const { index, configuration } = configurationAt(raft, lastApplied);

@@ -108,11 +108,13 @@ function whyNotLeader(raft: RaftState): string {
   if (raft.stopped) return 'It stopped: a write failed, and what reached the disk is unknown.';
   if (raft.leader !== 0) return `It follows ${raft.leader} in term ${raft.currentTerm}.`;
   if (!raft.electable) return 'It is not a voter in any configuration that may be in force.';
-  if (raft.repairUntil > 0) return `Entries it once held are missing up to ${raft.repairUntil}.`;
+  if (raft.repairUntil > 0)
+    return `It has lost log entries, and must first get them back up to index ${raft.repairUntil}.`;
   if (raft.diskFull) return 'Its disk is full.';
-  if (isDiskSlow(raft)) return 'Its disk has kept a write for longer than an election timeout.';
+  if (isDiskSlow(raft))
+    return 'A write to its disk has been pending for longer than an election timeout.';
   if (raft.role === 'follower' && !raft.isStateFit)
-    return 'Its state is unfit, so others go first.';
+    return 'Its state machine cannot serve requests, so it lets other voters lead.';
   if (raft.role === 'follower') return 'Its election timeout has not elapsed yet.';
   if (raft.role === 'candidate' && raft.durableTerm !== raft.currentTerm) {
     return 'Its own vote is not durable yet.';

@@ -253,7 +253,7 @@ export function onSlowDisk(raft: RaftState): void {
   raft.diskCheckAt = raft.now + raft.config.electionTimeoutMax;
   if (!raft.peers.some((progress) => isVoter(raft, progress.id))) return;
   if (!raft.diskFull) {
-    handOver(raft, 'its own disk kept a write for longer than an election timeout');
+    handOver(raft, 'a write to its disk has been pending for longer than an election timeout');
     return;
   }
   const successor = raft.transfer === null ? bestSuccessor(raft) : null;

@@ -40,7 +40,7 @@ export function validateStoredKeys(stored: object): void {
       const isNested = part !== 'snapshot' && has(value, part) && isIt(value[part]);
       if (!value || !(misspelt.test(key) || isIt(value) || isNested)) continue;
       throw new TypeError(
-        `stored has ${key} but no ${part}, so the member would forget it. Pass { hardState: { term, votedFor }, entries, snapshot, repairUntil }, with null for no snapshot.`,
+        `stored has ${key} but no ${part}, so the member would forget its ${part}. Pass { hardState: { term, votedFor }, entries, snapshot, repairUntil }, with null for no snapshot.`,
       );
     }
   }

@@ -138,7 +138,7 @@ const NOTHING_TO_SKIP: StorageRefusal = {
   outcome: 'refused',
   code: 'INVALID_OPTIONS',
   sentence:
-    'Entries of a definition with tables hold rows, and cannot be skipped: leave out --skip-entries (skipEntries of createNode).',
+    'The log entries of a definition with tables hold changed rows instead of commands, and cannot be skipped: leave out --skip-entries (skipEntries of createNode).',
 };
 
 const NOT_A_MACHINE: StorageRefusal = {
@@ -152,7 +152,7 @@ const NOT_FOR_DISKS: StorageRefusal = {
   outcome: 'refused',
   code: 'INVALID_OPTIONS',
   sentence:
-    "state: 'disk' needs a state machine with `disk` (MachineOnDisk). Add that to the state machine, or leave out `state`.",
+    "state: 'disk' needs a state machine with `disk` (MachineOnDisk). Add the property `disk` to the state machine, or leave out the option `state`.",
 };
 
 const IS_ON_DISK: StorageRefusal = {
@@ -165,7 +165,8 @@ const IS_ON_DISK: StorageRefusal = {
 const INTERRUPTED: StorageRefusal = {
   outcome: 'refused',
   code: 'INTERRUPTED',
-  sentence: 'Stopped by a signal during the start. It can be started again with the same command.',
+  sentence:
+    'Stopped by a signal during the start. You can start the member again with the same command.',
 };
 
 const MACHINE_WAS_USED: StorageRefusal = {

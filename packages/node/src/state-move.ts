@@ -11,7 +11,7 @@ import type { OpenedStorage } from './storage/storage.ts';
 const POLL_INTERVAL = 100;
 
 const MESSAGES = {
-  toDisk: 'moves its state to disk: it is built from the snapshot and the log',
+  toDisk: 'moves its state to disk: the state on disk is built from the snapshot and the log',
   toMemory:
     'moves its state from disk into memory; to keep it on disk, start the member with --state disk',
   inMemory: 'has moved its state into memory: the data directory no longer needs a state on disk',

@@ -79,7 +79,7 @@ export class Channel {
       onPacket: (packet) => {
         if ('tag' in packet && packet.type !== 'request' && packet.type !== 'reserve')
           this.#pending.get(packet.tag)?.answer(packet);
-        else this.#connection?.refuseFrame(`a client takes no ${packet.type}`);
+        else this.#connection?.refuseFrame(`a client received an unexpected ${packet.type} packet`);
       },
       onClosed: (closing) => {
         this.#connection = null;

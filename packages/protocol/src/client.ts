@@ -126,7 +126,7 @@ export class Client implements ProtocolConnection {
         if (this.#isClosed && !open.hasNews)
           throw attempts.error('CLOSED', 'the client was closed');
         if (!open.hasNews && performance.now() >= deadline)
-          throw attempts.error('TIMEOUT', `no output within ${this.#timeout} ms`);
+          throw attempts.error('TIMEOUT', `the operation got no result within ${this.#timeout} ms`);
 
         if (!open.hasNews) open.begin(target, this.#channels.get(target)!);
         const { member, result: answer, isOverdue } = await open.next(timeout, deadline);
@@ -142,7 +142,7 @@ export class Client implements ProtocolConnection {
         if (answer.wasSent && !mayRepeat)
           throw attempts.error(
             'UNKNOWN_OUTCOME',
-            'the operation has neither retry nor readOnly, so it is not repeated',
+            'no answer came, and the operation is not repeated, since the protocol declares neither retry nor readOnly for it',
           );
         if (attempts.isShutOut(this.#names.length))
           throw attempts.error('UNAUTHORIZED', 'no member accepts this client');

@@ -43,7 +43,7 @@ const SLOW_FRAME_MS = 100;
 const LARGE_FRAME_BYTES = 64 * 1024;
 const PING = encodePacket({ type: 'ping' });
 const BUSY_PING = encodePacket({ type: 'ping', isBusy: true });
-const WRONG_SECRET = 'the secrets differ: give all members and clients the same';
+const WRONG_SECRET = 'the secrets differ: give all members and clients the same secret';
 
 export type Hello = Packet<'hello'>;
 
@@ -284,12 +284,12 @@ export class Connection implements Transferring {
 
   #readHello(hello: Packet, payload: Uint8Array): void {
     const { authentication, isSecret } = this.#endpoint.prover;
-    if (hello.type !== 'hello') this.refuseFrame('the first must be a hello');
+    if (hello.type !== 'hello') this.refuseFrame('the first frame must be a hello');
     else if (hello.version !== VERSION) {
       const sentence = `one end speaks version ${hello.version}, the other ${VERSION}: upgrade the older seedraft`;
       this.#refuse({ code: 'VERSION', sentence });
     } else if (hello.authentication !== authentication) {
-      const sentence = 'only one end has a secret: give all members and clients the same';
+      const sentence = 'only one end has a secret: give all members and clients the same secret';
       this.#refuse({ code: 'UNAUTHENTICATED', sentence });
     } else {
       this.#other = { hello, payload };

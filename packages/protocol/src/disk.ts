@@ -92,7 +92,7 @@ export async function openDisk(settings: Settings): Promise<OpenDisk> {
   if (bootstrap && identity !== fresh)
     log(
       'warn',
-      `${data} already holds this member: leave out bootstrap, so that a lost directory is noticed`,
+      `${data} already holds this member: leave out bootstrap from now on, or the member would start empty if its directory were lost`,
     );
   return { disk, records };
 }
@@ -106,5 +106,5 @@ function remedyOf(code: string, { protocol, roster, name }: Settings): string {
   if (code !== 'DIRECTORY_DAMAGED') return '';
   return lossLimitOf(protocol, roleOf(roster, name)) > 0
     ? ' Start the member on an empty directory with bootstrap: true (--bootstrap).'
-    : ' Leave this member down. It may start on an empty directory once the protocol sets mayLose and passes fuzzing.';
+    : ' Leave this member down, since the protocol is not declared to survive a lost disk. The member may start on an empty directory once the protocol sets mayLose and passes fuzzing.';
 }

@@ -58,7 +58,10 @@ export class Link {
         this.#log('info', `connected to ${this.#target.name}`);
         for (const frame of this.#takeWaiting()) this.#connection.send(frame);
       },
-      onPacket: ({ type }) => this.#connection.refuseFrame(`a link takes no ${type}`),
+      onPacket: ({ type }) =>
+        this.#connection.refuseFrame(
+          `an unexpected ${type} packet arrived on a connection that only sends`,
+        ),
       onClosed: (closing) => this.#onClosed(closing),
     });
   }

@@ -102,13 +102,13 @@ export function serverSettings(protocol: Protocol, options: ServeProtocolOptions
   const names = roster.members.join(', ');
   if (!roster.members.every((one) => addresses.has(one)))
     throw new TypeError(`The members of ${protocol.name} must be named ${names}.`);
-  if (!addresses.has(name)) throw new TypeError(`The name must be one of ${names}.`);
+  if (!addresses.has(name)) throw new TypeError(`The member's name must be one of ${names}.`);
   if (!data) throw new TypeError('data must name a directory.');
 
   const listen = addressOf('listen', options.listen ?? options.members[name]!);
   if (security.kind === 'open' && !options.insecure && !isLoopbackHost(listen.host))
     throw new TypeError(
-      `On ${listen.host}, anyone could act as a member. Give a secret (--secret-file) or TLS, or allow that with insecure: true (--insecure).`,
+      `On ${listen.host}, anyone could act as a member. Give a secret (--secret-file) or TLS, or accept that risk with insecure: true (--insecure).`,
     );
   const toStderr: Log = (level, message) => {
     if (level !== 'debug') process.stderr.write(`${name}: ${message}\n`);
@@ -135,7 +135,7 @@ function addressOf(name: string, text: string): Address {
 
 function securityOf(secret: string | undefined, tls: TlsMaterial | undefined): PeerSecurity {
   if (tls !== undefined) {
-    if (secret !== undefined) throw new TypeError('Give either secret or tls.');
+    if (secret !== undefined) throw new TypeError('Give either secret or tls, but not both.');
     if (!tls.cert || !tls.key || !tls.ca) throw new TypeError('tls needs cert, key and ca.');
     const error = validateTls(tls);
     if (error !== null) throw new TypeError(`The ${error.part} of TLS ${error.sentence}.`);

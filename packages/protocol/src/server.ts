@@ -135,13 +135,13 @@ export class Server implements ProtocolNode {
     if (from === '') return null;
     const { identity, peers } = this.#disk.metadata;
     if (cluster !== identity.cluster || !this.#links.has(from)) {
-      const sentence = `${from} of ${cluster} is no peer of ${identity.from} of ${identity.cluster}: give all the same protocol and members, and each its own name`;
+      const sentence = `${from} of ${cluster} is no peer of ${identity.from} of ${identity.cluster}: give all members the same protocol and list of members, and give each member its own name`;
       return { code: 'WRONG_CLUSTER', sentence };
     }
     if (peers[from] === incarnation) return null;
     const { protocol, roster } = this.#settings;
     if (Object.hasOwn(peers, from) && !lossLimitOf(protocol, roleOf(roster, from))) {
-      const sentence = `${identity.from} knows ${from} with another data directory: start ${from} on its old one, or set mayLose if the protocol survives a lost disk`;
+      const sentence = `${identity.from} knows ${from} with another data directory: start ${from} on its old directory, or set mayLose if the protocol survives a lost disk`;
       return { code: 'MEMBER_WIPED', sentence };
     }
     // Writes keep their order, so this one is durable before any that its messages cause.
@@ -159,7 +159,10 @@ export class Server implements ProtocolNode {
         if (packet.type === 'message' && from !== '') this.#receive(from, packet.message);
         else if (packet.type === 'request') this.#request(connection, packet);
         else if (packet.type === 'reserve') this.#reserve(connection, packet);
-        else connection.refuseFrame(`a member takes no ${packet.type} on this connection`);
+        else
+          connection.refuseFrame(
+            `a member received an unexpected ${packet.type} packet on this connection`,
+          );
       },
       onClosed: ({ reason, isRefusal }) => {
         this.#accepted.delete(connection);
@@ -199,7 +202,8 @@ export class Server implements ProtocolNode {
 
   #reserve(connection: Connection, { tag, after }: Packet<'reserve'>): void {
     if (!this.#ids.isPlausible(after)) {
-      const reason = "the client's numbers are a year ahead: check the dates of all members";
+      const reason =
+        "the client's request ids, which derive from a member's clock, are over a year ahead of this member's clock: check the dates of all members";
       connection.send(encodePacket({ type: 'refused', tag, reason, ask: '' }));
       return;
     }

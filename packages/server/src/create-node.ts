@@ -199,7 +199,8 @@ export function createNode<Machine extends StateMachine>(
 /** Starts a member with the built-in key-value store, or with any state machine. */
 export function createNode(options: CreateNodeOptions): Promise<NodeHandle>;
 export async function createNode(options: CreateNodeOptions): Promise<NodeHandle> {
-  if (typeof options !== 'object' || options === null) throw invalid('give address and data.');
+  if (typeof options !== 'object' || options === null)
+    throw invalid('give an object of options, with at least address and data.');
   const { readNodeOptions } = await import('./read-node-options.ts');
   let read: ReadOptions;
   try {
@@ -289,7 +290,10 @@ function errorOf({ step, code, sentence, cause }: Refusal): NodeStartError {
   if (step === 'apis') return new NodeStartError(code, `apis.${sentence}`);
   if (step === 'monitoring') {
     const startCode = code === 'PORT_TAKEN' ? code : 'INVALID_OPTIONS';
-    return new NodeStartError(startCode, `httpAddress: ${sentence}. Give another, or none.`);
+    return new NodeStartError(
+      startCode,
+      `httpAddress: ${sentence}. Give another address, or leave the option out.`,
+    );
   }
   // LevelDB is loaded when the directory is opened.
   if (code === 'INTERNAL_ERROR' && isBundled) return invalid(KEEP_OUTSIDE_BUNDLE);
@@ -306,7 +310,7 @@ async function checkTicket(member: Member, { ticket, data }: CreateNodeOptions):
   await member.stop();
   throw new NodeStartError(
     'IDENTITY_MISMATCH',
-    `${data} belongs to member ${node.id}, and the ticket is for member ${ticket.reservedId}. Give the new member its own directory, or start this one without a ticket.`,
+    `${data} belongs to member ${node.id}, and the ticket is for member ${ticket.reservedId}. Give the new member its own directory, or start member ${node.id} without a ticket.`,
   );
 }
 
@@ -323,7 +327,9 @@ function startOf(options: CreateNodeOptions): Start {
         'join enters an existing cluster, and peers creates one: give only one of them.',
       );
     if (options.cluster !== undefined)
-      throw invalid('cluster: a member that joins learns the name. Leave the option out.');
+      throw invalid(
+        "cluster: a member that joins learns the cluster's name from the other members. Leave the option out.",
+      );
     return joining;
   }
 
@@ -360,9 +366,11 @@ function securityOf({
   tokens,
 }: CreateNodeOptions): NonNullable<NodeOptions['security']> {
   if (secret !== undefined && security?.peers !== undefined)
-    throw invalid('secret and security.peers are two ways to authenticate members: give one.');
+    throw invalid(
+      'secret and security.peers are two ways to authenticate members: give only one of them.',
+    );
   if (tokens !== undefined && security?.clients?.tokens !== undefined)
-    throw invalid('tokens and security.clients.tokens are the same option: give one.');
+    throw invalid('tokens and security.clients.tokens are the same option: give only one of them.');
   return {
     ...(secret !== undefined && { peers: { kind: 'secret', secret } as const }),
     ...security,

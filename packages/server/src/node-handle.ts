@@ -407,7 +407,7 @@ function throwUnlessOk(reply: ClientReply): Ok {
     case 'Unknown':
       throw new SeedraftError(
         'UNKNOWN_OUTCOME',
-        'UNKNOWN_OUTCOME: no answer in time. The command may have taken effect, or may still do so: read to find out.',
+        'UNKNOWN_OUTCOME: no answer in time. The command may have taken effect, or may still do so: read the data to find out.',
         'unknown',
       );
   }

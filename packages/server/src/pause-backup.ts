@@ -32,7 +32,9 @@ export function withPaused(
   const before = pausedIn(backup);
   const writer = machineOfBackup(backup);
   if (switches.includes('effects') && !writer?.hasTables)
-    throw new UsageError('--pause: only a definition with tables has effects: leave them out.');
+    throw new UsageError(
+      '--pause: only a definition with tables has effects: leave out "effects".',
+    );
   const reason = loaded && whyNoSwitch(loaded.create(), before, { type: 'Pause', switches });
   if (reason) throw new UsageError(`--pause: ${reason}`);
 

@@ -99,7 +99,7 @@ export function assertOpens(backup: BackupFile, loaded: LoadedMachine | null): v
         ? 'Leave out --machine, or give its class'
         : 'Give --machine FILE with its definition';
     throw new UsageError(
-      `IDENTITY_MISMATCH: the backup is of ${describeMachine(owner)}, not of ${describeMachine(own)}. ${remedy}.`,
+      `IDENTITY_MISMATCH: the backup was written by ${describeMachine(owner)}, not by ${describeMachine(own)}. ${remedy}.`,
     );
   }
 
@@ -107,7 +107,7 @@ export function assertOpens(backup: BackupFile, loaded: LoadedMachine | null): v
   if (owner?.hasTables) {
     if (owner.version <= own!.version) return;
     throw new UsageError(
-      `${loaded!.file} has version ${own!.version}, and the rows in the backup version ${owner.version}: give that version or a later one.`,
+      `${loaded!.file} has version ${own!.version}, but the rows in the backup have version ${owner.version}: give --machine a file with that version or a later one.`,
     );
   }
 

@@ -56,11 +56,11 @@ function indexLines(member: string, { differences }: Rows): string[] {
   return [
     ...lackedIndexes.map(
       (name) =>
-        `${member} lacks the unique index ${name}, and removes it as the leader unless a voter that declares it takes over`,
+        `${member} does not declare the unique index ${name}. As the leader it removes the index, unless a voter that declares the index takes over`,
     ),
     ...editedIndexes.map(
       (name) =>
-        `${member} has another function for the index ${name}, and rebuilds it when it leads`,
+        `${member} has another function for the index ${name}, and rebuilds the index when it leads`,
     ),
   ];
 }
@@ -110,7 +110,7 @@ function describeBacklog({
 }: BuiltInStatus['backlogs'][number]): string {
   const seconds = Math.floor((Date.now() - dueAt) / 1000);
   const parts = [`${number(waiting)} waiting`];
-  if (seconds > 0) parts.push(`the first due for ${number(seconds)} s`);
+  if (seconds > 0) parts.push(`the oldest due for ${number(seconds)} s`);
   if (failedRuns > 0)
     parts.push(`the last ${failedRuns === 1 ? 'run' : `${number(failedRuns)} runs`} failed`);
   if (abandoned !== undefined && Date.now() < abandoned.until)
@@ -154,7 +154,8 @@ function awaitedBy(
 
   const passed = upgraded.filter(({ status }) => status.rows!.dryRun?.status === 'passed');
   const leader = passed.find(({ status }) => status.role === 'leader');
-  if (leader !== undefined) return `${leader.name} to try the rows that were written last`;
+  if (leader !== undefined)
+    return `${leader.name} to finish its dry run on the most recently written rows`;
   const successor = passed.find(({ status }) => describeLag(status) === null);
   if (successor !== undefined) return `${successor.name} to become the leader`;
   const [behind] = passed;

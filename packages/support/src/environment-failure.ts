@@ -46,6 +46,6 @@ export function environmentFailure(error: unknown): EnvironmentFailure | null {
   if (path === undefined || !(FORBIDDEN.has(code) || FULL.has(code))) return null;
   return {
     code: FULL.has(code) ? EXIT.refused : EXIT.usage,
-    message: `${path}: ${reasonOf(error)}; correct that, or use another path.`,
+    message: `${path}: ${reasonOf(error)}; fix that cause, or use another path.`,
   };
 }

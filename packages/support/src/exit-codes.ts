@@ -31,9 +31,9 @@ export const EXIT_MEANINGS: readonly (readonly [code: number, meaning: string])[
   [EXIT.usage, 'an error in the arguments or in a file'],
   [
     EXIT.refused,
-    'the cluster or the object store could not be reached, or refused; or a result could not be written',
+    'the cluster or the object store could not be reached, or refused the request; or a result could not be written',
   ],
-  [EXIT.internal, 'seedraft itself failed; not a finding'],
+  [EXIT.internal, 'seedraft itself failed; this is not a bug in your code'],
   [EXIT.interrupted, 'interrupted, with a partial summary'],
 ];
 

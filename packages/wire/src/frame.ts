@@ -212,7 +212,10 @@ function validateHeader(
 ): FrameError | null {
   const available = to - from;
   if (available >= 1 && bytes[from] !== MAGIC) {
-    const found = frameError('BAD_MAGIC', `a frame begins with ${MAGIC}, not with ${bytes[from]}`);
+    const found = frameError(
+      'BAD_MAGIC',
+      `a frame must begin with the byte ${MAGIC}, not with ${bytes[from]}`,
+    );
     const protocol = foreignProtocol(bytes, from);
     if (protocol === '') return found;
     return { ...found, reason: `the other side speaks ${protocol}`, protocol };
@@ -221,7 +224,7 @@ function validateHeader(
     const version = bytes[from + 1];
     return frameError(
       'BAD_VERSION',
-      `the sender speaks version ${version}, we speak ${WIRE_VERSION}`,
+      `the sender speaks version ${version} of the wire protocol, but the receiver speaks version ${WIRE_VERSION}`,
     );
   }
   if (available >= 4 && bytes[from + 3] !== 0) {
@@ -229,7 +232,10 @@ function validateHeader(
   }
   if (available >= 8 && readUint32(bytes, from + 4) > maxPayload) {
     const length = readUint32(bytes, from + 4);
-    return frameError('TOO_LARGE', `a payload of ${length} bytes exceeds the cap of ${maxPayload}`);
+    return frameError(
+      'TOO_LARGE',
+      `a payload of ${length} bytes exceeds the limit of ${maxPayload}`,
+    );
   }
   if (available < HEADER_BYTES) return frameError('TRUNCATED', 'the bytes end inside a header');
   return null;

@@ -7,7 +7,7 @@ export const HARMLESS: Readonly<Record<string, string>> = {
   'packages/core/src/digest.ts': 'Members compare no digests of the core: `explore` does.',
   'packages/replica/src/clients/invalid-change.ts': 'Its messages are for people.',
   a48289d560: 'Only a sentence of the status changes, which is for people.',
-  '5c280405a3': 'Only a sentence of the status changes, which is for people.',
+  '8a3c24454c': 'Only a sentence of the status changes, which is for people.',
   bdf03eb30c: 'Members compare no digests of the core.',
   '109744a67d': 'Nothing is copied from a piece that ends before the part.',
   f2bb691d40:

@@ -119,7 +119,7 @@ test('a lone member keeps its rows, is backed up and restored, and accepts them 
   writeFileSync(order, '');
   await bringBack(cluster, [0]);
   await until('the report', () => problemOf(nodes[0]));
-  expect(problemOf(nodes[0]).sentence).toContain(`create the file ${order} while it runs`);
+  expect(problemOf(nodes[0]).sentence).toContain(`create the file ${order} while that member runs`);
   expect(existsSync(order)).toBe(false);
 
   const file = path.join(folder, 'wrong.backup');
@@ -134,7 +134,7 @@ test('a lone member keeps its rows, is backed up and restored, and accepts them 
   expect((await copy.query(['count', 'default'])).count).toBe(2);
 
   expect(problemOf(nodes[0]).sentence).toContain(
-    'It keeps them and serves no commands or reads. No other member',
+    'This member keeps its rows, and serves no commands or reads. No other member',
   );
   await nodes[0].stop();
   await cluster.start(0);
@@ -172,7 +172,7 @@ test('two members that have diverged serve nothing, also after a restart, until 
   await nodes[1].stop();
   await start(1);
   const order = path.join(dataOf(1), 'accept-state');
-  expect(verdictOf(nodes[1]).sentence).toContain(`create the file ${order} while it runs`);
+  expect(verdictOf(nodes[1]).sentence).toContain(`create the file ${order} while the member runs`);
   await expect(nodes[0].queries.ids(undefined, { timeout: 300 })).rejects.toThrow(/STATE_DIVERGED/);
 
   writeFileSync(order, '');

@@ -134,7 +134,7 @@ test('a cluster of one stops, names the backup that it needs, and keeps the dama
     .catch(() => {});
   await until('it ends', () => exits.length > 0);
   expect(lines.join('\n')).toMatch(
-    /A cluster of one needs a backup: `npx seedraft restore --help`/,
+    /A cluster of one member must be restored from a backup: `npx seedraft restore --help`/,
   );
   await client.close({ within: 1 });
 

@@ -275,7 +275,7 @@ test('a class is replayed only with the code that ran, and without the entries t
 
   await member.process.end('SIGTERM');
   await start(member, '--data n1 --machine two.mjs');
-  await member.process.said(/other code runs after entry.*made and verified/s);
+  await member.process.said(/other code was deployed after entry.*made and verified/s);
   await client.command(1);
   const current = await archived();
 

@@ -90,7 +90,9 @@ test.for(['below feature level 5', 'with a history'])(
 
     cpSync(file('original'), file('copy'), { recursive: true });
     await start(member, '--data copy', NO_ARCHIVE);
-    await member.process.said(/this data directory, which is a copy.*deleted 1 old backup/s);
+    await member.process.said(
+      /before this data directory was copied or moved.*deleted 1 old backup/s,
+    );
     await member.process.end('SIGTERM');
     expect(backupsIn(store)).toEqual(expect.arrayContaining(before));
 

@@ -242,5 +242,5 @@ test('of two members that were restored with different switches, one stops', asy
   const stopped = await Promise.race(
     members.map(({ process }) => process.ended.then(() => process)),
   );
-  expect(stopped.output).toMatch(/restored with another --pause than its leader/);
+  expect(stopped.output).toMatch(/restored with another value of --pause than its leader/);
 });

@@ -68,7 +68,7 @@ test('a member with tables names and survives stray errors, but not its own', as
   await call('unprintable');
   await member.said(stray('The command unprintable', 'a value that cannot be printed'));
   await call('pool');
-  await member.said(stray("Code that the machine's file has started", 'Error: pool'));
+  await member.said(stray("Code that the machine's file started while loading", 'Error: pool'));
   // This command has the member check the input by a query, outside of any transaction.
   await runSeedraft({ cwd }, 'call', 'refined', '1', '--endpoints', client);
   await member.said(stray('The command refined', 'Error: refined'));

@@ -63,11 +63,13 @@ test('a member whose top level fails or blocks goes on, and asks for a restart',
   const { member, call, cwd, client } = await serveMachine(MACHINE);
   writeFileSync(path.join(cwd, 'blocks'), '');
   const stopped = call('loop');
-  await member.said(/The reload has failed: the top level has not returned within 5 s/);
+  await member.said(
+    /Reloading the state machine has failed: the top-level code of the state machine's files has not finished within 5 s/,
+  );
   writeFileSync(path.join(cwd, 'throws'), '');
   await stopped;
   await call('scoped');
-  await member.said(/The reload has failed: .* no database \(machine.mjs:6:/);
+  await member.said(/Reloading the state machine has failed: .* no database \(machine.mjs:6:/);
   await expect.poll(() => call('check')).toBe(500);
   const { stdout } = await runSeedraft({ cwd }, 'status', '--endpoints', client);
   expect(stdout).toContain("restart this member's process");

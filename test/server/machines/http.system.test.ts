@@ -92,8 +92,8 @@ test('a class takes whole commands and queries', async () => {
 });
 
 test.each([
-  [{ apis }, /http serves a machine of your own/],
-  [{ machine: seats, apis: { redis: '127.0.0.1:0' } }, /runs another machine/],
+  [{ apis }, /http works only with a state machine of your own/],
+  [{ machine: seats, apis: { redis: '127.0.0.1:0' } }, /runs your own state machine/],
   [{ machine: seats, apis: { http: '0.0.0.0:0' } }, /anyone who can reach it could write/],
 ])('a port that does not fit is refused: %#', async (options, message) => {
   await expect(startMember(options)).rejects.toThrow(message);

@@ -105,7 +105,10 @@ test('served, called, the leader killed, a backup restored', async () => {
     ['cluster', 'up', '--directory', 'elsewhere', '--data', 'new', '--restore', 'seats.backup'],
   ]) {
     const { code, err } = await seedraft(...words);
-    expect([code, err]).toEqual([64, expect.stringContaining('backup is of the machine seats')]);
+    expect([code, err]).toEqual([
+      64,
+      expect.stringContaining('backup was written by the machine seats'),
+    ]);
     expect(existsSync(path.join(cwd, 'new'))).toBe(false);
   }
   expect((await seedraft(...restore, '--machine', SEATS)).out).toMatch(

@@ -244,7 +244,7 @@ describe('the result of recovery', () => {
     const verdict = verdictOf(disk);
     if (verdict.outcome !== 'repairable') throw new Error(verdict.outcome);
     expect(verdict.sentence).toMatch(
-      /; entr(y|ies) .*17 missing: the log is known up to \d+ of 17$/,
+      /; entr(y|ies) .*17 missing: the log is intact up to entry \d+ of 17$/,
     );
   });
 });

@@ -31,9 +31,9 @@ const LOST_MS = 3_600_000;
 
 const BLAME = {
   paused: /did not run for .*paused/,
-  code: /did not run for .*kept the thread/,
+  code: /did not run for .*blocked the main thread/,
   cpu: /did not run for .*too little CPU/,
-  disk: /its disk took|its own disk|disk is slow/,
+  disk: /its disk took|a write to its disk|disk is slow/,
 };
 
 interface Fault {

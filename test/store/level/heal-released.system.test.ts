@@ -19,6 +19,6 @@ test('rows that 0.8.0 has damaged', async () => {
     return rows.warning;
   }
 
-  expect(await expectNewestRows()).toMatch(/^healed \d+ keys? of the state on disk/);
+  expect(await expectNewestRows()).toMatch(/^repaired \d+ keys? of the state on disk/);
   expect(await expectNewestRows()).toBeNull();
 });

@@ -175,7 +175,7 @@ test('a stale head and a stale extent of the value log are healed before they ar
 
   expect(examineRows(directory, INCARNATION).lastIncludedIndex).toBe(2);
   const member = await start(new TestHost());
-  expect(member.warning).toMatch(/^healed 3 keys /);
+  expect(member.warning).toMatch(/^repaired 3 keys /);
   expect(member.recovered.core.applied).toBe(2);
   expect(member.rows.content('m2')).toEqual(content);
   await member.close();
@@ -186,7 +186,7 @@ test('a start may be killed before any of its changes', async () => {
   const copies = new Map();
   const files = new DurableFiles((step) => copies.set(scratch.copyOf(directory), step));
   const rows = await open(directory, files);
-  expect(rows.warning).toMatch(/^healed 3 keys /);
+  expect(rows.warning).toMatch(/^repaired 3 keys /);
   await rows.close();
 
   expect([...copies.values()].join('\n')).toMatch(/^rename .*dbtmp$.*HEALED/ms);
@@ -292,7 +292,7 @@ describe('on a full disk', () => {
     const { directory } = damaged();
     await (await withFreeBytes(0, () => open(directory))).close();
     const rows = await open(directory);
-    expect(rows.warning).toMatch(/^healed 3 keys /);
+    expect(rows.warning).toMatch(/^repaired 3 keys /);
     await rows.close();
     await expectInLevelDb(directory, NEWEST);
   });
@@ -315,7 +315,7 @@ test('later writes in the log stay in every part of very many keys', async () =>
   const puts = written.map((key) => ({ key, value: seal(key, 'later') }));
   writeFileSync(log, logRecord({ deletes: [], puts }, 2000));
   const rows = await open(directory);
-  expect(rows.warning).toContain('healed 398 keys');
+  expect(rows.warning).toContain('repaired 398 keys');
   expect(written.map((key) => textIn(key, rows.get(key)))).toEqual(['later', 'later']);
   await rows.close();
 });
@@ -332,7 +332,7 @@ test('very many keys are healed in parts, of which a killed start repeats none',
   });
   await expect(open(directory, dying)).rejects.toThrow('killed');
   const rows = await open(directory);
-  expect(rows.warning).toContain(`healed ${keys.length - full.unsaved.size} keys`);
+  expect(rows.warning).toContain(`repaired ${keys.length - full.unsaved.size} keys`);
   expect(keys.filter((key) => textIn(key, rows.get(key)) !== large)).toEqual([]);
   await rows.close();
 });

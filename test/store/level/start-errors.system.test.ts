@@ -145,7 +145,7 @@ describe.each([
     const copy = () =>
       existsSync(`${killed}/lock`) || cpSync(member.data, killed, { recursive: true });
     const fault = hinder(path.join(member.data, name), LOG, cannotOpen, Infinity, copy);
-    await expect(member.start()).rejects.toThrow(/could not read its log.*start again/);
+    await expect(member.start()).rejects.toThrow(/could not read its log.*start the member again/);
     fault.left = 0;
     expect(await member.countKeys()).toBe(10);
 

@@ -81,7 +81,7 @@ async function write(
 ): Promise<HttpAnswer> {
   const value = await formValue(request);
   if (value === null) {
-    const error = 'the value is not UTF-8: send binary values as base64';
+    const error = 'the value is not UTF-8 text: encode a binary value as base64 before you send it';
     return json(400, { ok: false, error, code: 'BAD_REQUEST' });
   }
   if (key === '' || value === '') return json(503, { ok: false, error: 'empty key or value' });

@@ -115,7 +115,7 @@ export class EventStream {
     const [entry] = this.entries.values();
     const timedOut = refused(
       'TRY_AGAIN',
-      'The query needs an index that is being built, or the member is busy.',
+      'The live query gave no first result in time: it needs an index that is being built, or the member is busy. Try again.',
     );
     const timer = setTimeout(() => entry!.query?.stop({ error: timedOut }), FIRST_RESULT);
     const first = await new Promise<Event>((resolve) => {

@@ -100,7 +100,7 @@ export class LiveStreams {
     const isPublic = requester === 'visitor' && this.#spec.restrictsVisitors;
     if (this.#open.size >= MAX_STREAMS)
       throw tooMany(
-        `This member has ${MAX_STREAMS.toLocaleString('en-US')} streams: ask another one.`,
+        `This member has reached its limit of ${MAX_STREAMS.toLocaleString('en-US')} streams of live queries: ask another member.`,
       );
     const reservation = isPublic ? this.#reserveForVisitor(wanted.length) : this.#reserve(caller);
     const { token } = request;
@@ -152,7 +152,11 @@ export class LiveStreams {
     if (add.length > 0 && stream.needsDrain) return false;
     const kept = [...stream.entries.keys()].filter((one) => !remove.includes(one));
     if (kept.length + add.length > MAX_QUERIES)
-      throw new Failure(400, 'BAD_REQUEST', `A stream has at most ${MAX_QUERIES} queries.`);
+      throw new Failure(
+        400,
+        'BAD_REQUEST',
+        `A stream may have at most ${MAX_QUERIES} queries. Remove some queries, or open another stream.`,
+      );
     reservation.resize?.(kept.length + add.length);
     for (const one of remove) stream.remove(one);
     for (const one of add) stream.add(one);
@@ -163,7 +167,9 @@ export class LiveStreams {
   #reserveForVisitor(queries: number): Reservation {
     const used = this.#ofVisitors;
     const full = (): Failure =>
-      tooMany('This member has too many live queries of visitors: log in, or ask another one.');
+      tooMany(
+        'This member has too many live queries of visitors, who have no token: log in, or ask another member.',
+      );
     let own = 0;
     const resize = (count: number): void => {
       if (used.queries - own + count > MAX_OF_VISITORS.queries) throw full();
@@ -189,7 +195,7 @@ export class LiveStreams {
       const count = (this.#ofCaller.get(caller.id) ?? 0) + amount;
       if (count > MAX_STREAMS_OF_CALLER)
         throw tooMany(
-          'You have 50 streams at this member. End some, or put several queries into one with POST /live.',
+          'You have 50 streams at this member, which is the limit. Close some streams, or put several queries into one stream with POST /live.',
         );
       if (count === 0) this.#ofCaller.delete(caller.id);
       else this.#ofCaller.set(caller.id, count);

@@ -59,11 +59,11 @@ const RESPONSES = {
   },
   Events: {
     description:
-      'Server-sent events: the result as {"result": ...}, and then each new one. An event named error ends them.',
+      'Server-sent events: the result as {"result": ...}, and then each new result. An event named error ends the stream.',
     content: { 'text/event-stream': { schema: { type: 'string' } } },
   },
   Rejected: {
-    description: 'The machine rejected it, and nothing was changed.',
+    description: 'The state machine rejected the call, and nothing was changed.',
     content: asJson(ERROR),
   },
   Error: {
@@ -89,7 +89,7 @@ const PARAMETERS = {
 
 const ACCESS = {
   public: { security: [{}, { token: [] }] },
-  server: { security: [{ token: [] }], description: "It needs an operator's token." },
+  server: { security: [{ token: [] }], description: "This operation needs an operator's token." },
 };
 
 export function openApiDocument(spec: Spec, hasTables: boolean): Json {
@@ -202,5 +202,8 @@ export function jsonSchemaOf(schema: Schema): Json {
   } catch {
     // The description below says so.
   }
-  return { description: 'The library of this schema gives no JSON Schema for it.' };
+  return {
+    description:
+      'The shape of this input is not described, because its validation library gives no JSON Schema for it.',
+  };
 }

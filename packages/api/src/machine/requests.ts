@@ -62,6 +62,6 @@ export function idempotencyKeyOf({ headers, token }: HttpRequest, spec: Spec): s
 /** A machine without tables cannot keep answers, so a retry with the key would run again. */
 export function refuseIdempotencyKey({ headers }: HttpRequest): undefined {
   if (headers['idempotency-key'] === undefined) return;
-  const message = `The command has not run, since ${needsTables('idempotency keys')}. Or send it without the header Idempotency-Key, which seedraft/browser always sends.`;
+  const message = `The command has not run, since ${needsTables('idempotency keys')}. Alternatively, send the command without the header Idempotency-Key, which seedraft/browser always sends.`;
   throw new Failure(400, 'BAD_REQUEST', message);
 }

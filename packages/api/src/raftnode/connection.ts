@@ -77,7 +77,7 @@ export class RaftnodeConnection {
     const { maxRequestBytes } = this.#context.limits;
     const length = scanned.at === 'end' ? scanned.end : this.#unread.length;
     if (length > maxRequestBytes) {
-      this.#refuse('TOO_LARGE', `A request has at most ${maxRequestBytes} bytes.`);
+      this.#refuse('TOO_LARGE', `The request is too large: send at most ${maxRequestBytes} bytes.`);
       return;
     }
 
@@ -182,7 +182,8 @@ export class RaftnodeConnection {
 
   #onTruncated(): void {
     if (this.#isClosing) return;
-    if (this.#unread.length > 0) this.#refuse('NOT_JSON', 'The connection ended within a request.');
+    if (this.#unread.length > 0)
+      this.#refuse('NOT_JSON', 'The connection ended before the whole request had arrived.');
     else this.#end();
   }
 

@@ -110,7 +110,9 @@ function onKey(
   command: (key: string, all: readonly string[]) => readonly unknown[],
 ): readonly unknown[] | string {
   if (typeof key !== 'string') return NO_KEY;
-  return all === null ? 'Give a list of strings.' : command(key, all);
+  return all === null
+    ? '"elements" (for hll_merge: "sources") must be a list of strings.'
+    : command(key, all);
 }
 
 function stringsOf(value: KvValue | undefined): readonly string[] | null {

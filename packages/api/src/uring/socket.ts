@@ -203,7 +203,11 @@ export class UringSocket {
     if (name === 'Subscribe') {
       const push = (msg: unknown): void => {
         if (this.#mayDo('read')) this.#push({ Msg: { channel, msg } });
-        else this.#socket.close(1008, 'the token was removed: connect with another one');
+        else
+          this.#socket.close(
+            1008,
+            'the member no longer accepts this token: connect with another token',
+          );
       };
       this.#subscriptions.set(channel, subscribe(this.#context.gateway, channel, push));
     }

@@ -19,7 +19,7 @@ export function encodeWithin(frame: ClientFrame, maxRequestBytes: number): Uint8
   const reason =
     size <= maxRequestBytes
       ? whyTooManyItems(bytes, HEADER_BYTES)
-      : `The request has ${size} bytes, and one may have ${maxRequestBytes}. Split the value over several keys, or keep it ` +
+      : `The request has ${size} bytes, but the limit is ${maxRequestBytes}. Split the value over several keys, or keep it ` +
         'elsewhere and store where it is.';
   return reason === null ? bytes : { code: 'ENTRY_TOO_LARGE', reason };
 }

@@ -11,26 +11,27 @@ const MESSAGES: Readonly<
   >
 > = {
   TIMEOUT:
-    'No answer came in time; `npx seedraft status` shows whether there is a leader, and what helps if not. Or allow more time.',
+    'No answer came in time. Run `npx seedraft status` to see whether the cluster has a leader, and what to do if it has none. Otherwise raise the timeout.',
   ABORTED: 'The caller aborted the call.',
   CLOSED: 'This client was closed; connect again.',
   QUEUE_FULL: 'Too many calls are open; wait for some to end, or raise maxCalls.',
   CONNECTION_LOST:
-    'The connection ended before the answer; find out by reading whether it took effect.',
+    'The connection ended before the answer came. Read the data to find out whether the request took effect.',
   UNKNOWN_OUTCOME:
-    'The leader lost its leadership before it answered; find out by reading whether it took effect.',
-  BAD_REPLY: "The reply does not fit the request; check the member's version and state machine.",
+    'The leader lost its leadership before it answered. Read the data to find out whether the request took effect.',
+  BAD_REPLY:
+    "The member's reply is not of the kind that this request expects; check the member's version of seedraft, and which state machine it runs.",
   WRONG_CLUSTER:
     'The member belongs to another cluster; check the endpoints and the cluster id. If a restore has renamed the cluster, connect again with its new name.',
   WRONG_PORT:
     'That port serves another protocol; give the client address of a member (--client-listen).',
   TLS_REQUIRED: 'The member speaks TLS; give the CA that signed its certificate (--tls-ca).',
-  TLS_UNSUPPORTED: 'The member does not speak TLS; leave the CA out (--tls-ca).',
+  TLS_UNSUPPORTED: 'The member does not speak TLS; connect without a CA (remove --tls-ca).',
   CERTIFICATE_REFUSED: "The member's certificate is not accepted; check the CA (--tls-ca).",
   VERSION:
     'The members speak another version of the protocol; upgrade this client, or the members.',
   SESSION_EXPIRED:
-    'The session expired with this write in doubt, so it cannot be sent again; find out by reading whether it took effect.',
+    "The client's session expired before this write was answered, so the write cannot be retried safely. Read the data to find out whether it took effect.",
   ENTRY_TOO_LARGE:
     'The command is larger than the members accept; split the value over several keys.',
   WATCH_LOST:
@@ -97,7 +98,7 @@ export class Ledger {
 
   #defaultMessage(code: FailureCode, { ask }: Call): string {
     if (code === 'TIMEOUT' && 'address' in ask && ask.address !== null) {
-      return `${ask.address} gave no answer in time; check that this member runs and is reachable, and whether its log says that it hangs; or allow more time.`;
+      return `${ask.address} gave no answer in time; check that this member runs and is reachable, and whether its log says that it hangs. Otherwise raise the timeout.`;
     }
     const own = MESSAGES[code as keyof typeof MESSAGES] ?? `The member replied ${code}.`;
     return code === 'TIMEOUT' ? this.withLastErrors(own) : own;

@@ -181,7 +181,7 @@ export class LinkMeter {
     if (down !== null) return `is slow: a large message is still arriving, at ${down}`;
     const unanswered = this.#unanswered();
     if (unanswered <= LARGE_BYTES) return null;
-    return `may be slow: ${kilobytes(unanswered)} are not known to have arrived`;
+    return `may be slow: ${kilobytes(unanswered)} were sent, and are not known to have arrived`;
   }
 
   /** The bytes that may not have reached a member that sends no receipts. */

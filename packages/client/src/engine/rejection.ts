@@ -11,13 +11,13 @@ export interface Rejection {
 export const OTHER_CLUSTER: Rejection = {
   code: 'WRONG_CLUSTER',
   reason:
-    "Another cluster answers in place of this client's own. If members were started on other data directories by mistake, start them on their own again. To use the other cluster, connect again.",
+    "Another cluster now answers at the addresses of this client's cluster. If members were started on the wrong data directories, restart them on the right directories. To use the other cluster, call connect again.",
 };
 
 export const ROLLED_BACK: Rejection = {
   code: 'WRONG_CLUSTER',
   reason:
-    'The cluster has lost entries that this client saw committed, so its data directories were rolled back. To use the older data, connect again.',
+    'The cluster has lost entries that this client saw committed, so its data directories were rolled back. To use the older data, call connect again.',
 };
 
 /**

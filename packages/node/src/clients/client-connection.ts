@@ -208,7 +208,10 @@ export class ClientConnection implements SocketOwner, Asker {
       case 'receipt':
       case 'part':
         if (!this.output.flow.isAgreed)
-          this.#refuse('BAD_FRAME', `a ${message.type} came before the offer`);
+          this.#refuse(
+            'BAD_FRAME',
+            `the client sent a ${message.type} frame before it had offered flow control`,
+          );
         else if (message.type === 'part') this.#onPart(message);
         else this.output.onReceipt(message.bytes);
         break;
@@ -235,7 +238,10 @@ export class ClientConnection implements SocketOwner, Asker {
   #onHello(hello: Hello): void {
     const { clusterId, id, limits, credentials, log } = this.#context;
     if (hello.version !== WIRE_VERSION) {
-      this.#refuse('VERSION', `this member speaks version ${WIRE_VERSION}, not ${hello.version}`);
+      this.#refuse(
+        'VERSION',
+        `this member speaks version ${WIRE_VERSION} of the client protocol, not ${hello.version}: upgrade whichever of the client and the member is older`,
+      );
       return;
     }
     if (hello.clusterId !== '' && hello.clusterId !== clusterId) {
@@ -396,7 +402,7 @@ export class ClientConnection implements SocketOwner, Asker {
   /** Replaces a reply whose result cannot be encoded, or is too large for a frame. */
   #unsendable(reply: ClientReply, type = 'Query'): ClientReply {
     if (type === 'Query' || type === 'Backup') {
-      const reason = `The query was answered, but ${TOO_LARGE}, or holds a value that cannot be encoded. Ask for it in parts.`;
+      const reason = `The query was answered, but ${TOO_LARGE}, or holds a value that cannot be encoded. Query less data at a time, or correct the value that the query returns.`;
       return { type: 'Refused', code: 'MACHINE_ERROR', leader: this.#context.leader(), reason };
     }
     const { definition } = this.#context;

@@ -44,18 +44,18 @@ export function watchArchive(
   const status = (): ArchiveStatus | null => replica.archiveStatus(now());
   problems.watch('ARCHIVE_WAITS', () =>
     status() === null && replica.raft.role === 'leader' && replica.levelHeldBackBy.length > 0
-      ? 'The log is not archived until all members are connected. `npx seedraft status` names those to start.'
+      ? 'The log is not archived until all members are connected. `npx seedraft status` names the members that you need to start.'
       : null,
   );
   problems.watch('ARCHIVE_LAGS', () => {
     const { lag = 0, gap, failure } = status() ?? {};
     if (gap || lag < LAGGING_INTERVALS * interval) return null;
-    return `The archive of the log lags, and commands go on. ${causeOf(failure)}`;
+    return `The archive of the log lags behind the cluster. Commands still work. ${causeOf(failure)}`;
   });
   problems.watch('ARCHIVE_GAP', () => {
     const { gap, failure } = status() ?? {};
     if (!gap) return null;
-    return `This member could not archive the entries from ${gap.from} on, and has given them up. Once the store is back, a new backup ends the gap. ${causeOf(failure)}`;
+    return `This member could not archive the entries from ${gap.from} on, and no longer tries, so the archive has a gap. Once the object store works again, a new backup ends the gap. ${causeOf(failure)}`;
   });
 }
 

@@ -20,13 +20,13 @@ export function describeBootstrap(
   const { waitingFor, refusedBy } = bootstrap;
   if (refusedBy.length > 0) {
     return (
-      `when the cluster was bootstrapped, ${refusedBy.map(nameOf).join(' and ')} saw this id with another data directory. The data in that one is lost, so this member ` +
+      `when the cluster was bootstrapped, ${refusedBy.map(nameOf).join(' and ')} saw this id with another data directory. The data in that directory is lost, so this member ` +
       'never votes. Start it with an empty directory and --join, followed by the client addresses of other members. If it keeps its peer address, it replaces the old member. If the cluster has not served any client yet, empty the data directories of all members and bootstrap again'
     );
   }
   if (waitingFor.length === 0) return 'all initial members have answered: recording that on disk';
   return (
     'a new cluster starts once each of its initial members has answered the others: ' +
-    `waiting for ${waitingFor.map(nameOf).join(' and ')}. If this lasts, check that it runs, its address, and its log`
+    `waiting for ${waitingFor.map(nameOf).join(' and ')}. If this lasts, check that each missing member runs at that address, and read its log`
   );
 }

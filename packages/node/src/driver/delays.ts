@@ -151,10 +151,10 @@ function findCause({ milliseconds, ran, waited }: Stall): StallCause {
 }
 
 function describeCause(cause: StallCause, { ran, waited }: Stall): string {
-  const times = `${seconds(ran)} on a CPU${waited === null ? '' : `, ${seconds(waited)} waiting for one`}`;
+  const times = `${seconds(ran)} on a CPU${waited === null ? '' : `, ${seconds(waited)} waiting for a CPU`}`;
   if (cause === 'cpu') return `its host gave it too little CPU time (${times})`;
   if (cause === 'code')
-    return `code or garbage collection in its process kept the thread (${times})`;
+    return `code or garbage collection in its process blocked the main thread (${times})`;
   const unknown = waited === null ? ', or waited for a CPU' : '';
   return `its process or host was paused, or it was blocked in a synchronous call${unknown} (${times})`;
 }

@@ -18,7 +18,7 @@ const HEARTBEAT_PAUSE_MS = 5;
 const TIMEOUT_MS = 5000;
 /** The timeout is counted in steps, so that a pause of the host uses up only one of them. */
 const TIMEOUT_STEPS = 10;
-const TOO_SLOW = `evaluating them anew has taken more than ${TIMEOUT_MS / 1000} s`;
+const TOO_SLOW = `reloading them has taken more than ${TIMEOUT_MS / 1000} s`;
 
 export interface ReloaderContext {
   readonly options: Pick<NodeOptions, 'codeTracer' | 'reloadMachine' | 'isDev'>;
@@ -44,9 +44,7 @@ export class MachineReloader {
   begin(): void {
     const { reloadMachine } = this.#context.options;
     if (reloadMachine === undefined)
-      this.#needsRestart(
-        'only `serve` and `dev` with `--after-hard-stop reload` evaluate them anew',
-      );
+      this.#needsRestart('only `serve` and `dev` with `--after-hard-stop reload` reload them');
     else if (!this.#isLoading) this.pending = this.#waitFor(this.#load(reloadMachine));
   }
 
@@ -70,10 +68,11 @@ export class MachineReloader {
         message: messageOf(thrown),
         frames: [],
       };
-      log({ type: 'MachineFailed', sentence: describeError('The reload has failed', error) });
-      this.#needsRestart(
-        "evaluating them anew has failed, with an error that this member's log has",
-      );
+      log({
+        type: 'MachineFailed',
+        sentence: describeError('Reloading the state machine has failed', error),
+      });
+      this.#needsRestart("reloading them has failed (see the error in this member's log)");
     } finally {
       this.#isLoading = false;
     }
@@ -91,14 +90,16 @@ export class MachineReloader {
     this.#context.options.codeTracer?.leave();
     const wasPaused = this.#limit.cpuTime() - cpuTime < TIMEOUT_MS / 2;
     if (wasPaused && mayRetry) return this.#inTime(reload, false);
-    throw new Error(`the top level has not returned within ${TIMEOUT_MS / 1000} s`);
+    throw new Error(
+      `the top-level code of the state machine's files has not finished within ${TIMEOUT_MS / 1000} s`,
+    );
   }
 
   #needsRestart(reason: string): void {
     this.#context.problems.raise(
       'RESTART_NEEDED',
       '',
-      `A hard stop may have left the modules of the machine half updated, and ${reason}. Handlers may give or store wrong results: restart this member's process.`,
+      `A hard stop may have left the variables in the state machine's modules half updated, and ${reason}. Handlers may give or store wrong results: restart this member's process.`,
     );
   }
 }

@@ -77,7 +77,7 @@ export function servedMachine(
 
 /** The error names keys of the state, and problems are shown to anyone. */
 export const UNSTORABLE =
-  'The state holds a value that cannot be stored, so no snapshot or backup can be taken, and the log grows until it is full (64 MiB), which stops all writes. `npx seedraft snapshot` makes the member log which value it is: remove it by a command.';
+  "The state holds a value that cannot be stored, so no snapshot or backup can be taken, and the log grows until it is full (64 MiB), which stops all writes. Run `npx seedraft snapshot`, so that the member logs which value it is. Then remove that value with one of your state machine's commands.";
 
 const operationName = (request: unknown): string =>
   Array.isArray(request) && typeof request[0] === 'string' ? request[0] : '';

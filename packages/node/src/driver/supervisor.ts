@@ -31,7 +31,7 @@ const CONSEQUENCES: Partial<Record<Kind, string>> = {
 };
 
 const RELOADS =
-  " The top level of the machine's files now runs again: keep pools, timers and open files on globalThis, or each stop leaks them.";
+  " The state machine's files are now reloaded, so their top-level code runs again. Keep connection pools, timers and open files on globalThis, or each hard stop leaks them.";
 
 export class TableSupervisor implements Supervisor {
   readonly now = (): number => this.#limit.now();
@@ -124,7 +124,7 @@ export class TableSupervisor implements Supervisor {
       type: 'MachineFailed',
       // The log is throttled by handler, and the failed attempts must not crowd out this line.
       handler: `${subject}, abandoned`,
-      sentence: `${subject}${describeEffect(effect)} has reached its ${bound}, and is abandoned.`,
+      sentence: `${subject}${describeEffect(effect)} has reached its ${bound}, and is abandoned: it will not be tried again.`,
     });
   }
 
@@ -152,7 +152,8 @@ function describeEffect(effect: ReportedEffect | undefined): string {
 }
 
 function describeProblem(kind: Kind, subject: string, row: string | undefined): string {
-  const remedy = "This member's log has the error: correct the machine or the rows, or roll back.";
+  const remedy =
+    "This member's log has the error: correct the state machine or the rows, or deploy the previous code again.";
   if (kind !== 'timer') return `${subject} fails, and is tried again. ${remedy}`;
   return row === undefined
     ? `${subject} fails, and is tried again. ${remedy} If the timer works through many rows, let it run row by row, so that one row or a backlog stops no others: see docs/applications/tables.md#timers in the package.`

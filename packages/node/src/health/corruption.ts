@@ -12,19 +12,20 @@ export function describeCorruption(environment: NodeEnvironment, replica: Replic
   if (corruption === null) return null;
 
   const { source } = corruption;
-  if (source === id) return `${CAUSE} They were accepted, and are being rebuilt.`;
-  if (source !== 0) return `${CAUSE} They are being replaced by those of member ${source}.`;
+  if (source === id)
+    return `${CAUSE} An operator has accepted the rows as they are, so their digest and indexes are being rebuilt.`;
+  if (source !== 0) return `${CAUSE} The rows are being replaced by those of member ${source}.`;
   const { members } = replica.raft.configuration;
   const isOnlyVoter = members.every((member) => (member.role === 'voter') === (member.id === id));
   const promotion = isOnlyVoter
-    ? ' For that, promote a learner with `npx seedraft member promote ID`.'
+    ? ' This member is the only voter, so first promote a learner with `npx seedraft member promote ID`.'
     : '';
   const when =
     members.length === 1
       ? '. No other member has a copy, so'
-      : ` until another member has passed its check, and then replaces them.${promotion} If all members report this,`;
+      : ` until another member has passed its check, and then copies that member's rows.${promotion} If all members report this problem,`;
   return (
-    `${CAUSE} It keeps them and serves no commands or reads${when} restore a backup that passes \`npx seedraft backup --check\`, or accept the rows of one member as they are: create the file ${acceptFileOf(environment)} while it runs. ` +
+    `${CAUSE} This member keeps its rows, and serves no commands or reads${when} restore a backup that passes \`npx seedraft backup --check\`, or accept the rows of one member as they are: create the file ${acceptFileOf(environment)} while that member runs. ` +
     "See 'Corrupt rows' in docs/operating/disaster-recovery.md"
   );
 }

@@ -14,6 +14,6 @@ export function describeDamage(
   if (commitIndex < foundAtStart || repairUntil <= foundAtStart) return warning;
   return (
     `lacks entries up to ${repairUntil}, which it had acknowledged, and does not vote until the leader has sent them: was the data directory restored from a ` +
-    "copy, or the machine from a snapshot? See 'Never restore a member's directory from a copy' in docs/operating/disaster-recovery.md"
+    "copy, or the VM from a snapshot? See 'Never restore a member's directory from a copy' in docs/operating/disaster-recovery.md"
   );
 }

@@ -43,7 +43,7 @@ function describe({ id, configuration, connected }: ClusterView): string {
     (half) => half.filter(isConnected).length < quorumSize(half.length),
   );
   if (!lacksQuorum) {
-    return 'no leader is known, though a majority of the voters is connected: run `npx seedraft status` to see the state of each';
+    return 'no leader is known, though a majority of the voters is connected: run `npx seedraft status` to see the state of each member';
   }
 
   const missing = members.filter((member) => !isConnected(member.id) && member.role !== 'learner');
@@ -51,6 +51,6 @@ function describe({ id, configuration, connected }: ClusterView): string {
   const peersFlag = missing.map((member) => `${member.id}=HOST:PORT`).join();
   return (
     'no leader is known, and none can be elected without a majority of the voters: start the members that are missing, or repair the network to them ' +
-    `(${names}). If all members have new addresses, start this one with --peers ${peersFlag}`
+    `(${names}). If all members have new addresses, start this member with --peers ${peersFlag}`
   );
 }

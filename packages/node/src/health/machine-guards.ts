@@ -22,7 +22,7 @@ function causesFor({ machine }: NodeEnvironment): string {
 
 export function describeLargeState({ machine }: NodeEnvironment): string | null {
   if (machine.definedMachine === undefined || machine.size!() <= LARGE_STATE_BYTES) return null;
-  return `The state has more than ${LARGE_STATE_BYTES / 2 ** 20} MiB. A definition pauses its member for each snapshot, backup and comparison, which can cost the leader. Delete data, raise --election-timeout, or write the machine as a class.`;
+  return `The state has more than ${LARGE_STATE_BYTES / 2 ** 20} MiB. A definition without tables blocks its member during each snapshot, backup and comparison of states, which can cause an election. Delete data, raise --election-timeout, or keep the state in tables or in a class.`;
 }
 
 /**
@@ -41,8 +41,8 @@ export function describeDifferences(
       return [`${id}`, checking] as const;
     }
     const message = isOutvoted
-      ? `The state of ${name} differs from that of a majority, so it has stopped. ${causes} ${replacing(replica, id, 'its data directory')}`
-      : `The states of ${name} and ${nameOf(replica, replica.id)} differ, and no majority with the same code tells which is right. ${causes} See 'Diverged members' in docs/operating/disaster-recovery.md`;
+      ? `The state of ${name} differs from that of a majority, so that member has stopped. ${causes} ${replacing(replica, id, 'its data directory')}`
+      : `The states of ${name} and ${nameOf(replica, replica.id)} differ. It is unknown which state is right, since no majority with the same code agrees on one. ${causes} See 'Diverged members' in docs/operating/disaster-recovery.md`;
     return [`${id}`, message] as const;
   });
   const disputed = describeDispute(replica, environment);
@@ -52,19 +52,19 @@ export function describeDifferences(
 function describeDispute(replica: Replica, environment: NodeEnvironment): string | null {
   const { dispute, id } = replica;
   if (dispute === null) return null;
-  const verdict = `No majority has the state of ${nameOf(replica, id)}, so it serves no commands or reads (STATE_DIVERGED).`;
+  const verdict = `No majority has the state of ${nameOf(replica, id)}, so that member serves no commands or reads (STATE_DIVERGED).`;
   if (dispute.source !== 0)
     return `${verdict} The state is being replaced by that of ${nameOf(replica, dispute.source)}.`;
   return (
-    `${verdict} ${causesFor(environment)} Start any voter that is down. If that does not end it, back up each member with \`npx seedraft backup FILE --stale --endpoints ADDRESS\`, and remove the cause. ` +
-    `Then choose one member, whose state replaces the others. For this one, create the file ${acceptFileOf(environment)} while it runs. See 'Diverged members' in docs/operating/disaster-recovery.md`
+    `${verdict} ${causesFor(environment)} Start any voter that is down. If the problem remains, back up each member with \`npx seedraft backup FILE --stale --endpoints ADDRESS\`, and remove the cause. ` +
+    `Then choose one member, whose state will replace the states of the others. To choose this member, create the file ${acceptFileOf(environment)} while the member runs. See 'Diverged members' in docs/operating/disaster-recovery.md`
   );
 }
 
 function replacing({ raft }: Replica, id: MemberId, directory: string): string {
   const others = raft.configuration.members.filter((one) => one.id !== id && one.clientAddress);
   const endpoints = others.map(({ clientAddress }) => clientAddress).join(',') || 'ADDRESSES';
-  return `Remove the cause. Then move ${directory} away, and start it with the same command and \`--join ${endpoints}\` (join of createNode): it gets the state of the others, and replaces its old self.`;
+  return `Remove the cause. Then move ${directory} away, and start the member with the same command and \`--join ${endpoints}\` (join of createNode): it gets the state of the others, and rejoins under a new id.`;
 }
 
 /** Adds the remedy to the reason for which a guard has stopped the member. */
@@ -83,8 +83,8 @@ export function withRemedy(
     const address = memberOf(replica.raft.configuration, replica.id)?.clientAddress;
     const snapshot = address ? `run \`npx seedraft snapshot --at ${address}\`` : 'stop it';
     return remedy(
-      `Its data is unchanged. If you have changed the code, start it with the earlier code, and wait until it has caught up; then ${snapshot}, and start the new code. ` +
-        `Otherwise the code is not deterministic. To accept the new outcome, although clients were told the old one, delete ${path.join(options.directory, REPLAY_FILE)} and start it.`,
+      `The member's data is unchanged. If you have changed the code, start the member with the earlier code, and wait until it has caught up; then ${snapshot}, and start the new code. ` +
+        `Otherwise the code is not deterministic. To accept the new outcome, although clients were told the old one, delete ${path.join(options.directory, REPLAY_FILE)} and start the member.`,
     );
   }
   if (code !== 'MACHINE_ERROR') return { code, sentence };
@@ -104,7 +104,7 @@ export function withRemedy(
 
 /** Unlike a state in memory, files can fail on one member alone. */
 const failedInFiles = ({ message }: MachineError): string =>
-  `The state machine failed: ${message}. If this member's disk is full or faulty, free space or repair it, and restart: the files of the state machine are rebuilt, and nothing is lost. Otherwise correct the state machine on every member, so that earlier commands keep their outcome, and restart.`;
+  `The state machine failed: ${message}. If this member's disk is full or faulty, free space or repair it, and restart: the files of the state machine are rebuilt, and nothing is lost. Otherwise correct the state machine on every member, in a way that does not change the outcome of earlier commands, and restart.`;
 
 /** Such as `The command book of entry 17`. */
 function describeRunning({ running }: Replica, { machine }: NodeEnvironment): string {
@@ -121,7 +121,7 @@ function describeRunning({ running }: Replica, { machine }: NodeEnvironment): st
 function skipRemedy({ running }: Replica, skipped: readonly string[] = []): string | null {
   if (running.entry === null || running.operation === undefined) return null;
   const all = [...skipped, running.entry].join(',');
-  return `If no member gets past this entry, they can go on without it: start every member with \`--skip-entries ${all}\` (skipEntries of createNode).`;
+  return `If no member gets past this entry, the cluster can skip it: start every member with \`--skip-entries ${all}\` (skipEntries of createNode).`;
 }
 
 export function stuckWatch(environment: NodeEnvironment, replica: () => Replica): Watched {

@@ -46,7 +46,7 @@ export class MigrationLog {
       if (this.#edited.has(name)) continue;
       this.#edited.add(name);
       this.#warn(
-        `the function of the index ${name} has changed: a leader with this file rebuilds it`,
+        `the function of the index ${name} has changed: the index is rebuilt once a member with this code leads`,
       );
     }
 
@@ -79,11 +79,14 @@ export class MigrationLog {
     for (const name of stored) this.missingIndexes.delete(name);
     for (const name of this.#uniqueIndexes) {
       if (stored.includes(name)) continue;
-      if (isNews) this.#warn(`the unique index ${name} was removed, since the leader lacks it`);
+      if (isNews)
+        this.#warn(
+          `the unique index ${name} was removed, since the leader's code does not declare it`,
+        );
       if (this.#evaluation.indexes.declared.includes(name))
         this.missingIndexes.set(
           name,
-          `This member declares the unique index ${name}, but a leader without it has removed it, so duplicates are accepted. Deploy the same file to every member.`,
+          `This member declares the unique index ${name}, but a leader whose code does not declare the index has removed it, so duplicates are accepted. Deploy the same code to every member.`,
         );
     }
     this.#uniqueIndexes = stored;
@@ -99,7 +102,9 @@ export class MigrationLog {
     ];
     for (const one of lacked) {
       if (this.#lacked.includes(one)) continue;
-      this.#say(`${one} is stored, but this file does not declare it. Its data stays, unused`);
+      this.#say(
+        `${one} is stored, but this member's code does not declare it. Its data is kept, but not used`,
+      );
     }
     this.#lacked = lacked;
   }

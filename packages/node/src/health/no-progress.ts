@@ -19,7 +19,7 @@ export function watchProgress(
   let checkedAt = clock.now();
   const describe = ({ name, member }: HeldState): string =>
     `${member === replica.id ? 'This member' : `Member ${member}`} has made no progress in the state "${name}" for ${Math.round(limit / 1000)} s or more. ` +
-    `That state ends when ${TEMPORARY_STATES[name].endsWhen}. Check the member's disk and links with \`npx seedraft status\`; if they are sound, restart it and report a bug.`;
+    `That state ends when ${TEMPORARY_STATES[name].endsWhen}. Check the member's disk and links with \`npx seedraft status\`; if they are sound, restart the member and report a bug.`;
 
   return () => {
     const now = clock.now();

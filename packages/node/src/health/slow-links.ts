@@ -92,7 +92,7 @@ export class SlowLinks {
     const address = memberOf(this.#raft.configuration, id)?.peerAddress;
     const link = `the link from member ${this.#raft.id} to member ${id} at ${address}`;
     return health === 'silent'
-      ? `${link} loses large messages, or is too slow for them (the least is ${bitsOf(MIN_BANDWIDTH)})`
+      ? `${link} loses large messages, or is too slow for them (a link needs at least ${bitsOf(MIN_BANDWIDTH)})`
       : `${link} carries only ${bitsOf(health)}`;
   }
 }

@@ -17,12 +17,12 @@ const PROBLEMS = [
   [
     'timers',
     'TIMERS_PAUSED',
-    'Timers are paused, so nothing expires. After `npx seedraft resume timers`, all that are overdue run at once.',
+    'Timers are paused, so nothing expires. After `npx seedraft resume timers`, all overdue timers run at once.',
   ],
   [
     'effects',
     'EFFECTS_PAUSED',
-    'Effects are paused. After a restore or a forced configuration, the old cluster may have run them. Look at them with `npx seedraft effects list`, then run `npx seedraft resume effects`.',
+    'Effects are paused. After a restore or a forced configuration, the old cluster may already have run the pending effects. Review them with `npx seedraft effects list`, then run `npx seedraft resume effects`.',
   ],
 ] as const;
 

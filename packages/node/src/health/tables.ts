@@ -62,7 +62,7 @@ export function describeFailingEffects({ machine }: NodeEnvironment): string | n
   );
   const names = failed.filter((one) => !abandoning.includes(one)).map(({ name }) => name);
   if (abandoning.length === 0) return describeRetried(failing, names);
-  const abandoned = `Effects of ${abandoning.map(({ name }) => name).join(' and ')} are being abandoned after failed attempts. The leader's log has their owners and errors, and \`npx seedraft effects list --failing\` shows those that still wait: fix the cause.`;
+  const abandoned = `Effects of ${abandoning.map(({ name }) => name).join(' and ')} are being abandoned after failed attempts. The leader's log has their owners and errors, and \`npx seedraft effects list --failing\` shows the failing effects that are still pending. Fix the cause of the errors.`;
   const retried = names.length > 0 ? describeRetried(failing, names) : null;
   return retried === null ? abandoned : `${abandoned} ${retried}`;
 }
@@ -97,7 +97,7 @@ export function describeOutdated({ machine }: NodeEnvironment): string | null {
   const { version } = machine.evaluation!.head();
   const own = machine.machineInfo!;
   if (version <= own.version) return null;
-  return `The rows have version ${version}, and this member runs version ${own.version} of the machine. It stores and votes, but cannot lead or answer queries. The switch cannot be undone: start it with version ${version} or later.`;
+  return `The rows have version ${version}, and this member runs version ${own.version} of the machine. The member still replicates the log and votes, but cannot lead or answer queries. The migration cannot be undone: start this member with version ${version} or later.`;
 }
 
 export function describeConflict({ machine }: NodeEnvironment, replica: Replica): string | null {
@@ -112,7 +112,7 @@ export function describeEditedIndexes({ machine }: NodeEnvironment): Map<string,
   return new Map(
     editedIndexesOf(machine.evaluation!).map((name) => [
       name,
-      `This member cannot use the index ${name}: its function fails for a stored row, or gives other keys. If you have edited it, raise version. Otherwise make it depend on the row alone, and not on the clock, time zone or locale.`,
+      `This member cannot use the index ${name}: the index function throws for a stored row, or returns keys that differ from the stored keys. If you have edited the function, raise the definition's version. Otherwise make the function depend on the row alone, and not on the clock, time zone or locale.`,
     ]),
   );
 }
@@ -122,5 +122,5 @@ export function describeTimeAhead({ machine }: NodeEnvironment): string | null {
   if (date - Date.now() <= MAX_TIME_AHEAD) return null;
   // A problem is logged again whenever its message changes.
   const [day] = new Date(date).toISOString().split('T');
-  return `The time of the tables, on ${day} UTC, is ahead of this member's clock. If that clock is wrong, set it. Otherwise a clock was ahead before: time stands still until the date has caught up, and no later timer runs. Wait, or move each table to a new cluster with \`npx seedraft rows export\` and \`rows import\`, which leave out the state's other fields. A restored backup would keep the time.`;
+  return `The time that handlers see, which is on ${day} UTC, is ahead of this member's clock. If that clock is wrong, set it. Otherwise a leader's clock was ahead earlier: the handlers' time stands still until the real time has caught up, and timers that are due later do not run. Wait, or move each table to a new cluster with \`npx seedraft rows export\` and \`rows import\`, which leave out the state's other fields. Restoring a backup does not help, since the backup holds the same time.`;
 }

@@ -24,7 +24,7 @@ export function describeTooOld({ level, peers, raft }: Replica): string | null {
     return [`${nameOf(raft, id)} was started in version ${about.version}`];
   });
   if (old.length === 0) return null;
-  return `${old.join(', ')}, which cannot read entries of feature level ${level} and stops at the first one: start it in the version of the other members`;
+  return `${old.join(', ')}, which cannot read entries of feature level ${level} and stops at the first such entry: start it with the same version of seedraft as the other members`;
 }
 
 function nameOf({ configuration }: Replica['raft'], id: MemberId): string {

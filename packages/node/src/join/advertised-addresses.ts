@@ -97,7 +97,7 @@ export function doubtfulAddresses({ members }: Configuration): string | null {
     const later = members.filter((other) => other.id > id);
     const successor = later.find((other) => other.peerAddress === peerAddress);
     if (successor !== undefined) {
-      return `members ${id} and ${successor.id} have the same address, ${peerAddress}. That is normal while ${successor.id} joins to replace ${id}. If it lasts and the disk of member ${id} is lost, remove it: \`npx seedraft member remove ${id}\``;
+      return `members ${id} and ${successor.id} have the same address, ${peerAddress}. That is normal while member ${successor.id} joins to replace member ${id}. If it lasts and the disk of member ${id} is lost, remove it: \`npx seedraft member remove ${id}\``;
     }
 
     // Members on one host have different ports. Equal loopback addresses occur when several hosts
@@ -109,8 +109,8 @@ export function doubtfulAddresses({ members }: Configuration): string | null {
   return null;
 }
 
-const LOCAL = 'can be reached only from its own machine';
+const LOCAL = 'can be reached only from its own host';
 
 function describeAddress(id: MemberId, address: string, why: string): string {
-  return `member ${id} has the address ${address}, which ${why}: start it with --peer-advertise and --client-advertise`;
+  return `member ${id} has the address ${address}, which ${why}: start that member with --peer-advertise and --client-advertise`;
 }

@@ -147,5 +147,5 @@ export function dialMember(options: AskOptions): MemberConnection {
 }
 
 function wrongPort(protocol: string): string {
-  return `this is the port for ${protocol}; give the address of a member for clients (--client-listen)`;
+  return `this is the port for ${protocol}; give the client address of a member (--client-listen)`;
 }

@@ -202,7 +202,7 @@ function refusalIfOtherMachine(
     sentence:
       ofTables !== null
         ? `The state of the cluster at ${address} ${ofTables}.`
-        : `The cluster at ${address} runs ${describeMachine(machine)}, and this member ${describeMachine(own)}. Start it with the machine of the cluster (${GIVE_MACHINE}).`,
+        : `The cluster at ${address} runs ${describeMachine(machine)}, but this member runs ${describeMachine(own)}. Start this member with the cluster's state machine (${GIVE_MACHINE}).`,
   };
 }
 
@@ -285,7 +285,7 @@ function checkTicket(ticket: MemberId, incarnation: string, leader: Leader): Joi
     return refused(leader.address, 'NO_TICKET', reason);
   }
   if (reserved.incarnation === '') return null;
-  const reason = `id ${ticket} belongs to another data directory (if that disk was lost, request an id for a member that lost its disk)`;
+  const reason = `id ${ticket} belongs to another data directory (if that disk was lost, request a new ticket with --lost-disk, or in a program with lostDisk: true)`;
   return refused(leader.address, 'TICKET_TAKEN', reason);
 }
 

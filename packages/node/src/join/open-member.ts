@@ -135,7 +135,7 @@ async function createAndOpen(context: OpeningContext): Promise<OpenedStorage | S
   if (start.how === 'existing') {
     return refused(
       'DIRECTORY_EMPTY',
-      `${directory} holds no member. Use --bootstrap to create a new cluster, or --join to enter an existing one. If data was here before, it is lost: use --join with the same peer address, and the new member replaces the old one.`,
+      `${directory} holds no member's data. Use --bootstrap to create a new cluster, or --join to enter an existing one. If data was here before, it is lost: use --join with the same peer address, and the new member replaces the old one.`,
     );
   }
   for (;;) {

@@ -5,7 +5,7 @@ import { DNS_TIMEOUT } from '#client/resolver';
 export function describeFailure(code: string, host: string): string {
   switch (code) {
     case 'ECONNREFUSED':
-      return 'nothing listens there: check that the member runs, and its address';
+      return 'nothing listens there: check that the member runs, and that this is its address';
     case 'ETIMEDOUT':
     case 'EHOSTUNREACH':
     case 'EHOSTDOWN':

@@ -304,7 +304,7 @@ export function listeningFailed(address: Address, error: NodeJS.ErrnoException):
       return {
         ok: false,
         code: 'PORT_FORBIDDEN',
-        sentence: `This user may not listen on ${where}. Choose a port above 1023, or grant the right.`,
+        sentence: `This user may not listen on ${where}. Choose a port above 1023, or give the process the capability CAP_NET_BIND_SERVICE.`,
       };
     case 'EADDRNOTAVAIL':
     case 'EAI_AGAIN':
@@ -312,7 +312,7 @@ export function listeningFailed(address: Address, error: NodeJS.ErrnoException):
       return {
         ok: false,
         code: 'ADDRESS_UNKNOWN',
-        sentence: `${where} is not an address of this machine (${error.code}). Listen on one of its own addresses, and advertise another one if needed.`,
+        sentence: `${where} is not an address of this host (${error.code}). Listen on one of the host's own addresses. If others must connect to a different address, advertise that address.`,
       };
     default:
       return {

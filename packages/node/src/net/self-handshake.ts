@@ -52,7 +52,7 @@ function describeRejection(material: TlsMaterial, { code, message }: Failure): s
   const [own] = chainOf(material, Date.now());
   const remedy =
     code === 'DEPTH_ZERO_SELF_SIGNED_CERT' && own?.subject === own?.issuer
-      ? 'it has the same subject as its CA, so issue it with another one'
+      ? 'it has the same subject as its CA, so issue it with another subject'
       : 'correct it or its CA, until `openssl verify -CAfile CA -untrusted CERT CERT` accepts it';
   return `is rejected in a TLS handshake (${message.trim()}): ${remedy}`;
 }

@@ -13,7 +13,7 @@ import type { PeerRefusal } from '#wire';
 import type { StopReason } from '../runtime/fatal-error.ts';
 
 const JOIN_AGAIN =
-  'This member already has --join, but found no running cluster there when it started. If one runs now, it is enough to start it again with the same settings and directory.';
+  'This member already has --join, but found no running cluster at those addresses when it started. If the cluster runs now, it is enough to start this member again with the same settings and directory.';
 
 export class Expulsion {
   /** Authenticated peers that have refused this member permanently. */

@@ -74,11 +74,11 @@ interface CloseCause {
 const NO_ANSWER: CloseCause = { reason: 'no answer in time', code: 'ETIMEDOUT' };
 const NO_HANDSHAKE: CloseCause = {
   reason:
-    'no answer, although its port accepts connections: see in its log whether it did not run, and otherwise check the link in both directions',
+    'no answer, although its port accepts connections: look for "did not run" in that member\'s log, and otherwise check the link in both directions',
 };
 const CLOSED: CloseCause = { reason: 'it closed the connection', code: 'ECONNRESET' };
 const SUPERSEDED: CloseCause = {
-  reason: 'it has connected again, so this connection may be dead',
+  reason: 'it has opened a new connection, so the old connection may be dead',
   isRedial: true,
 };
 const DISCARDED: CloseCause = {

@@ -264,7 +264,7 @@ export class Peers {
         accept();
         return;
       }
-      const message = `two processes run as member ${id}; was its data directory copied? Stop one of them, and let an empty directory join in its place`;
+      const message = `two processes run as member ${id}; was its data directory copied? Stop one of them, and start it again with an empty directory and --join`;
       later.refuse({ code: 'TWO_PROCESSES', sentence: message });
     });
   }
@@ -402,7 +402,7 @@ export class Peers {
     const { own } = this.#context;
 
     if (peer.id === own.id) {
-      const message = `id ${own.id} is the id of the member that was dialled: two data directories must not share an id. Give each member its own, and check the addresses`;
+      const message = `both ends of this connection have the member id ${own.id}: two data directories must not share an id. Give each member its own id, and check the addresses`;
       return { code: 'MEMBER_WIPED', sentence: message };
     }
 
@@ -419,7 +419,7 @@ export class Peers {
     if (member === undefined && peer.id <= committed.highestId) {
       return {
         code: 'UNKNOWN_MEMBER',
-        sentence: `member ${peer.id} was removed from the cluster: stop it, or let an empty directory join as a new member`,
+        sentence: `member ${peer.id} was removed from the cluster: stop it, or start it with an empty directory and --join to add it as a new member`,
       };
     }
     return null;

@@ -22,7 +22,7 @@ export function stopReasonOf(thrown: unknown): StopReason {
   if (thrown instanceof MachineError) {
     return {
       code: 'MACHINE_ERROR',
-      sentence: `The state machine broke its contract, and would do so again after a restart: ${message}. Correct it on every member, so that earlier commands keep their outcome, and restart.`,
+      sentence: `The state machine broke its contract, and would do so again after a restart: ${message}. Correct the state machine on every member, in a way that does not change the outcome of earlier commands, and restart.`,
     };
   }
   if (thrown instanceof InvariantError) {
@@ -78,7 +78,9 @@ export function earlierDivergence(
     // A forced configuration makes another cluster of it.
     const isOwn = status.clusterId === clusterId && status.incarnation === incarnation;
     const isDiverged = code === 'STATE_DIVERGED' && isOwn;
-    return isDiverged ? `This member has stopped before, because ${sentence}` : null;
+    return isDiverged
+      ? `This member refuses to start on this data directory. It has stopped before, because ${sentence}`
+      : null;
   } catch {
     // There is no report, or it is incomplete.
     return null;

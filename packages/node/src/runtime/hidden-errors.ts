@@ -40,7 +40,7 @@ export function hiddenErrorLog(log: (event: LoggedError) => void): HideError {
     period.lastId = errorId;
     const further =
       period.lines === LINES_PER_PERIOD
-        ? ` (further ones get this id too, for up to ${PERIOD_MINUTES} minutes)`
+        ? ` (further errors get this id too, for up to ${PERIOD_MINUTES} minutes)`
         : '';
     const sentence = `Error ${errorId}${further}: a user's call of ${operation} got ${code}: ${text}`;
     log({ type: 'MachineFailed', sentence, errorId });

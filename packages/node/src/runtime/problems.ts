@@ -41,7 +41,10 @@ export const PROBLEMS = {
     patience: 5000,
   },
   LINK_SLOW: { level: 'warn', meaning: 'a follower stores nothing, because its link is too slow' },
-  WRITES_REFUSED: { level: 'warn', meaning: 'too many writes wait for a majority' },
+  WRITES_REFUSED: {
+    level: 'warn',
+    meaning: 'writes are refused, because too many are waiting to be replicated',
+  },
   REQUESTS_REFUSED: { level: 'warn', meaning: 'too many calls or watches are open' },
   LINKS_OVERLOADED: {
     level: 'warn',
@@ -72,7 +75,10 @@ export const PROBLEMS = {
     meaning: 'no leader has been known for longer than an election takes',
   },
   COMMITS_STALLED: { level: 'error', meaning: "no majority stores the leader's entries" },
-  NO_PROGRESS: { level: 'warn', meaning: 'a temporary state gets no closer to its end' },
+  NO_PROGRESS: {
+    level: 'warn',
+    meaning: 'a temporary state, such as a repair or a snapshot transfer, makes no progress',
+  },
   WATCHES_REFUSED: {
     level: 'warn',
     meaning: 'this member lags in applying committed entries, and so serves no watches',
@@ -82,12 +88,13 @@ export const PROBLEMS = {
   // A new cluster has this problem until its first backup is made.
   BACKUP_NEEDED: {
     level: 'warn',
-    meaning: 'the present state cannot be restored from the object store',
+    meaning: 'the latest state cannot be restored from the object store, so a new backup is needed',
     patience: 10_000,
   },
   BACKUP_STORE: {
     level: 'warn',
-    meaning: 'the object store does not do all that scheduled backups need',
+    meaning:
+      "the object store refuses deletions, drops metadata, uses cold storage, or holds another cluster's backups",
   },
   ARCHIVE_WAITS: {
     level: 'warn',
@@ -95,7 +102,10 @@ export const PROBLEMS = {
     patience: 3000,
   },
   ARCHIVE_LAGS: { level: 'warn', meaning: 'the archive of the log lags', worse: 'ARCHIVE_GAP' },
-  ARCHIVE_GAP: { level: 'error', meaning: 'entries were given up before they could be archived' },
+  ARCHIVE_GAP: {
+    level: 'error',
+    meaning: 'the archive of the log has a gap, because entries could not be uploaded',
+  },
   DISK_FULL: { level: 'error', meaning: 'the volume is full: nothing is written' },
   DISK_LOW: { level: 'warn', meaning: 'the volume is nearly full', worse: 'DISK_FULL' },
   DISK_SLOW: { level: 'warn', meaning: 'the disk takes seconds for a write', worse: 'DISK_FULL' },
@@ -111,7 +121,7 @@ export const PROBLEMS = {
   STATE_UNSTORABLE: { level: 'error', meaning: 'the state holds a value that cannot be stored' },
   STATE_LARGE: {
     level: 'warn',
-    meaning: 'the state is too large for a definition to run without pauses',
+    meaning: 'the state of a definition without tables is so large that snapshots block the member',
   },
   STATE_CORRUPT: { level: 'error', meaning: 'the rows on disk fail their check' },
   STATE_DIVERGED: {
@@ -127,16 +137,20 @@ export const PROBLEMS = {
   },
   NO_TIME_LIMIT: { level: 'warn', meaning: 'an open inspector lifts the time limit of handlers' },
   STRAY_ERROR: { level: 'warn', meaning: 'the machine has caused an error that nothing caught' },
-  MACHINE_OUTDATED: { level: 'error', meaning: 'the rows have a later version than this member' },
+  MACHINE_OUTDATED: {
+    level: 'error',
+    meaning: "the stored rows have a later version than this member's code",
+  },
   // A member that replays its log passes through earlier fields and index entries.
   FIELDS_CONFLICT: {
     level: 'error',
-    meaning: "this member's fields or tables would lose stored data",
+    meaning:
+      "this member's code may have renamed a stored table or field without declaring the rename",
     patience: 1000,
   },
   INDEX_DIFFERS: {
     level: 'warn',
-    meaning: 'this member computes other keys than an index has',
+    meaning: 'an index function on this member returns keys that differ from the stored keys',
     patience: 5000,
   },
   INDEX_REMOVED: {
@@ -150,7 +164,10 @@ export const PROBLEMS = {
   TIMERS_PAUSED: { level: 'warn', meaning: 'timers wait until they are resumed' },
   EFFECTS_PAUSED: { level: 'warn', meaning: 'effects wait until they are resumed' },
   TIMER_FAILS: { level: 'error', meaning: 'a timer of a definition with tables keeps failing' },
-  TIME_AHEAD: { level: 'warn', meaning: "the time of the tables is ahead of this member's clock" },
+  TIME_AHEAD: {
+    level: 'warn',
+    meaning: "the time that handlers see is ahead of this member's clock",
+  },
   CLIENTS_SLOW: { level: 'warn', meaning: 'clients read their replies or events too slowly' },
   CLIENTS_REFUSED: {
     level: 'warn',

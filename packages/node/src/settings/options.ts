@@ -365,7 +365,7 @@ function validate(options: NodeOptions, credentials: Credentials, limits: NodeLi
   const invalid = options.skipEntries?.find((one) => !ENTRY_ID.test(one));
   if (invalid !== undefined) {
     errors.push(
-      `skipEntries: "${invalid}" names no entry. Copy it from the message of the member that stopped, such as 17:9f3a11c2.`,
+      `skipEntries: "${invalid}" is not the id of a log entry. Copy the id from the message of the member that stopped, such as 17:9f3a11c2.`,
     );
   }
 
@@ -383,7 +383,7 @@ function validate(options: NodeOptions, credentials: Credentials, limits: NodeLi
   }
   if (joinRequestOf(start)?.endpoints.length === 0) {
     errors.push(
-      'To join a cluster, name the client address of at least one member. A ticket has none unless its cluster has client ports: give those members the option clientAddress of createNode, or --client-listen.',
+      "To join a cluster, name the client address of at least one member. A ticket holds such addresses only if the cluster's members have client ports: give those members the option clientAddress of createNode, or --client-listen.",
     );
   }
   return errors;

@@ -80,7 +80,7 @@ export class CommitMemory {
 export function describeDropped(from: Index, to: Index): string {
   const which = from === to ? `entry ${from}` : `entries ${from} to ${to}`;
   return (
-    `drops ${which}, although committed and acknowledged: the leader does not have them. It was elected by members with old copies of their data: was a data directory ` +
-    "restored from a copy, or a machine from a snapshot? Write the missing data again (a backup may have it), and see 'Never restore a member's directory from a copy' in docs/operating/disaster-recovery.md"
+    `drops ${which}, although committed and acknowledged: the leader does not have them. The leader was elected by members with old copies of their data: was a data directory ` +
+    "restored from a copy, or a VM from a snapshot? Write the missing data again (a backup may have it), and see 'Never restore a member's directory from a copy' in docs/operating/disaster-recovery.md"
   );
 }

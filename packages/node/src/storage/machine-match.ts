@@ -30,9 +30,7 @@ export function tablesMismatch(owner: Machine, own: Machine): string | null {
 
 export function describeMachine(machine: Machine): string {
   if (machine === null) return 'the key-value store or a class';
-  return machine.name === null
-    ? 'an unnamed machine of defineMachine'
-    : `the machine ${machine.name}`;
+  return machine.name === null ? 'a definition without a name' : `the machine ${machine.name}`;
 }
 
 export const GIVE_MACHINE = '--machine FILE, or machine in createNode';
@@ -53,7 +51,7 @@ export async function openFor(
   if (ofTables !== null) return mismatch(`The data in ${directory} ${ofTables}.`);
   if (owner !== null && !mayContinue(owner, own)) {
     return mismatch(
-      `${directory} belongs to ${describeMachine(owner)}, not to ${describeMachine(own)}. Start it with its machine (${GIVE_MACHINE}), or name another directory.`,
+      `${directory} belongs to ${describeMachine(owner)}, not to ${describeMachine(own)}. Start it with the state machine that wrote the data (${GIVE_MACHINE}), or name another directory.`,
     );
   }
 
@@ -63,7 +61,7 @@ export async function openFor(
   const refusal =
     owner === null && hasState(opening.recovered)
       ? mismatch(
-          `${directory} holds data of ${describeMachine(null)}, not of ${describeMachine(own)}. Name another directory. If this machine did write it, create the empty file ${machineMarkFile(directory, own)}`,
+          `${directory} holds data of ${describeMachine(null)}, not of ${describeMachine(own)}. Name another directory. If this state machine did write the data, create the empty file ${machineMarkFile(directory, own)}`,
         )
       : writeMachineMark(directory, own);
   if (refusal === null) return opening;

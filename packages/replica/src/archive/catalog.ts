@@ -131,7 +131,7 @@ export class ArchiveCatalog<Backup extends BaseBackup> {
     throw endsAt === 'deployment'
       ? new ArchiveError(
           'CODE_CHANGED',
-          `other code was deployed after entry ${last}, and one replay runs only one machine`,
+          `other code was deployed after entry ${last}, and a restore cannot replay the log across a deployment`,
         )
       : gapAfter(last);
   }

@@ -109,7 +109,7 @@ export class MomentSearch {
     if (next === undefined)
       throw new ArchiveError(
         'OUT_OF_RANGE',
-        'the archive has no command after that moment, so it may lack some before it',
+        'the archive has no command after that moment, so it may also lack the last commands before that moment',
       );
     const end = this.#segmentOf(next.entry.index).last;
     const isDisordered =
@@ -141,12 +141,12 @@ export class MomentSearch {
   #warning(last: DatedCommand | undefined, { entry: next }: DatedCommand): string | null {
     const date = this.#date;
     if ((this.#segmentOf(next.index).modified || Infinity) < date - CLOCK_TOLERANCE)
-      return `by the store's clock, entry ${next.index} was archived before that moment, so one of the clocks was wrong`;
+      return `entry ${next.index} is dated after the restore point, but by the store's clock it was archived before that moment, so one of the clocks was wrong`;
     const name = last && this.#segmentOf(last.entry.index);
     if (name && (name.modified ?? 0) > Math.max(date, name.date) + USUAL_LAG)
-      return `by the store's clock, entry ${last.entry.index} was archived long after that moment. Unless it was uploaded or copied late, one of the clocks was wrong`;
+      return `entry ${last.entry.index} is dated before the restore point, but by the store's clock it was archived long after that moment. Unless it was uploaded or copied late, one of the clocks was wrong`;
     return next.date === 0 && isSwitch(next)
-      ? `entry ${next.index} pauses or resumes, and has no date. It is left out, since it may have followed that moment`
+      ? `entry ${next.index} records a pause or a resume, and has no timestamp. The entry is left out, since it may have been written after the restore point`
       : null;
   }
 }
@@ -154,7 +154,7 @@ export class MomentSearch {
 const datesDiffer = (): ArchiveError =>
   new ArchiveError(
     'DATES_DIFFER',
-    "the archive's dates are out of order at that moment, as after a member's clock was wrong",
+    "the archive's dates are out of order at that moment, probably because a member's clock was wrong",
   );
 
 /**

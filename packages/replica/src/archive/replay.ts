@@ -92,9 +92,15 @@ export class ArchiveReplay {
     const state = this.#state;
     const { name, history, digest } = segment;
     if (history !== state.cluster?.history.id)
-      throw new ArchiveError('ARCHIVE_MIXED', `the backup is not of the history ${history}`);
+      throw new ArchiveError(
+        'ARCHIVE_MIXED',
+        `the backup does not belong to the history ${history}`,
+      );
     if (name.code !== this.#code)
-      throw new ArchiveError('MACHINE_DIFFERS', `entry ${state.index + 1} was run by other code`);
+      throw new ArchiveError(
+        'MACHINE_DIFFERS',
+        `entry ${state.index + 1} was run by other code than the state machine that replays it`,
+      );
 
     for (const entry of this.#chain.take(segment)) {
       if (entry.index > to) return;
@@ -107,7 +113,7 @@ export class ArchiveReplay {
     if (digest !== '' && digest !== digestOf(this.#machine, state))
       throw new ArchiveError(
         'REPLAY_DIFFERS',
-        `the replay gives another state at entry ${name.last} than the members had`,
+        `replaying the log gives another state at entry ${name.last} than the members had`,
       );
   }
 

@@ -136,10 +136,11 @@ export function decodeSegment(history: string, name: SegmentName, bytes: Uint8Ar
   if (typeof format === 'number' && format > FORMAT)
     throw new ArchiveError('FORMAT_NEWER', `${subject} has format ${format}`);
   if (owner !== history)
-    throw new ArchiveError('ARCHIVE_MIXED', `${subject} is not of the history ${history}`);
+    throw new ArchiveError('ARCHIVE_MIXED', `${subject} does not belong to the history ${history}`);
   if (ownName !== formatSegmentName(name)) throw damaged('was written under another name');
   const isWhole = Array.isArray(tuples) && tuples.length === name.last - name.first + 1;
-  if (!isWhole || !tuples.every(isEntryTuple)) throw damaged('does not hold its entries');
+  if (!isWhole || !tuples.every(isEntryTuple))
+    throw damaged('does not hold the entries that its name lists');
 
   const entries = tuples.map(
     ([term, kind, date, data, isSkipped, configuration]: EntryTuple, at): ArchivedEntry => ({

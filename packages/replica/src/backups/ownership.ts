@@ -49,11 +49,11 @@ export function* examineHistory(
   const url = store.archiveUrl(`${history.id}/`);
   if (judgeClaim(claimed, directory, history) === 'foreign')
     throw new ScheduleError(
-      `this data directory is a copy of one that has written ${url}. Add --archive, or give --backup another prefix`,
+      `this data directory is a copy, and the original cluster has written the archive ${url}. Add --archive, so that the copy starts its own history, or give --backup another prefix`,
     );
   if (claims.length === 0 && isUnrecorded(directory, history))
     throw new ScheduleError(
-      `${url} has lost the claims of its members, so this data directory may be a copy of one that has written it. If it is the original, delete that folder. Otherwise give --backup another prefix`,
+      `${url} no longer records which data directories wrote it, so this member cannot tell whether its directory is the original or a copy. If the directory is the original, delete that folder of the archive. Otherwise give --backup another prefix`,
     );
   return 'unattended';
 }

@@ -84,7 +84,7 @@ export class BackupReport {
       'no-backup': 'Nothing can be restored, since the store has no usable backup of this cluster',
       gap: `No entry after ${last} can be restored, since the archive has a gap there`,
       missing: `No entry after ${last} can be restored, since the next segment was deleted or cannot be read`,
-      deployment: `No entry after ${last} can be restored, since other code was deployed there`,
+      deployment: `No entry after ${last} can be restored, since other code was deployed after that entry`,
     }[obstacle];
     return `${cause}. The leader makes a new backup. If this lasts, see BACKUP_FAILED, and check that no lifecycle rule removes new objects.`;
   }
@@ -192,7 +192,7 @@ export class BackupReport {
     this.#setDefect(
       'cold',
       url !== undefined &&
-        `Objects of the archive are in cold storage, such as ${url}, so some moments within --archive cannot be restored at once. Let the lifecycle rule wait longer than --archive plus --backup-every.`,
+        `Objects of the archive are in cold storage, such as ${url}, so some restore points within the --archive period cannot be restored until those objects are retrieved. Make the bucket's lifecycle rule wait longer than --archive plus --backup-every.`,
     );
   }
 
@@ -214,7 +214,7 @@ export class BackupReport {
     this.#setDefect(
       'shared',
       rival !== undefined &&
-        `Another cluster has made backups beside this one, such as ${this.#store.url(rival.key)}, so ${remedy}. Give the other cluster its own prefix, and delete what it has written here.`,
+        `Another cluster has made backups in this cluster's folder, such as ${this.#store.url(rival.key)}, so ${remedy}. Give the other cluster its own prefix, and delete what it has written here.`,
     );
 
     const backup = foreign.find(({ origin }) => origin.members.length > 0);
@@ -227,8 +227,8 @@ export class BackupReport {
     this.warnOnce(
       'stranger',
       isOriginals
-        ? `${url} was not made on this data directory, which is a copy, so it is neither counted nor deleted. After a move, delete such backups yourself when you no longer need them, and run \`npx seedraft level raise\` if you have not. Give a test copy its own prefix`
-        : `${url} belongs to another cluster of the same name, or to a copy of this one, so it is neither counted nor deleted: give each cluster its own prefix`,
+        ? `${url} was made before this data directory was copied or moved, or by the original cluster, so this backup is neither counted nor deleted under --backup-keep. After a move, delete such backups yourself when you no longer need them, and run \`npx seedraft level raise\` if you have not. Give a test copy its own prefix`
+        : `${url} belongs to another cluster of the same name, or to a copy of this cluster, so this backup is neither counted nor deleted under --backup-keep: give each cluster its own prefix`,
     );
   }
 

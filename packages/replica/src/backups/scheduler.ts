@@ -97,7 +97,7 @@ export class BackupScheduler {
     while (source.status().appliedIndex < lastIndex || !hasOwnHistory(source)) {
       if (source.now() > end)
         throw new ScheduleError(
-          'the leader has not applied its log, or not begun its history. `npx seedraft status` says what holds it up',
+          "the leader has not applied its log, or has not yet recorded the cluster's history id. Run `npx seedraft status` to see why",
         );
       yield* source.sleep(POLL);
     }
@@ -151,7 +151,7 @@ export class BackupScheduler {
     }
     if (listing.isOvertaken)
       return this.#fork(
-        `the store has entries of history ${listing.history!.id} that this member lacks. Unless another member leads by now, a clone of the disks has written them`,
+        `the store has entries of history ${listing.history!.id} that this member lacks. Unless another member leads by now, they were written by a cluster that runs on clones of these disks`,
       );
     this.#publish(listing, position);
     return listing;
@@ -275,7 +275,7 @@ export class BackupScheduler {
     if (standing === 'own') return yield* this.#expire(listing, made.key, position);
     this.report.warnOnce(
       'archive',
-      `this member has no --archive, so it deletes no backup that ${this.#store.archiveUrl(`${history!.id}/`)} may need. Add the setting, or delete that folder if no member has it any more.`,
+      `this member has no --archive, so it deletes no backup that ${this.#store.archiveUrl(`${history!.id}/`)} may need. Add --archive, or delete that folder if no member uses --archive any more.`,
     );
     return listing;
   }
@@ -293,7 +293,7 @@ export class BackupScheduler {
       this.#source.log(
         'info',
         {},
-        `other code runs after entry ${last}, so the archive needs a new backup`,
+        `other code was deployed after entry ${last}, so the archive needs a new backup`,
       );
     else if (obstacle === 'gap' || obstacle === 'missing')
       this.#source.log(

@@ -104,7 +104,7 @@ export class Commands {
   #tooLarge(bytes: number): ClientReply {
     const { maxEntryBytes } = this.#member.config;
     const reason =
-      `The command has ${bytes} bytes, and one may have ${maxEntryBytes}. Split the value over several keys, or keep it ` +
+      `The command has ${bytes} bytes, but the limit is ${maxEntryBytes}. Split the value over several keys, or keep it ` +
       'elsewhere and store where it is.';
     return { type: 'Refused', code: 'ENTRY_TOO_LARGE', leader: this.#member.raft.leader, reason };
   }

@@ -46,7 +46,7 @@ export const BREACHES = {
   noIterator: 'snapshot must return an iterator over its chunks (a generator will do)',
   noYield: 'restore must yield after each chunk that it takes, since it is a generator',
   noDigest: 'digest must return { hi, lo }, two whole numbers of 32 bits',
-  changedResult: 'a later change would reach clients. Return a copy',
+  changedResult: 'a later change to the returned object would reach clients. Return a copy',
   sameMachine:
     'machine() returned the same machine twice: it must create a new one for each member',
 } as const;

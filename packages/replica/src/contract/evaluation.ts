@@ -352,10 +352,11 @@ export interface Supervisor {
 }
 
 /** @internal Each completes a sentence whose subject is some data. */
-export const HAS_TABLES = 'is of a definition with tables: start that definition';
+export const HAS_TABLES =
+  'was written by a definition with tables: use that definition as the state machine';
 /** @internal */
 export const HAS_NO_TABLES =
-  'is of a machine without tables. Take a backup with that machine, convert it with `npx seedraft migrate BACKUP --machine FILE --out CONVERTED`, and restore the result';
+  'was written by a machine without tables. Take a backup with that machine, convert it with `npx seedraft migrate BACKUP --machine FILE --out CONVERTED`, and restore the result';
 
 /** @internal The migration of a table, or the build of one of its indexes. */
 export interface FinishedWork {

@@ -120,10 +120,10 @@ export type ClientReply =
 
 const MESSAGES = {
   SESSION_EXPIRED:
-    'The session is unknown: it was never opened, was closed, or had no command for its timeout. Open a new one; ' +
-    'whether commands without an answer took effect can only be found out by reading.',
+    'The session is unknown: it was never opened, was closed, or had no command for its timeout. Open a new session. ' +
+    'Read the data to find out whether unanswered commands took effect.',
   STALE_SEQUENCE:
-    'The sequence is below firstIncomplete, so its result was already received. Use the next sequence.',
+    "The command's sequence number is below the session's firstIncomplete, so the client has already received its result. Use the next sequence number.",
   BAD_REQUEST:
     'The request cannot be encoded: it has a value outside the data model (undefined, NaN, a class instance), or a number out of range.',
   STATE_LIMIT:
@@ -134,14 +134,14 @@ const MESSAGES = {
   MACHINE_ERROR: 'The state machine threw on this query. Nothing was changed.',
   MEMBER_DAMAGED: "This member's disk lost entries it had acknowledged. Ask another member.",
   OVERLOADED:
-    'Too many requests are open, on this member or in this session. Wait for answers (and raise firstIncomplete), then try again.',
+    'Too many requests are open, on this member or in this session. Wait for their answers, then try again. A client of your own must also confirm the answers by raising firstIncomplete.',
   WATCH_LOST:
     'Changes were missed: a snapshot replaced the state, or the watcher was too slow. Read the watched data again, then start a new watch.',
   UNAUTHORIZED:
-    'The token given is unknown here, or its role does not cover this request. Ask the operator for one that does.',
+    'The token is unknown to this member, or its role does not allow this request. Ask the operator for a token with a sufficient role.',
   TOKEN_UNCHECKED: "The caller's token could not be checked. Try again.",
   LEVEL_HELD_BACK:
-    'A member is not connected, or runs a version that supports no higher feature level. `npx seedraft status` names it: start or upgrade it, then try again.',
+    'A member is not connected, or runs a version that supports no higher feature level. `npx seedraft status` names that member: start or upgrade it, then try again.',
 } as const;
 
 /** Explains a refusal, and how to react to it. */

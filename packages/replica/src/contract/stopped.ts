@@ -55,8 +55,8 @@ export function stoppedBefore(id: MemberId, cause: unknown): MemberStopped {
 export function rowsUnreadable(id: MemberId, code: string): MemberStopped {
   return new MemberStopped(
     code,
-    `member ${id} cannot read its state from the disk (${code}) and stops. The next start fetches it from another member. ` +
-      'A cluster of one needs a backup: `npx seedraft restore --help`',
+    `member ${id} cannot read its state from the disk (${code}) and stops. At its next start, it fetches the state from another member. ` +
+      'A cluster of one member must be restored from a backup: `npx seedraft restore --help`',
   );
 }
 

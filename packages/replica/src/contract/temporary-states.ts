@@ -29,7 +29,7 @@ export const TEMPORARY_STATES = {
     'all that the member had acknowledged, and a commit index of its leader, are durable',
     "while the leader's log is shorter than the one that was lost",
   ),
-  'unapplied entries': state('the state machine has applied them'),
+  'unapplied entries': state('the state machine has applied the committed entries'),
   'unsaved rows': state('a batch of rows is durable'),
   join: state('the new member has a configuration that includes it'),
   promotion: state(
@@ -37,23 +37,23 @@ export const TEMPORARY_STATES = {
     'without `autoPromote`, and after a demotion',
   ),
   'joint configuration': state(
-    'the leader has left it',
+    'the leader has left the joint configuration',
     'if an operator has asked for an explicit one',
   ),
-  'leadership transfer': state('its target leads, or it times out'),
+  'leadership transfer': state('the target leads, or the transfer times out'),
   'preferred leader': state(
     'the voter with the highest priority leads',
     'while that voter is slow, or backs off after a failed handover',
   ),
   'taking a snapshot': state('the snapshot that is due is durable'),
-  'sending a snapshot': state('the follower has stored it', 'while the follower is down'),
-  'loading a snapshot': state('it has replaced the state'),
+  'sending a snapshot': state('the follower has stored the snapshot', 'while the follower is down'),
+  'loading a snapshot': state('the snapshot has replaced the state'),
   'frozen view': state(
-    'its reader is done or down, or takes nothing while many rows are written',
+    'the reader of the view is done or down, or reads nothing while many rows are written',
     'while a backup is read',
   ),
   'old snapshot': state(
-    'its receiver is done or takes nothing, and a newer one is taken',
+    'the receiver of the snapshot is done or reads nothing, and a newer snapshot is taken',
     'while nothing is written',
   ),
   'retained log': state(
@@ -63,7 +63,7 @@ export const TEMPORARY_STATES = {
   backup: state('the state is saved and frozen, so that it can be read'),
   upload: state('the archive has the applied entries', 'while the object store fails'),
   migration: state(
-    'its dry run, and then the leader, have gone through all rows',
+    'the dry run has tried all rows, and the leader has then migrated them',
     'while a row fails, or until a majority has the new version',
   ),
   'raising the level': state(

@@ -56,7 +56,8 @@ export class ReplayCheck {
   #checkState({ index, subject, hash }: ReplayRecord): void {
     if (subject !== versionOf(this.#machine)) return;
     const digest = comparableDigest(this.#machine, this.#member.state);
-    if (digest !== null && digest.lo !== hash) throw differs(`entry ${index} leaves another state`);
+    if (digest !== null && digest.lo !== hash)
+      throw differs(`entry ${index} leads to another state`);
   }
 
   /** Null if the entry has no result, or one that is not of the machine. */

@@ -15,7 +15,7 @@ import { RowReads } from './row-reads.ts';
 
 /** In memory, corrupt rows would get a digest that matches them, and pass for sound ones. */
 const CORRUPT =
-  "the rows on the disk of this member do not match their digest, so they are not moved into memory. They are unchanged. Start it with --state disk (state: 'disk' of createNode) until it has repaired them: see 'Corrupt rows' in docs/operating/disaster-recovery.md";
+  "the rows on the disk of this member do not match their digest, so they are not moved into memory. The rows are unchanged. Start the member with --state disk (state: 'disk' of createNode) until it has repaired them: see 'Corrupt rows' in docs/operating/disaster-recovery.md";
 
 export class RowsToMemory {
   readonly #store: RowStore;

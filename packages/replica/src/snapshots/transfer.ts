@@ -279,8 +279,8 @@ export class SnapshotReading {
 export function unreadable(snapshot: SnapshotMetadata, cause: string): MemberStopped {
   return new MemberStopped(
     'SNAPSHOT_UNREADABLE',
-    `snapshot ${snapshot.id}, which stands for entries 1..${snapshot.lastIncludedIndex}, cannot be read back: ${cause}. ` +
-      `Restore the disk, or rejoin this member under a new id`,
+    `snapshot ${snapshot.id}, which covers entries 1..${snapshot.lastIncludedIndex}, cannot be read back: ${cause}. ` +
+      `Repair the disk, or start this member with an empty directory and --join, so that it rejoins under a new id`,
   );
 }
 

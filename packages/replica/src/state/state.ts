@@ -69,7 +69,7 @@ export const OWN_ROWS = '-rows';
 const TERM_JUMP = 1_000_000;
 
 const OTHER_SWITCHES =
-  'this member was restored with another --pause than its leader, so their states would differ. Stop all members, and restore each into an empty directory with the same flags.';
+  'this member was restored with another value of --pause than its leader, so their states would differ. Stop all members, and restore each into an empty directory with the same flags.';
 
 const NO_DIGEST: Digest = { hi: 0, lo: 0 };
 

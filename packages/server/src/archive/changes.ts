@@ -148,7 +148,7 @@ function ofCommands(
 ): Collector {
   if (filter.table !== undefined || filter.key !== undefined)
     throw new UsageError(
-      'a machine without tables has only commands to list: leave out --table and --key.',
+      'this state machine has no tables, so only its commands can be listed: leave out --table and --key.',
     );
   let hasRun = false;
   const apply = calls.apply.bind(calls);

@@ -37,7 +37,7 @@ function archiveLine(
     return `archive: not known to be restorable until ${checker} has checked the store${behind}${at}`;
   }
   if (restorable.obstacle === null) return `archive: ${lag}${at}`;
-  const lost = restorable.ranges.length === 0 ? 'nothing can' : 'the present cannot';
+  const lost = restorable.ranges.length === 0 ? 'nothing can' : 'the latest entries cannot';
   return `archive: ${lost} be restored${behind}${at}`;
 }
 
@@ -78,14 +78,14 @@ function differingSettings(members: readonly MemberStatus[]): string[] {
     if (model && own === null)
       return `${name} makes no backups when it leads: restart it with the backup settings of ${model.name}.`;
     if (isArchived && archive === undefined)
-      return `${name} does not archive the log: restart it with the --archive of the others.`;
+      return `${name} does not archive the log: restart it with the same --archive as the other members.`;
     const usual = model?.backupSchedule;
     if (!own || !usual) return [];
     const differing = SETTINGS.filter(([key]) => own[key] !== usual[key]);
     if (differing.length === 0) return [];
     const flags = (of: BackupScheduleStatus): string =>
       differing.map(([key, flag]) => `${flag} ${showSetting(key, of[key])}`).join(' ');
-    return `${name} has ${flags(own)}, and ${model.name} has ${flags(usual)}. Each uses its own when it leads, so give all members the same.`;
+    return `${name} has ${flags(own)}, and ${model.name} has ${flags(usual)}. Each member uses its own settings when it leads, so give all members the same settings.`;
   });
 }
 

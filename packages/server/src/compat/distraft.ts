@@ -22,7 +22,9 @@ export function distraftLaunch(environment: NodeJS.ProcessEnv): Launch {
   const own = listed[id - 1];
   if (own === undefined) {
     const names = listed.map((one) => one.name).join(', ');
-    throw new UsageError(`DISTRAFT_CLUSTER has no ${name} (DISTRAFT_NAME): it lists ${names}.`);
+    throw new UsageError(
+      `DISTRAFT_NAME is ${name}, but DISTRAFT_CLUSTER lists only ${names}. Use one of these names.`,
+    );
   }
 
   const host = (variable: string) => environment[variable] ?? '127.0.0.1';

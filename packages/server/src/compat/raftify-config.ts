@@ -49,9 +49,10 @@ export interface RaftifyOptions {
 
 const UNUSED_KEYS = {
   maxCommittedSizePerReady: 'entries are applied as they are committed; they are not batched',
-  priority: "it is part of the cluster's configuration: set it with `members.update`",
+  priority:
+    "a member's priority is part of the cluster's configuration: set it with `members.update`",
   snapshotInterval:
-    'snapshots follow the entries and bytes since the last (`snapshot`), or are taken by `snapshot()`; idle time needs none',
+    'a snapshot is taken after a number of entries or bytes (the option `snapshot`), or when you call `snapshot()`, and not after a time',
   bootstrapFromSnapshot:
     '`npx seedraft restore` creates the data directories of a new cluster from a backup',
   confChangeTimeout: 'each membership change takes its own timeout: `{ timeout }`',

@@ -33,14 +33,14 @@ export function uringLaunch(flags: UringFlags): Launch {
   const size = flags.ringSize === undefined ? 0 : wholeNumber('--ring-size', flags.ringSize, 1);
   const answers = flags.answers ?? 'head';
   if (answers !== 'head' && answers !== 'doc') {
-    throw new UsageError(`--answers ${answers}: head or doc.`);
+    throw new UsageError(`--answers ${answers}: give head or doc.`);
   }
 
   const directory = `raft-rocks-${id}`;
   const hasData = existsSync(directory) && readdirSync(directory).length > 0;
   if (flags.bootstrap && hasData) {
     throw new UsageError(
-      `-b begins a cluster, and ./${directory} holds a member's data already: start it without -b, or remove the directory to lose it all.`,
+      `-b begins a cluster, and ./${directory} holds a member's data already: start it without -b, or remove the directory, which deletes all its data.`,
     );
   }
 
@@ -91,8 +91,9 @@ interface Self {
 
 function howToJoin(id: number, peers: readonly string[]): string {
   const [known] = peers;
-  const where = known === undefined ? 'a member of one' : `a member of one, such as ${known}`;
-  return `Member ${id} is in no cluster yet. POST /node/${id} to ${where}; that one must have this one's address among its -p.`;
+  const where =
+    known === undefined ? 'a member of the cluster' : `a member of the cluster, such as ${known}`;
+  return `Member ${id} is in no cluster yet. To add it, send POST /node/${id} to ${where}. That member must have been started with this member's address in -p.`;
 }
 
 function inAnotherCluster(number: number, address: string): string {
@@ -128,7 +129,10 @@ function membershipOf(
       if (found !== null)
         return reason('IN_ANOTHER_CLUSTER', inAnotherCluster(number, found.address));
       const asked = peers.join(', ') || 'nobody: there is no -p';
-      return reason('UNKNOWN_MEMBER', `No peer says that it is ${number} (asked: ${asked}).`);
+      return reason(
+        'UNKNOWN_MEMBER',
+        `None of the peers in -p is node ${number} (asked: ${asked}).`,
+      );
     }
 
     const until = performance.now() + JOIN_TIMEOUT_MS;

@@ -57,7 +57,7 @@ export async function claimDirectory(directory: string, remedy: string): Promise
   const running = readClusterFile(directory);
   if (running !== null && (await isAlive(running))) {
     throw new UsageError(
-      `a cluster is already running in this directory (process ${running.pid}, ${CLUSTER_FILE}): stop it, or start this one elsewhere. If that process is something else, delete the file.`,
+      `a cluster is already running in this directory (process ${running.pid}, ${CLUSTER_FILE}): stop it, or start the new cluster in another directory. If that process is not a cluster, delete ${CLUSTER_FILE}.`,
     );
   }
   try {

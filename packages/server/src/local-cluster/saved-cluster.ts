@@ -30,7 +30,7 @@ export function readSavedCluster(folder: string): SavedCluster | null {
   const { version, cluster, ports } = JSON.parse(text) as Partial<SavedCluster>;
   const isValid = version === 1 && typeof cluster === 'string' && Array.isArray(ports);
   if (!isValid || ports.length === 0 || ports.length % 3 !== 0) {
-    throw new Error(`${file} does not say what cluster this is`);
+    throw new Error(`${file} does not hold a valid name and ports of a cluster`);
   }
   return { version, cluster, ports };
 }

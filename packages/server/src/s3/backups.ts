@@ -231,7 +231,10 @@ export class S3Backups {
     try {
       const checked = await this.check(key, signal);
       if (checked.bytes !== bytes || !isDeepStrictEqual(checked.about, about)) {
-        throw new S3Failure('BACKUP_DAMAGED', `${this.url(key)} is not what was written`);
+        throw new S3Failure(
+          'BACKUP_DAMAGED',
+          `${this.url(key)} differs from the backup that was uploaded, when it is read back`,
+        );
       }
     } catch (error) {
       // The damage is the error to report, even if these credentials may not delete.

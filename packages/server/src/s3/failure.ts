@@ -104,11 +104,11 @@ export function s3Failure(
   }
   // Check for cold storage first: S3 reports it as 403, which looks like bad credentials.
   if (is(/^InvalidObjectState$/)) {
-    const message = `${what} is in cold storage at ${where}, and cannot be read: restore it there first, as with aws s3api restore-object, and keep lifecycle rules from moving backups that you still need`;
+    const message = `${what} is in cold storage at ${where}, and cannot be read: retrieve it from cold storage first, for example with aws s3api restore-object, and keep lifecycle rules from moving backups that you still need`;
     return new S3Failure('S3_COLD', message);
   }
   if (is(DENIED)) {
-    const message = `${where} denies these credentials access to ${what} (${detail}): they need to list, get, put and delete there`;
+    const message = `${where} denies these credentials access to ${what} (${detail}): grant them permission to list, get, put and delete objects there`;
     return new S3Failure('S3_DENIED', message);
   }
   if (is(BROKEN_CONNECTION) || is(BAD_TLS)) {
@@ -118,7 +118,7 @@ export function s3Failure(
     return new S3Failure('S3_UNREACHABLE', `${where} cannot be reached (${detail}): ${remedy}`);
   }
   if (is(/^(GarbledAnswer|2\d\d)$/)) {
-    const message = `${where} gives no valid answer for ${what} (${error.message}): check the endpoint and any proxy before it, and try again`;
+    const message = `${where} gives no valid answer for ${what} (${error.message}): check the endpoint and any proxy in front of it, and try again`;
     return new S3Failure('S3_FAILED', message);
   }
   const remedy = is(WRONG_REGION) ? ": set AWS_REGION to the bucket's region" : '';

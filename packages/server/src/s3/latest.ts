@@ -40,7 +40,7 @@ export async function selectLatest(
   const [replaced] = lastOfOthers;
   if (replaced !== undefined)
     note(
-      `following the recovered cluster ${latest.name.clusterId}, since ${replaced.name.clusterId} has made no backup since. If that was a rehearsal, give ${backups.url(folderOfKey(replaced.key))} in place of the prefix`,
+      `following the recovered cluster ${latest.name.clusterId}, since ${replaced.name.clusterId} has made no backup since the recovery. If the recovery was only a rehearsal, give ${backups.url(folderOfKey(replaced.key))} in place of the prefix`,
     );
   return latest;
 }
@@ -72,7 +72,7 @@ async function latestInFolder(
     const before = all.find(({ modified }) => modified < first.modified);
     if (before !== undefined && highest === newest)
       note(
-        `following the backups of moved data directories, since no other cluster seems to be making backups there. If they are a copy for a test, name ${backups.url(before.key)}`,
+        `following the backups of moved data directories, since no other cluster seems to be making backups under this prefix. If those directories are a copy for a test, give ${backups.url(before.key)} in place of the prefix`,
       );
   }
   if (highest === newest) return newest;

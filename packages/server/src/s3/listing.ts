@@ -67,7 +67,10 @@ export async function* listing(
     emptyPages = seen.size > known ? 0 : emptyPages + 1;
     const name = JSON.stringify(position);
     if (positions.has(name) || emptyPages > transfer.limits.emptyPages)
-      throw incomplete(transfer, 'without an end: it says that there is more, and repeats itself');
+      throw incomplete(
+        transfer,
+        'without an end: it keeps announcing more objects, but returns no new ones',
+      );
     positions.add(name);
   }
   for (const folder of resumedIn) await assertNoneSkipped(transfer, query, folder, seen);
@@ -131,7 +134,10 @@ async function assertNoneSkipped(
 }
 
 function unsorted(transfer: Transfer): S3Failure {
-  return incomplete(transfer, 'in part: it gives no continuation token, and may not sort by key');
+  return incomplete(
+    transfer,
+    'only in part: it gives no continuation token, and may not sort by key',
+  );
 }
 
 function incomplete({ connection, url }: Transfer, how: string): S3Failure {

@@ -43,7 +43,7 @@ export function readLocation(text: string): S3Location | string {
   const [, bucket, rest = ''] = match;
   const words = rest.split('/').filter((word, at, all) => word !== '' || at < all.length - 1);
   if (words.some((word) => word === '' || word === '.' || word === '..')) {
-    return 'a part of it between two / is empty, . or ..';
+    return 'a folder name in the URL is empty, "." or "..": write s3://BUCKET/PREFIX/ without such a name.';
   }
   const isObject = rest.endsWith(SUFFIX);
   const key = isObject || words.length === 0 ? rest : `${words.join('/')}/`;

@@ -33,7 +33,10 @@ export function partSizes(expectedBytes: number): PartSizes {
 function tooLarge(bound: string, bytes: number): S3Failure {
   const size = `${bound} ${Math.floor(bytes / 2 ** 30)} GiB`;
   const remedy = `write it to a file with ${commandLine('backup', 'FILE')}`;
-  return new S3Failure('S3_FAILED', `a backup of ${size} does not fit into one object: ${remedy}`);
+  return new S3Failure(
+    'S3_FAILED',
+    `a backup of ${size} does not fit into one S3 object: ${remedy}`,
+  );
 }
 
 /**

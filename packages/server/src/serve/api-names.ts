@@ -14,6 +14,6 @@ export function unfitApi(names: readonly string[], hasOwnMachine: boolean): stri
   const unfit = names.find((name) => (name === 'http') !== hasOwnMachine);
   if (unfit === undefined) return null;
   return hasOwnMachine
-    ? `${unfit} works only with the built-in key-value store, and this cluster runs another machine: use http, or leave out machine`
-    : 'http serves a machine of your own: give one, or use a protocol of the key-value store';
+    ? `${unfit} works only with the built-in key-value store, and this cluster runs your own state machine: use http, or start the cluster without your state machine`
+    : 'http works only with a state machine of your own: give one, or use a protocol of the key-value store, such as redis';
 }

@@ -74,20 +74,20 @@ async function findObstacle(
   }
   if (trace === null) return null;
   const joining = unlessBegun
-    ? 'This member waits, and joins if the others return.'
-    : 'If the others still have their data, add --join with their client addresses.';
+    ? 'This member waits, and joins if the other members return.'
+    : 'If the other members still have their data, add --join with their client addresses.';
   const restoring = `run \`${commandLine('restore', url, '--latest')}\` for each member, with its --data, --id and --members`;
   const [found, remedy] =
     trace === 'backup'
       ? ['backups', restoring]
       : [
           'an archive of the log',
-          `put a backup back, since the archive has none, and ${restoring}`,
+          `copy one of the cluster's backups into that prefix, since a restore must begin with a backup, and ${restoring}`,
         ];
   return {
     code: 'BACKUPS_EXIST',
     sentence:
-      `the data directory is empty, but ${url} has ${found} of the cluster "${clusterId}", so it is not created again. ${joining} ` +
+      `the data directory is empty, but ${url} has ${found} of the cluster "${clusterId}", so the cluster is not created again. ${joining} ` +
       `If all disks are lost, ${remedy}. To begin without that data, ${OVERRIDE}.`,
   };
 }

@@ -43,7 +43,7 @@ export async function startWithConvertedCluster(
 }
 
 const warning = (name: string, written: string, earlier: string): string =>
-  `${name}: ${written} is read as "${earlier}", as earlier versions did; write ${name}: "${earlier}" in the settings file`;
+  `${name}: ${written} is read as "${earlier}", as earlier versions of seedraft read it; write ${name}: "${earlier}" in the settings file`;
 
 /** A file, or a directory that is not empty. */
 function isUsed(path: string): boolean {

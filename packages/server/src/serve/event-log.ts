@@ -60,7 +60,10 @@ export function eventWriter(logger: EventLogger): (event: NodeEvent) => void {
     const message = describeEvent(event);
     if (withheld === 0) logger[level](fields, message);
     else {
-      const noted = message.replace(/$/m, ` (and ${withheld} similar ones before)`);
+      const noted = message.replace(
+        /$/m,
+        ` (and ${withheld} similar messages before, which were not logged)`,
+      );
       logger[level]({ ...fields, withheld }, noted);
     }
   };
@@ -137,11 +140,11 @@ function describeRaft(event: RaftEvent): string {
       return `members as of entry ${event.index}: ${who.join(', ')}${outgoing === null ? '' : `; joint with the previous voters ${outgoing.join(', ')}`}`;
     }
     case 'Truncated':
-      return `drops its uncommitted entries from ${event.fromIndex} on: those of another leader replace them`;
+      return `drops its uncommitted entries from ${event.fromIndex} on: the entries of a later leader replace them`;
     case 'FollowerLost':
       return (
         `member ${event.id} has lost entries ${event.fromIndex} to ${event.toIndex}, which it had acknowledged, and receives them again: was its data directory restored from a copy, or ` +
-        "its machine from a snapshot? See 'Never restore a member's directory from a copy' in docs/operating/disaster-recovery.md"
+        "its VM from a snapshot? See 'Never restore a member's directory from a copy' in docs/operating/disaster-recovery.md"
       );
     case 'SnapshotInstalled':
       return `installed a snapshot up to entry ${event.snapshot.lastIncludedIndex}`;
@@ -150,7 +153,7 @@ function describeRaft(event: RaftEvent): string {
     case 'LinksOverloaded':
       return `hands over leadership, with ${event.uncommittedBytes} bytes still queued on its overloaded links`;
     case 'HighWater':
-      return `refuses writes until fewer bytes are uncommitted: now ${event.uncommittedBytes}`;
+      return `refuses writes until followers have caught up: ${event.uncommittedBytes} bytes of entries are not committed yet`;
     case 'LowWater':
       return 'accepts writes again';
   }

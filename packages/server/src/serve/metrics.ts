@@ -117,7 +117,7 @@ function histogram(name: string, help: string, snapshot: HistogramSnapshot): str
 function raft(page: Page, raft: NodeMetrics['raft']): void {
   page.add({
     raft_member_id: ['The id of this member.', raft.id],
-    raft_term: ['Its current term.', raft.term],
+    raft_term: ['The current Raft term of this member.', raft.term],
     raft_is_leader: ['1 if this member is the leader.', raft.isLeader],
     raft_leader_id: ['Id of the leader that this member follows; 0: none.', raft.leader],
     raft_commit_index: ['Index of the last entry known to be committed.', raft.commitIndex],
@@ -177,7 +177,7 @@ function tables(page: Page, machine: MachineInfo, rows: NonNullable<MemberStatus
     rows_version: ['The version of the definition that the rows have.', version],
     dry_run_rows: ['Rows that the dry run of a migration has tried.', dryRun?.rows ?? 0],
     effects_waiting: ['Effects that were emitted, and have no result yet.', effects?.waiting ?? 0],
-    effects_failing: ['Those of them that keep failing.', effects?.failing ?? 0],
+    effects_failing: ['Pending effects that keep failing.', effects?.failing ?? 0],
     live_queries: ['Subscribers of live queries at this member.', rows.liveQueries],
     hard_stops_total: [
       'Times that running code was terminated at twice the time limit.',
@@ -198,15 +198,19 @@ function tables(page: Page, machine: MachineInfo, rows: NonNullable<MemberStatus
     page.labelled(name, help, values);
   };
   ofEach('table_rows', 'Rows of the table.', (table) => table.rows);
-  ofEach('table_bytes', 'Size of its rows and their index entries.', (table) => table.bytes);
+  ofEach(
+    'table_bytes',
+    "Size of the table's rows and their index entries.",
+    (table) => table.bytes,
+  );
   ofEach(
     'table_is_migrating',
-    '1 while its rows are migrated or indexed in the background.',
+    "1 while the table's rows are migrated or indexed in the background.",
     (table) => Number(table.migratedRows !== null),
   );
   ofEach(
     'table_migrated_rows',
-    'Rows that this migration has done.',
+    'Rows of the table that the running migration has converted.',
     (table) => table.migratedRows ?? 0,
   );
   if (rows.builtIn) builtInTables(page, rows.builtIn);
@@ -216,8 +220,8 @@ function tables(page: Page, machine: MachineInfo, rows: NonNullable<MemberStatus
 function builtInTables(page: Page, { keys, keyBytes, effectBytes, backlogs }: BuiltInStatus): void {
   page.add({
     idempotency_keys: ['Idempotency keys in the state.', keys],
-    idempotency_keys_bytes: ['Size of those keys and their answers.', keyBytes],
-    effects_bytes: ['Size of the effects that wait.', effectBytes],
+    idempotency_keys_bytes: ['Size of the idempotency keys and their stored answers.', keyBytes],
+    effects_bytes: ['Size of the pending effects.', effectBytes],
   });
   if (backlogs.length === 0) return;
   const ofEach = (
@@ -230,11 +234,15 @@ function builtInTables(page: Page, { keys, keyBytes, effectBytes, backlogs }: Bu
       help,
       backlogs.map((one) => [{ effect: one.name }, value(one)]),
     );
-  ofEach('effect_backlog', 'Effects of this name that wait.', (one) => one.waiting);
-  ofEach('effect_failed_runs', 'Consecutive runs that have failed.', (one) => one.failedRuns);
+  ofEach('effect_backlog', 'Pending effects of this name.', (one) => one.waiting);
+  ofEach(
+    'effect_failed_runs',
+    'Consecutive runs of effects of this name that have failed.',
+    (one) => one.failedRuns,
+  );
   ofEach(
     'effect_overdue_seconds',
-    'Time for which the first of them has been due.',
+    'Time for which the longest-waiting effect of this name has been due.',
     ({ dueAt = Infinity }) => Math.max(0, Date.now() - dueAt) / 1000,
   );
 }
@@ -259,7 +267,7 @@ function handlers(page: Page, machine: MachineInfo, called: readonly HandlerStat
   );
   page.labelled(
     'handler_seconds_total',
-    'Time of these runs.',
+    'Total time that a command, query or timer has run on this member.',
     all.map(({ kind, name, milliseconds }) => [{ kind, handler: name }, milliseconds / 1000]),
   );
 }
@@ -397,15 +405,15 @@ function restorableMetrics(page: Page, status: MemberStatus, failure: string): v
   const { obstacle, ranges = [], checkedAt = 0 } = restorable ?? {};
   page.add({
     restorable: [
-      'On the leader: 1 if its last check of the store found the present restorable.',
+      'On the leader: 1 if its last check of the object store found everything needed to restore the latest state.',
       obstacle === null && !status.archive?.gap,
     ],
     restorable_since_timestamp_seconds: [
-      'On the leader: the beginning of the last range that can be restored. 0: none.',
+      "On the leader: the earliest restore point after the archive's last gap. 0: nothing can be restored.",
       (ranges.at(-1)?.from.time ?? 0) / 1000,
     ],
     restorable_gaps: [
-      'On the leader: gaps between the ranges that can be restored.',
+      'On the leader: number of gaps between the ranges of the log that can be restored.',
       Math.max(0, ranges.length - 1),
     ],
     restorable_check_timestamp_seconds: [
@@ -419,7 +427,7 @@ function backupMetrics(page: Page, metrics: BackupMetrics): void {
   const { lastSuccess, interval, bytes, duration, failuresTotal } = metrics;
   page.add({
     backup_last_success_timestamp_seconds: [
-      'Time of the newest complete backup; certain on the leader only. 0: none known.',
+      "Time of the newest complete backup. Only the leader's value is reliable. 0: no backup is known.",
       lastSuccess / 1000,
     ],
     backup_interval_seconds: ['Time between two scheduled backups.', interval / 1000],

@@ -116,7 +116,7 @@ function joinRequest(settings: ServeSettings): JoinRequest | null {
 
 function bootstrap(settings: ServeSettings, given: Given): Start {
   if (settings.cluster === '') {
-    throw new UsageError('--bootstrap needs --cluster NAME, the same on every first member.');
+    throw new UsageError('--bootstrap needs --cluster NAME, the same on every initial member.');
   }
   const listed = settings.members.map((one) => parseFirstMember(one)!);
   const members = listed.length > 0 ? listed : [onlyMember(settings)];

@@ -20,7 +20,8 @@ export function whyNotReady(status: MemberStatus): string | null {
   }
   const backlog = status.keepsUp ? null : describeBacklog(status);
   if (backlog !== null) return `catching up: ${backlog}`;
-  if (appliedIndex > commitIndex) return `revisions are jumping ahead to ${appliedIndex}`;
+  if (appliedIndex > commitIndex)
+    return `after a recovery, the log index and revisions are jumping ahead to ${appliedIndex}`;
   if (typeof status.joining === 'string') return status.joining;
   // Until the member has the rows, it cannot tell whether its version fits them.
   if (rows?.version === 0) return 'waiting for the tables from the leader';

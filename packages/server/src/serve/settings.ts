@@ -57,7 +57,7 @@ const TABLE = {
   'after-hard-stop': setting(
     oneOf('reload', 'continue'),
     'reload',
-    'with tables, after a handler was terminated: evaluate the modules of --machine anew, or continue with them as they are',
+    'with tables, after a handler was terminated: reload the modules of --machine, or continue with them as they are',
   ),
   bootstrap: setting(
     toggle,
@@ -126,7 +126,7 @@ const TABLE = {
   'api-origin': setting(
     origins,
     [],
-    'origins of web pages that may use the ports of --api. Tokenless ports on loopback, including --http-listen, also serve their hosts',
+    'origins of web pages that may use the ports of --api. Loopback ports that need no token, including --http-listen, also accept the host names of these origins',
   ),
   'election-timeout': setting(
     duration,
@@ -173,17 +173,17 @@ const TABLE = {
   'raise-level-after': setting(
     duration,
     DEFAULT_RAISE_LEVEL_AFTER,
-    'after an upgrade, raise the feature level once all members have supported the higher level for this long; the raise ends the way back to the old version',
+    'after an upgrade, raise the feature level once all members have supported the higher level for this long; after that, members can no longer be downgraded',
   ),
   'skip-entries': setting(
     entries,
     [],
-    'do not run the commands of these entries, at which the state machine throws or hangs; give every member the same',
+    'do not run the commands of these entries, at which the state machine throws or hangs; give every member the same list',
   ),
   backup: setting(
     bucket,
     '',
-    'the leader writes backups there (credentials and region come from the environment, as for the AWS tools)',
+    'S3 prefix to which the leader writes scheduled backups (credentials and region come from the environment, as for the AWS tools)',
   ),
   'backup-every': setting(duration, DAY, 'with --backup: time between two backups'),
   'backup-keep': setting(
@@ -204,7 +204,7 @@ const TABLE = {
   'ignore-backups': setting(
     toggle,
     false,
-    'with --backup and --bootstrap: create an empty cluster even if its name has backups, or the store is unreachable',
+    'with --backup and --bootstrap: create an empty cluster even if backups exist under its name, or the store is unreachable',
   ),
   's3-endpoint': setting(
     endpoint,

@@ -34,7 +34,7 @@ export function tlsGate(
   const mayAcceptPlain = protocol !== 'http';
   const acceptsPlain = mayAcceptPlain && isTlsOnly === false;
   const refused = mayAcceptPlain ? `refused. ${ALLOW_PLAIN_TEXT}` : 'refused';
-  const outcome = acceptsPlain ? 'accepted; --api-tls-only would refuse it' : refused;
+  const outcome = acceptsPlain ? 'accepted; --api-tls-only would refuse this client' : refused;
   return (next) => {
     let isWarned = false;
     const onPlain = (socket: Socket): void => {

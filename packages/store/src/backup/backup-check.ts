@@ -121,7 +121,7 @@ export class BackupCheck {
     const ordinal = this.#places.length;
     const opened = openBackupRecord(ordinal, bytes);
     if (opened.status === 'newer') {
-      const sentence = `${this.#name} was written in format ${opened.version}: use the version that wrote it`;
+      const sentence = `${this.#name} was written in format ${opened.version}, which this version of seedraft cannot read: use the version that wrote it`;
       return { code: 'FORMAT_NEWER', sentence };
     }
     if (opened.status === 'damaged') return this.#damaged(`the record ${opened.reason}`);

@@ -142,12 +142,12 @@ function assertTornTail(bytes: Uint8Array, from: number): void {
   for (let at = endOfRecord(bytes, from) ?? from; at < bytes.length; at += 1) {
     if (endOfRecord(bytes, at) === null) continue;
     throw new TypeError(
-      `The record at byte ${from} is damaged, and others follow it. This member may have lost a vote: remove it, and add one with a new id.`,
+      `The record at byte ${from} is damaged, and other records follow it. This member may have lost a vote: remove the member from the cluster, and add a member with a new id.`,
     );
   }
   // The part of a file that a crash has left unwritten reads as zeros.
   if (MAGIC.some((byte, at) => bytes[at] && bytes[at] !== byte))
     throw new TypeError(
-      'This file is damaged, or is no result of encodeWrites. To convert another format, read it with the code that wrote it and store encodeWrites([stored]).',
+      'This file is damaged, or was not written with encodeWrites. To convert another format, read it with the code that wrote it and store encodeWrites([stored]).',
     );
 }

@@ -81,7 +81,7 @@ function refusalToReplace(directory: string, newest: number, identity: Identity)
   return refused(
     'IDENTITY_MISMATCH',
     `${directory} was created to join cluster ${clusterId} as incarnation ${incarnation}, ` +
-      `not ${identity.clusterId} as ${identity.incarnation}: start it with the same flags as the first time, or name an empty directory`,
+      `not ${identity.clusterId} as ${identity.incarnation}: start the member with the same flags as the first time, or name an empty directory`,
   );
 }
 

@@ -223,7 +223,7 @@ function damageIn({ scan, rows }: Source): string {
 function snapshotLost(directory: string, upTo: number): Refused {
   return refused(
     'DIRECTORY_DAMAGED',
-    `${directory}: the snapshot of entries 1 to ${upTo} is damaged, and the state cannot be rebuilt without it. Name directories of other members too (--also), or restore a backup`,
+    `${directory}: the snapshot of entries 1 to ${upTo} is damaged, and the state cannot be rebuilt without it. Add the data directories of other members with --also, or restore a backup`,
   );
 }
 
@@ -231,8 +231,8 @@ function betterElsewhere(better: MemberDirectory, all: readonly MemberDirectory[
   const others = without(better, all).map(({ directory }) => directory);
   return refused(
     'DIRECTORY_DAMAGED',
-    `the state on disk in ${better.directory} has entries that are lost in ${others[0]}, and only its own member can use it. ` +
-      `Let that member continue: \`${forcingCommand(better.directory, others)}\``,
+    `the state on disk in ${better.directory} has entries that are lost in ${others[0]}, and only the member of that directory can use this state. ` +
+      `Continue from that member: \`${forcingCommand(better.directory, others)}\``,
   );
 }
 

@@ -90,9 +90,9 @@ export function describeHealing({ healed, unsaved, isComplete }: Healing): strin
   if (count === 0) return null;
   const keys = count === 1 ? '1 key' : `${count} keys`;
   const cause =
-    'which a bug of LevelDB could have set back to an older value under an earlier release';
-  if (unsaved.size === 0) return `healed ${keys} of the state on disk, ${cause}`;
-  const found = `found ${keys} of the state on disk, ${cause}. The disk has no room to heal them`;
+    'which a bug of LevelDB under an earlier release of seedraft could have set back to an older value';
+  if (unsaved.size === 0) return `repaired ${keys} of the state on disk, ${cause}`;
+  const found = `found ${keys} of the state on disk, ${cause}. The disk has no room to repair them`;
   return isComplete
     ? `${found}, so they are served from memory until you free some space`
     : `${found}, and reads of further keys may be stale. Free some space, and restart this member`;

@@ -31,8 +31,8 @@ export function planJump(
   return refused(
     'INVALID_JUMP',
     maxJump < MIN_JUMP
-      ? `revisions cannot jump beyond ${start} and stay safe integers: check the clock of this host`
-      : `revisions cannot jump by ${jump}: give a whole number from ${MIN_JUMP} to ${maxJump}`,
+      ? `revisions cannot jump beyond ${start}, since they must stay below 2^53. The jump begins at the current time in microseconds, so check the clock of this host`
+      : `revisions cannot jump by ${jump}: give --jump a whole number from ${MIN_JUMP} to ${maxJump}`,
   );
 }
 

@@ -121,7 +121,10 @@ function readContents(folder: string): Contents | Refused {
   if (!Array.isArray(head)) return damaged('its first write is missing');
   const [format, seq, expected] = head as [number, number, number];
   if (format !== FORMAT)
-    return refused('FORMAT_NEWER', `a newer seedraft has written ${folder}: upgrade this one`);
+    return refused(
+      'FORMAT_NEWER',
+      `a newer seedraft has written ${folder}: upgrade seedraft on this member`,
+    );
 
   const marker = path.join(folder, TAIL);
   const tail = bodyOf(TAIL, existsSync(marker) ? readFileSync(marker) : undefined);

@@ -56,9 +56,9 @@ const ADVICE: Readonly<Record<string, string>> = {
   EDQUOT: 'raise the quota or free space',
   EIO: "the disk is failing: replace it, then let a new member take this one's place: `npx seedraft serve --join ADDRESS --data NEW_DIRECTORY`",
   EBUSY: 'end the program that has it open, or exclude it from the virus scanner',
-  LEVEL_IO_ERROR: 'start again once that error is remedied',
+  LEVEL_IO_ERROR: 'fix the cause of that error, and start the member again',
   LEVEL_NO_BINARY:
-    'use Node for x64 on Windows, or an image with glibc in place of Alpine, or compile it with `npm rebuild classic-level`',
+    'use Node for x64 on Windows, or an image with glibc in place of Alpine, or compile LevelDB with `npm rebuild classic-level`',
   EMFILE: 'raise the limit of open files',
   ENFILE: 'raise the limit of open files',
 };
@@ -74,7 +74,7 @@ export function refusalOf(thrown: unknown, directory: string): Refused {
   if (code === 'LEVEL_LOCKED') return lockedRefusal(directory);
   if (code === 'LEVEL_CORRUPTION') {
     // All files were verified just before, so memory or disk return different bytes each time.
-    const reason = `${directory} passed all checks, but LevelDB cannot open it (${message}): check the memory and disk of this machine, then let a new member take this one's place: \`npx seedraft serve --join ADDRESS --data NEW_DIRECTORY\``;
+    const reason = `${directory} passed all checks, but LevelDB cannot open it (${message}): check the memory and disk of this host, then let a new member take this one's place: \`npx seedraft serve --join ADDRESS --data NEW_DIRECTORY\``;
     return refused('DIRECTORY_DAMAGED', reason);
   }
   const isFull = /No space left|not enough space on the disk/.test(message);

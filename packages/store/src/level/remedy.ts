@@ -11,8 +11,8 @@ export const LOST_STATE_REMEDY =
 /** The remedy for the only voter, whose disk reports errors. */
 export function unreadableRemedy(directory: string): string {
   return (
-    'No other voter has its contents, so nothing was given up: start again if the error has passed. ' +
-    `If it stays, \`${forcingCommand(directory)}\` keeps everything that is intact, and first lists what is lost; or restore a backup: \`npx seedraft restore --help\``
+    "No other voter has the file's contents, so the file was left unchanged: start the member again if the error has passed. " +
+    `If the error remains, run \`${forcingCommand(directory)}\`, which keeps everything that is intact, and first lists what is lost; or restore a backup: \`npx seedraft restore --help\``
   );
 }
 
@@ -33,7 +33,7 @@ export function repairRemedy(
   const others = otherVoters(id, configuration);
   if (others.length === 0) {
     return (
-      'No other voter has the missing entries, so this member waits. Stop it, then continue without them, which keeps everything else: ' +
+      'No other voter has the missing entries, so this member waits. Stop the member, then continue without those entries, which keeps everything else: ' +
       `\`${force}\` (lists the lost entries and asks before it changes anything); or restore a backup: \`npx seedraft restore --help\``
     );
   }
@@ -59,7 +59,7 @@ export function remedyFor(
   const others = members.filter((member) => member.id !== id);
   const force = `\`${forcingCommand(directory)}\``;
   if (own !== undefined && !others.some(({ role }) => role === 'voter')) {
-    return `It was the only voter. ${force} keeps everything that is intact, and first lists what is lost; or restore a backup: \`npx seedraft restore --help\``;
+    return `This member was the only voter, so no other member can replace its data. Run ${force}, which keeps everything that is intact, and first lists what is lost; or restore a backup: \`npx seedraft restore --help\``;
   }
 
   const endpoints = others.map(({ clientAddress }) => clientAddress).filter((one) => one !== '');
@@ -70,8 +70,8 @@ export function remedyFor(
     `--client-listen ${own?.clientAddress || 'ITS_OLD_ADDRESS'}`,
   ].join(' ');
   return (
-    'The votes of this id may be lost, so a new member must take its place. No data is lost while a majority of the members is up: ' +
-    `\`${join}\`. If a majority is damaged: ${force} with --also and the directories of the others`
+    'This member may have lost the record of its votes, so a new member must take its place. No data is lost while a majority of the members is up. Run ' +
+    `\`${join}\`. If a majority is damaged, run ${force} with --also and the directories of the other members`
   );
 }
 

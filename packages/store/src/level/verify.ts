@@ -38,7 +38,7 @@ export function verify(
   if (read.status === 'newer') {
     return refused(
       'FORMAT_NEWER',
-      `${folder} was written in format ${read.version}: start the version that wrote it`,
+      `${folder} was written in format ${read.version}, which this version of seedraft cannot read: start the version that wrote it`,
     );
   }
   if (read.status !== 'intact') {
@@ -76,8 +76,8 @@ function refusalFor(verdict: Verdict, folder: string, identity: Identity): Refus
       if (identity.id !== 0 && incarnation === identity.incarnation) return null;
       return refused(
         'IDENTITY_MISMATCH',
-        `${folder}: IDENTITY is of incarnation ${identity.incarnation}, the database of ${incarnation}: ` +
-          'put back files that belong together, or start as a new member',
+        `${folder}: the file IDENTITY and the database come from different data directories (incarnations ${identity.incarnation} and ${incarnation}): ` +
+          'put back files that belong together, or start the member with an empty directory and --join',
       );
     }
   }

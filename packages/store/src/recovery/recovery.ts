@@ -319,7 +319,7 @@ class Recovery {
       ? '../rows-*'
       : (this.#scan.records[0]?.file ?? 'the database');
     const reason = isWithoutBytes(snapshot)
-      ? `the state on disk, which stands for entries 1..${snapshot.lastIncludedIndex}, is missing or damaged`
+      ? `the state on disk, which covers entries 1..${snapshot.lastIncludedIndex}, is missing or damaged`
       : `snapshot ${snapshot.id} is intact only up to byte ${index.size} of ${snapshot.size}`;
     this.#found.defects.push({ file, offset: 0, reason, kind: 'damage' });
     return null;
@@ -359,7 +359,7 @@ const other = (slot: Slot): Slot => (slot === 0 ? 1 : 0);
 
 function describeLoss({ floor, entries, repairUntil }: FreshState, missing: readonly IndexRange[]) {
   if (repairUntil === 0) return 'no entry of the log is missing';
-  const known = `the log is known up to ${floor + entries.length} of ${repairUntil}`;
+  const known = `the log is intact up to entry ${floor + entries.length} of ${repairUntil}`;
   return missing.length === 0 ? known : `${describeRanges(missing)} missing: ${known}`;
 }
 

@@ -27,7 +27,7 @@ import {
 
 export const STATE_DAMAGED = 'STATE_DAMAGED';
 export const STATE_REMEDY =
-  'At its next start this member fetches the state from another member; if there is one, `serve` restarts it automatically. A cluster of one needs a backup: ' +
+  'At its next start this member fetches the state from another member; if there is one, `serve` restarts it automatically. A cluster of one member must be restored from a backup: ' +
   '`npx seedraft restore --help`';
 
 /** The key of the head record. Without that record, the rows are not used. */
@@ -36,7 +36,7 @@ export const HEAD_KEY = 'head';
 export const UNUSABLE_KEY = 'unusable';
 
 const UNUSABLE_REMEDY =
-  'This member keeps its rows. Start it again, as `serve` does by itself if there are other members: it then replaces them with those of a member that passes its check, or reports STATE_CORRUPT.';
+  'This member keeps its rows. Start the member again, as `serve` does by itself if there are other members. The member then replaces its rows with those of a member that passes its check, or reports STATE_CORRUPT.';
 
 /**
  * The port to the database of the rows, and to their contents. Calls run in order, and

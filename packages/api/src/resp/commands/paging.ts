@@ -121,7 +121,7 @@ function planKeys([, pattern]: Arguments, session: RedisSession): Plan {
     const { keys, cursor } = expectResult(result, 'keys');
     if (cursor === 0) return filterKeys(keys, pattern!);
     throw failure(
-      `ERR in a transaction KEYS takes at most ${MAX_SCAN_LIMIT} keys: use SCAN before`,
+      `ERR KEYS in a transaction can search at most ${MAX_SCAN_LIMIT} keys, and there are more: use SCAN before the transaction`,
     );
   });
 
@@ -146,6 +146,9 @@ function filterKeys(keys: readonly string[], pattern: Buffer | null): Buffer[] {
   const all = keys.map(bytesOf);
   if (pattern === null) return all;
   const work = pattern.length * all.reduce((sum, { length }) => sum + length, 0);
-  if (work > MAX_MATCHING) throw failure('ERR the pattern is too long for this number of keys');
+  if (work > MAX_MATCHING)
+    throw failure(
+      'ERR the pattern is too long for this number of keys: use a shorter pattern, or SCAN with a small COUNT',
+    );
   return all.filter((key) => matches(pattern, key));
 }

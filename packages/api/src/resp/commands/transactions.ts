@@ -114,7 +114,7 @@ function planExec(session: RedisSession): Plan {
   if (plans === null) {
     undo();
     throw failure(
-      `EXECABORT commands about the member itself may take at most ${maxRequestBytes} bytes in a transaction.`,
+      `EXECABORT the replies to commands such as INFO and COMMAND may take at most ${maxRequestBytes} bytes in a transaction. Send these commands outside the transaction.`,
     );
   }
 
@@ -167,7 +167,7 @@ function plansOf(queued: readonly (() => Plan)[], maxBytes: number): Plan[] | nu
 }
 
 const CANNOT_COMBINE =
-  'ERR a transaction cannot combine commands on sketches or whole databases with scripts, GETEX or EXPIRE XX LT';
+  'ERR a transaction cannot combine commands on sketches or whole databases (PF*, BF.*, FLUSHDB) with scripts, GETEX or EXPIRE XX LT: use separate transactions';
 
 /**
  * Plans a transaction that contains scripts. A script's writes depend on what it reads, so the

@@ -33,7 +33,7 @@ export class TimeLimit {
     const now = performance.now();
     if (this.#isKilled) throw new Failure('ERR Script killed by user with SCRIPT KILL...');
     if (now >= this.until) {
-      this.exceeded = new Failure(`ERR a script takes at most ${MAX_MS} ms: ${REMEDY}`);
+      this.exceeded = new Failure(`ERR the script exceeded its limit of ${MAX_MS} ms: ${REMEDY}`);
       throw this.exceeded;
     }
     if (this.#client.hasDisconnected && now - this.#began >= MAX_MS_AFTER_DISCONNECT) {

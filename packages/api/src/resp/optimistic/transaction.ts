@@ -51,7 +51,7 @@ const MAX_SHARED_CONFLICTS = MAX_CONFLICTS + 2;
 const BUSY_RUNS = 8;
 const KEPT_CHANGING =
   'TRYAGAIN other clients kept changing the same keys: nothing was changed. Try again.';
-const TOO_MANY_KEYS = `ERR a script uses at most ${MAX_LIST_LENGTH} keys: nothing was changed. Split the work over several calls.`;
+const TOO_MANY_KEYS = `ERR the script exceeded its limit of ${MAX_LIST_LENGTH} keys: nothing was changed. Split the work over several calls.`;
 
 export class OptimisticTransaction implements WorkExecutor {
   readonly #gateway: Gateway;

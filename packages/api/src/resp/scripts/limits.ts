@@ -7,9 +7,9 @@ export const MAX_SEARCH_STEPS = 20_000_000;
 export const MAX_MEMORY = 16 * 1024 * 1024;
 
 const SPLIT = 'nothing was changed. Split the work over several calls.';
-export const TOO_LONG = `ERR a script takes at most ${MAX_STEPS} steps: ${SPLIT}`;
-export const TOO_LARGE = `ERR a script has at most ${MAX_MEMORY} bytes of memory: ${SPLIT}`;
-export const SEARCH_TOO_LONG = `ERR the patterns of a script take at most ${MAX_SEARCH_STEPS} steps: nothing was changed. Search or replace in less text per call. If a pattern has .* or .-, use a narrower class such as [^,]*.`;
+export const TOO_LONG = `ERR the script exceeded its limit of ${MAX_STEPS} steps: ${SPLIT}`;
+export const TOO_LARGE = `ERR the script exceeded its limit of ${MAX_MEMORY} bytes of memory: ${SPLIT}`;
+export const SEARCH_TOO_LONG = `ERR the patterns of the script exceeded their limit of ${MAX_SEARCH_STEPS} steps: nothing was changed. Search or replace in less text per call. If a pattern has .* or .-, use a narrower class such as [^,]*.`;
 
 /** Ends a script, which cannot catch it. The message is the reply. */
 export class LimitExceeded extends Error {}

@@ -279,7 +279,9 @@ export class Lua {
     const key = stack.top() + 1;
     for (stack.pushNil(); stack.module._lua_next(stack.state, index) !== 0; stack.pop()) {
       if (this.#resultBytes > MAX_RESULT_BYTES) {
-        throw new ResultTooLarge(`what a script returns has at most ${MAX_RESULT_BYTES} bytes`);
+        throw new ResultTooLarge(
+          `the script's result exceeds the limit of ${MAX_RESULT_BYTES} bytes`,
+        );
       }
       const name = this.#valueAt(stack, key, MAX_DEPTH);
       const isName = typeof name === 'number' || typeof name === 'string';

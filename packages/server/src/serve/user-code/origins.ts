@@ -15,7 +15,7 @@ export const TOP_LEVEL = { kind: 'file', name: '' } as const;
 export type Origin = Omit<UserCode, 'kind'> & { readonly kind: UserCode['kind'] | 'file' };
 
 export const describeOrigin = ({ kind, name }: Origin): string =>
-  kind === 'file' ? "Code that the machine's file has started" : describeCode(kind, name);
+  kind === 'file' ? "Code that the machine's file started while loading" : describeCode(kind, name);
 
 export interface OriginObserver {
   /** The origin is undefined while the member's own code runs, or while the thread is idle. */

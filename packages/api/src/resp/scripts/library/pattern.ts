@@ -181,7 +181,9 @@ class Compiler implements Pattern {
     if (mark === undefined) return;
     this.#repetitions += 1;
     if (this.#repetitions > MAX_REPETITIONS)
-      this.#refuse(`this server takes at most ${MAX_REPETITIONS} of ? * + - in a pattern`);
+      this.#refuse(
+        `this server takes at most ${MAX_REPETITIONS} quantifiers (? * + -) in a pattern`,
+      );
     else this.#add(mark === '?' ? KIND.optional : mark === '-' ? KIND.shortest : KIND.longest, set);
   }
 
