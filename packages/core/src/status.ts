@@ -120,5 +120,5 @@ function whyNotLeader(raft: RaftState): string {
     return 'Its own vote is not durable yet.';
   }
   const granted = raft.votesGranted.length === 0 ? 'nobody' : raft.votesGranted.join(', ');
-  return `It is a ${raft.role} in term ${raft.currentTerm}; granted by ${granted}: no majority.`;
+  return `It is a ${raft.role} in term ${raft.currentTerm}, and has votes from ${granted}, which is no majority.`;
 }

@@ -92,11 +92,11 @@ export function readHandshakeFrame(
 function readHandshake(value: unknown): Handshake {
   const t = field.tuple(value, 7, 'handshake');
   const incarnation = shape.readIncarnation(t[3]);
-  if (incarnation === '') field.refuse('a handshake without an incarnation');
+  if (incarnation === '') field.refuse("the handshake lacks the sender's incarnation");
   const authentication = field.choice(t[5], AUTHENTICATIONS, 'authentication');
   const nonce = field.bytes(t[6], 'nonce');
   if (nonce.length !== (authentication === 'secret' ? NONCE_BYTES : 0)) {
-    field.refuse(`a nonce of ${nonce.length} bytes`);
+    field.refuse(`the handshake's nonce has the wrong length: ${nonce.length} bytes`);
   }
   return {
     version: field.identity(t[0], 'version'),
@@ -141,7 +141,8 @@ export function readProofFrame(
   }
   return field.readMessage(frame.payload, (value) => {
     const mac = field.bytes(field.tuple(value, 1, 'proof')[0], 'proof');
-    if (mac.length !== MAC_BYTES) field.refuse(`a proof of ${mac.length} bytes`);
+    if (mac.length !== MAC_BYTES)
+      field.refuse(`the proof of the cluster secret has the wrong length: ${mac.length} bytes`);
     return mac;
   });
 }

@@ -225,7 +225,10 @@ function aboutTuple(m: About): unknown[] {
 
 function installTuple(m: InstallSnapshot): unknown[] {
   if (m.data === null) {
-    throw new InvariantError('local', 'an InstallSnapshot leaves without its bytes');
+    throw new InvariantError(
+      'local',
+      'an InstallSnapshot cannot be sent until its data is filled in',
+    );
   }
   const snapshot = shape.snapshotTuple(m.snapshot);
   const n = NUMBER.InstallSnapshot;
@@ -314,7 +317,7 @@ function readPeer(value: unknown): MemberMessage {
       return { type, from, to, term, id: field.natural(t[4], 'id'), outcome };
     }
     case 'Meet': {
-      if (term !== 0) field.refuse('a Meet has no term');
+      if (term !== 0) field.refuse('the term of a Meet message must be 0');
       const held = shape.readIncarnation(t[4]);
       return { type, from, to, term: 0, held, asks: field.flag(t[5], 'asks') };
     }
@@ -325,7 +328,7 @@ function readPeer(value: unknown): MemberMessage {
     case 'Receipt':
       return { type, from, to, term, rate: field.identity(t[4], 'rate') };
     case 'FetchSnapshot': {
-      if (term !== 0) field.refuse('a FetchSnapshot has no term');
+      if (term !== 0) field.refuse('the term of a FetchSnapshot message must be 0');
       const [index, offset] = [field.natural(t[4], 'index'), field.natural(t[6], 'offset')];
       const snapshot = t[5] === null ? null : shape.readSnapshot(t[5]);
       return { type, from, to, term: 0, index, snapshot, offset };
@@ -334,7 +337,7 @@ function readPeer(value: unknown): MemberMessage {
 }
 
 function readDigest(t: readonly unknown[], from: number, to: number, term: number): MemberMessage {
-  if (term !== 0) field.refuse('a StateDigest has no term');
+  if (term !== 0) field.refuse('the term of a StateDigest message must be 0');
   const index = field.natural(t[4], 'index');
   const version = field.uint32(t[5], 'version');
   const digest = field.text(t[6], 'digest');
@@ -348,9 +351,9 @@ function readDigest(t: readonly unknown[], from: number, to: number, term: numbe
 }
 
 function readAbout(t: readonly unknown[], from: number, to: number, term: number): About {
-  if (term !== 0) field.refuse('an About has no term');
+  if (term !== 0) field.refuse('the term of an About message must be 0');
   const process = shape.readIncarnation(t[5]);
-  if (process === '') field.refuse('an About without its process');
+  if (process === '') field.refuse("an About message lacks the id of the sender's process");
   return {
     type: 'About',
     from,
@@ -408,8 +411,9 @@ function position(index: unknown, logTerm: unknown, term: number) {
     logTerm: field.natural(logTerm, 'log term'),
   };
   if ((result.index === 0) !== (result.logTerm === 0))
-    field.refuse('a log position with only one of index and term 0');
-  if (result.logTerm > term) field.refuse('a log term beyond the term of its message');
+    field.refuse('the index and the term of a log position must both be 0, or both be above 0');
+  if (result.logTerm > term)
+    field.refuse('the term of a log position is higher than the term of its message');
   return result;
 }
 
@@ -447,12 +451,14 @@ function readEntries(
   prevLogTerm: number,
   term: number,
 ): Entry[] {
-  if (!Number.isSafeInteger(prevLogIndex + tuples.length)) field.refuse('indexes beyond 2^53 - 1');
+  if (!Number.isSafeInteger(prevLogIndex + tuples.length))
+    field.refuse('the indexes of the entries exceed 2^53 - 1');
   let previous = prevLogTerm;
   return field.each(tuples, (value, i) => {
     const entry = shape.readEntry(value, prevLogIndex + 1 + i);
     if (entry.term < previous) field.refuse('the terms of entries decrease');
-    if (entry.term > term) field.refuse('an entry of a term beyond that of its message');
+    if (entry.term > term)
+      field.refuse('the term of an entry is higher than the term of its message');
     previous = entry.term;
     return entry;
   });
@@ -490,8 +496,9 @@ function readInstall(
   const offset = field.natural(t[5], 'offset');
   const length = field.natural(t[6], 'length');
   const data = field.bytes(t[7], 'snapshot bytes');
-  if (data.length > length) field.refuse('more snapshot bytes than announced');
-  if (offset + data.length > snapshot.size) field.refuse('bytes beyond the end of the snapshot');
+  if (data.length > length) field.refuse('the message has more snapshot bytes than it announces');
+  if (offset + data.length > snapshot.size)
+    field.refuse('the chunk reaches beyond the end of the snapshot');
   const round = field.natural(t[8], 'round');
   return withRepair(
     { type: 'InstallSnapshot', from, to, term, snapshot, offset, length, data, round },

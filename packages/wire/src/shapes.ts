@@ -112,11 +112,12 @@ export function readConfiguration(value: unknown): Configuration {
   const outgoing = t[1] === null ? null : readOutgoing(t[1], members);
   for (const { id, role } of members) {
     if (role === 'leaving' && !outgoing?.includes(id))
-      field.refuse(`member ${id} is leaving but not outgoing`);
+      field.refuse(`member ${id} has the role leaving, but is not among the outgoing voters`);
   }
   const autoLeave = field.flag(t[2], 'autoLeave');
   const highestId = field.natural(t[3], 'highestId');
-  if (highestId < (members.at(-1)?.id ?? 0)) field.refuse('a member is above highestId');
+  if (highestId < (members.at(-1)?.id ?? 0))
+    field.refuse("the id of a member is higher than the configuration's highestId");
   return { members, outgoing, autoLeave, highestId };
 }
 
@@ -124,7 +125,8 @@ function readOutgoing(value: unknown, members: readonly Member[]): number[] {
   const ids = field.list(value, 'outgoing').map((id) => field.identity(id, 'outgoing id'));
   assertAscending(ids);
   for (const id of ids) {
-    if (!members.some((member) => member.id === id)) field.refuse(`outgoing ${id} is not a member`);
+    if (!members.some((member) => member.id === id))
+      field.refuse(`the outgoing voter ${id} is not a member`);
   }
   return ids;
 }
@@ -166,7 +168,8 @@ export function readEntry(value: unknown, index: number): Entry {
     return { index, term, kind, data: EMPTY, checksum, configuration: readConfiguration(t[3]) };
   }
   const data = field.bytes(t[3], 'entry data');
-  if (kind === 'noop' && data.length > 0) field.refuse('a noop has data');
+  if (kind === 'noop' && data.length > 0)
+    field.refuse('an entry of the kind noop must not have data');
   return { index, term, kind, data, checksum, configuration: null };
 }
 

@@ -29,7 +29,7 @@ const MESSAGES: Readonly<
   TLS_UNSUPPORTED: 'The member does not speak TLS; connect without a CA (remove --tls-ca).',
   CERTIFICATE_REFUSED: "The member's certificate is not accepted; check the CA (--tls-ca).",
   VERSION:
-    'The members speak another version of the protocol; upgrade this client, or the members.',
+    'The members speak another version of the client protocol; upgrade this client or the members, whichever is older.',
   SESSION_EXPIRED:
     "The client's session expired before this write was answered, so the write cannot be retried safely. Read the data to find out whether it took effect.",
   ENTRY_TOO_LARGE:

@@ -17,7 +17,7 @@ const MEMBER_FRAME = /^ +at (DefinedMachine\.|.*#applyCommand )/m;
 function causesFor({ machine }: NodeEnvironment): string {
   return machine.isKeyValueStore || machine.evaluation
     ? "Likely causes: an old row that LevelDB brought back under seedraft 0.8.0 or earlier (see 'Corrupt rows' in docs/operating/disaster-recovery.md), or faulty memory."
-    : 'Likely causes: a command that uses random numbers or the clock, also through a library; other code, another version of Node, time zone or locale (`npx seedraft status` compares them); or a query that changes the state.';
+    : 'Likely causes: a command that uses random numbers or the clock, also through a library; members that run different code, or differ in their version of Node, time zone or locale (`npx seedraft status` compares them); or a query that changes the state.';
 }
 
 export function describeLargeState({ machine }: NodeEnvironment): string | null {

@@ -315,7 +315,11 @@ function failureOf(address: string, answer: Answer): JoinFailure {
   if (!answer.ok) return { code: answer.code, address, reason: answer.reason };
   const { reply } = answer;
   if (reply.type === 'Refused') return refused(address, reply.code, refusalMessage(reply.code));
-  return { code: 'UNKNOWN_OUTCOME', address, reason: 'the outcome of the request is unknown' };
+  return {
+    code: 'UNKNOWN_OUTCOME',
+    address,
+    reason: 'it is unknown whether the leader has accepted the request to join',
+  };
 }
 
 function refused(address: string, code: string, message: string): JoinFailure {

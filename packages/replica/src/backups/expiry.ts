@@ -41,7 +41,9 @@ export class Expiry {
    */
   #refuseIfMissing(): void {
     if (this.#inventory.hasMissingBackup)
-      throw new ScheduleError('the store has listed a backup, and then could not find it');
+      throw new ScheduleError(
+        'the store has listed a backup, and then could not find it, so old backups are not deleted this time',
+      );
   }
 
   /** Deletes expired segments. Returns the remaining segments and the backups that they need. */

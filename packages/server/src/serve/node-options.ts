@@ -94,7 +94,7 @@ function startOf(settings: ServeSettings, given: Given): Start {
   }
   if (given.has('id') && !settings.bootstrap && settings.join.length === 0) {
     throw new UsageError(
-      '--id needs --bootstrap or --join; a member that exists has its id in its data directory. Leave it out.',
+      '--id needs --bootstrap or --join; a member that exists has its id in its data directory. Leave out --id.',
     );
   }
 

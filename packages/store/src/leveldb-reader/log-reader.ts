@@ -70,7 +70,7 @@ class LogReader {
       if (left < LOG_HEADER_BYTES) position += left;
       else position += this.#readFragment(position, left);
     }
-    if (this.#begun !== null) this.#markBad(this.#begun.offset, 'a record ends in the middle');
+    if (this.#begun !== null) this.#markBad(this.#begun.offset, 'a record is cut short');
     // A power loss may keep a later sector of the last write without its first. Records that were
     // found there are part of a value, unless they reach the end of the file.
     if (this.#beforeHole !== null && this.#bad !== null) {
@@ -94,7 +94,7 @@ class LogReader {
     const to = from + length;
     if (type < FULL || type > LAST || LOG_HEADER_BYTES + length > left)
       return this.#search(at, at, 'no record begins here');
-    if (to > bytes.length) return this.#search(at, to, 'a record ends in the middle');
+    if (to > bytes.length) return this.#search(at, to, 'a record is cut short');
     if (!this.#isIntact(at, to)) return this.#search(at, to, 'a record fails its checksum');
     // Within a broken fragment this is part of a value, unless only its length was damaged.
     if (at < this.#broken.end && !this.#isIntact(this.#broken.offset, at)) return 1;
@@ -133,14 +133,15 @@ class LogReader {
 
   #take(type: number, offset: number, part: Uint8Array): void {
     if (type === FULL || type === FIRST) {
-      if (this.#begun !== null) this.#markBad(this.#begun.offset, 'a record does not end');
+      if (this.#begun !== null)
+        this.#markBad(this.#begun.offset, 'a record lacks its last fragment');
       if (type === FULL) this.#finish(offset, [part]);
       else this.#begun = { offset, parts: [part] };
       return;
     }
     const begun = this.#begun;
     if (begun === null) {
-      this.#markBad(offset, 'a record does not begin');
+      this.#markBad(offset, 'a record lacks its first fragment');
     } else {
       begun.parts.push(part);
       if (type === MIDDLE) return;
