@@ -92,10 +92,10 @@ const wrongModel = { state: () => ({}), commands: { add: () => 7 } };
 
 test.each([
   [/^ok/, {}],
-  [/^illegal.*has had no effect/, { base: 9 }],
-  [/^illegal.*answered 2, and the log has 1/, { answered: 2 }],
-  [/^illegal.*add\(\) answered 2, and a second run/, { logged: 2 }],
-  [/^illegal.*size\(\) answered 0, and a second run/, { read: 0 }],
+  [/^illegal.*it had no effect/, { base: 9 }],
+  [/^illegal.*answered 2, but the log has the answer 1/, { answered: 2 }],
+  [/^illegal.*add\(\) answered 2, but running it again/, { logged: 2 }],
+  [/^illegal.*size\(\) answered 0, but running it again/, { read: 0 }],
   [/^illegal/, { model: wrongModel }],
   [/^ok/, { add: drawing, logged: 1.5, model: wrongModel }],
   [/^illegal.*size\(\) answered 0/, { add: drawing, logged: 1.5, read: 0 }],

@@ -22,7 +22,7 @@ test('a lock that vanishes under its holder, and a token out of order, are findi
     await expect.poll(afterwards(() => client.kv('locks').delete('chaos'))).toMatch(/two holders/);
     await expect
       .poll(afterwards(() => client.kv('chaos').put('token', 1e9)))
-      .toMatch(/wrote after/);
+      .toMatch(/after a write from the newer holder/);
   } finally {
     stop.abort();
     await running;

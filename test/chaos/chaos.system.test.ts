@@ -228,7 +228,9 @@ describe('a scenario file', () => {
 
   test('that is steady is refused', () => {
     const scenario = defineScenario({ name: 's', steady: 'drawn' });
-    expect(refusalsOf(scenario)).toEqual(['steady: its time limits hold only in simulated time']);
+    expect(refusalsOf(scenario)).toEqual([
+      'steady: the time limits of a steady run hold only in simulated time; remove steady',
+    ]);
   });
 
   test('is refused by the command before anything is started', async () => {
@@ -359,7 +361,9 @@ test('a member that ignores a stop is a finding, and is killed', async () => {
     const [member] = cluster.members;
     cluster.restartGracefully(member!);
     // No process can exit in zero time; its next process runs.
-    await expect.poll(() => cluster.findings).toEqual(['n1 was told to stop, and runs 0 s later']);
+    await expect
+      .poll(() => cluster.findings)
+      .toEqual(['n1 was told to stop, but was still running 0 s later']);
     expect(reported).toContain(cluster.findings[0]);
     await expect.poll(() => member!.status).toBe('up');
   } finally {

@@ -15,7 +15,7 @@ test('the task of data types fails only if its transaction is applied twice', as
   const kv = client.kv('twice');
   const transact = kv.transact.bind(kv);
   kv.transact = (...args) => transact(...args).then(() => transact(...args));
-  await expect(dataTypes().run({ connection: { kv } })).rejects.toThrow('the results are');
+  await expect(dataTypes().run({ connection: { kv } })).rejects.toThrow('returned wrong results');
 });
 
 test('the ttl of the lock outlasts three delayed writes', async () => {

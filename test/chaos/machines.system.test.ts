@@ -36,7 +36,7 @@ test.each([
     'a class alone is refused',
     'class { apply() {} query() {} snapshot() {} restore() {} }',
     64,
-    'has no workload and model',
+    'without a workload and a model',
   ],
 ])('%s', async (_, exported, code, text) => {
   expect(await chaos(exported)).toEqual([code, expect.stringContaining(text)]);
@@ -49,7 +49,7 @@ test('tables with chance pass, and the result says what was not run again', asyn
   expect([code, output]).toEqual([
     0,
     expect.stringMatching(
-      /and [1-9]\d* calls with a second run.*so [1-9]\d* calls were not run again/s,
+      /and [1-9]\d* calls gave the same answer.*so [1-9]\d* calls were not run again/s,
     ),
   ]);
 });
@@ -90,7 +90,7 @@ test('members call no handler of an effect, and the result says so', async () =>
   })`;
   expect(await chaos(exported)).toEqual([
     0,
-    expect.stringMatching(/and [1-9]\d* calls with a second run.*No effect was run/s),
+    expect.stringMatching(/and [1-9]\d* calls gave the same answer.*No effect was run/s),
   ]);
 });
 

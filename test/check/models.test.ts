@@ -98,12 +98,18 @@ test('an operation that a model does not know is refused with a message', () => 
     'no operation incr (it has get, put',
   );
   expect(refused(kv() as Model, 'toString', {})).toContain('no operation toString');
-  expect(refused(kv() as Model, 'get', null)).toBe('the input lacks key');
-  expect(refused(kv() as Model, 'put', { key: 'a' })).toBe('the input lacks value');
-  expect(refused(kv() as Model, 'put', { key: 'a', value: null })).toBe('value may not be null');
-  expect(refused(kv() as Model, 'cas', { key: 'a', value: 1 })).toBe('the input lacks expected');
+  expect(refused(kv() as Model, 'get', null)).toBe('the input lacks the field key');
+  expect(refused(kv() as Model, 'put', { key: 'a' })).toBe('the input lacks the field value');
+  expect(refused(kv() as Model, 'put', { key: 'a', value: null })).toBe(
+    "the input's field value must not be null",
+  );
+  expect(refused(kv() as Model, 'cas', { key: 'a', value: 1 })).toBe(
+    'the input lacks the field expected',
+  );
   expect(refused(kv() as Model, 'delete', { key: 'a' }, 'yes')).toContain('true or false');
-  expect(refused(namespacedKv() as Model, 'get', { key: 'a' })).toBe('the input lacks namespace');
+  expect(refused(namespacedKv() as Model, 'get', { key: 'a' })).toBe(
+    'the input lacks the field namespace',
+  );
   expect(refused(casRegister() as Model, 'cas', 3)).toContain('{expected, value}');
   expect(refused(casRegister() as Model, 'cas', [1, 2], [1, 3])).toContain('echo');
 });
@@ -213,7 +219,7 @@ test('kv with expiry: a key exists until its deadline, by the time of the linear
     'null',
     'null',
   ]);
-  expect(refused(expiringKv() as Model, 'get', { key: 'a' })).toMatch(/lacks time/);
+  expect(refused(expiringKv() as Model, 'get', { key: 'a' })).toMatch(/lacks the field time/);
 });
 
 test('ring: owners and relocations must match exactly', () => {

@@ -67,17 +67,19 @@ test('every pairing error has its code and position', () => {
       {
         code: 'COMPLETION_WITHOUT_INVOKE',
         position: 0,
-        sentence: 'process 0 ends read with ok, but has no operation open',
+        sentence:
+          'process 0 ends read with ok, but has no operation open; an invoke event must come first',
       },
       {
         code: 'TWO_OPEN_OPERATIONS',
         position: 2,
-        sentence: 'process 1 invokes write while its read (event 1) is still open',
+        sentence:
+          'process 1 invokes write while its read (event 1) is still open; a process may have only one open operation at a time',
       },
       {
         code: 'MISMATCHED_COMPLETION',
         position: 3,
-        sentence: 'process 1 ends cas, but what it began (event 2) is write',
+        sentence: 'process 1 ends cas, but the operation that it invoked (event 2) is write',
       },
       {
         code: 'UNKNOWN_TYPE',

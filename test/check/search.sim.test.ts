@@ -233,7 +233,7 @@ describe('unknown is never a pass', () => {
       illegal: () => 'illegal',
       unknown: ({ reason }) => reason,
     });
-    expect(settled).toMatch(/out of steps: placed \d+ of 100 operations/);
+    expect(settled).toMatch(/out of steps after it had ordered \d+ of 100 operations/);
   });
 
   test('when the model does not know an operation', () => {

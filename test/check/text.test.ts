@@ -108,7 +108,7 @@ describe('errors name line and column', () => {
     ['[1,\n2 , ]', 'SYNTAX', 2, 3, 'a trailing comma before ]'],
     ['[1]\n// two', 'SYNTAX', 2, 1, 'JSON has no comments'],
     [`[${whole.replace('}', ',"value":{"a":1,"a":2}}')}]`, 'BAD_FIELD', 1, 53, 'key "a" twice'],
-    [`[${whole.replace('}', ',"f":"write"}')}]`, 'BAD_FIELD', 1, 2, 'has f twice'],
+    [`[${whole.replace('}', ',"f":"write"}')}]`, 'BAD_FIELD', 1, 2, 'has the field f twice'],
     ['[{"a": "x\\q"}]', 'SYNTAX', 1, 11, 'not a valid escape'],
     [`${whole}\n3`, 'NOT_A_HISTORY', 2, 1, 'expected an event'],
     [`${whole}\n{"type":"ok","f":"read"}`, 'MISSING_FIELD', 2, 1, 'lacks process'],

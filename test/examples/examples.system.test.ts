@@ -118,7 +118,7 @@ describe('two-phase commit, which is not Raft', () => {
     expect([explained.code, explained.text.replaceAll(/\s+/g, ' ')]).toEqual([
       10,
       expect.stringMatching(
-        /write \{"\d+":"commit"\}, which was lost when it went down.* here the rule is broken/,
+        /write \{"\d+":"commit"\}, which was lost when the member went down.* here the rule is broken/,
       ),
     ]);
     // The failure is saved with its page, which shows both runs after shrinking.

@@ -49,7 +49,7 @@ const MISTAKES = [
   ],
   [
     'clock',
-    /Receive without the time/,
+    /Receive to step\(\) without the time/,
     1,
     [MEMBER, 'this.raft.step(', 'this.raft.step(this.#inbox[0].rpc ? this.#inbox[0] : '],
   ],
@@ -86,10 +86,10 @@ const MISTAKES = [
       'push({ ...persist, hardState: (this[persist.hardState.term] ??= persist.hardState) })',
     ],
   ],
-  ['durable', /Sync each write/, 2, NO_SYNC],
+  ['durable', /sync the write/, 2, NO_SYNC],
   [
     'durable',
-    /Sync each write/,
+    /sync the write/,
     7,
     [STORAGE, 'await this.#log.datasync();', 'this.#log.datasync().catch(() => process.exit(1));'],
   ],
@@ -109,7 +109,7 @@ const MISTAKES = [
   ['snapshot', /in place of 32 bytes/, 3, [MEMBER, 'rpc.offset + rpc.length', 'rpc.length']],
   [
     'failure',
-    /was not restarted/,
+    /has not restarted its core/,
     2,
     [
       MEMBER,
@@ -118,17 +118,17 @@ const MISTAKES = [
     ],
     FEW_HEARTBEATS,
   ],
-  ['tick', /has had no Tick/, 1, [MEMBER, "this.step({ type: 'Tick' })", '{}']],
+  ['tick', /has not passed a Tick/, 1, [MEMBER, "this.step({ type: 'Tick' })", '{}']],
   [
     'persist',
-    /Persisted for its write 1/,
+    /Persisted to step\(\) for its write 1/,
     1,
     [MEMBER, 'if (persist) this', 'if (persist?.entries.length) this'],
   ],
-  ['apply', /has not stepped Applied/, 1, [MEMBER, 'commits.length > 0', 'false'], FEW_HEARTBEATS],
+  ['apply', /has not passed Applied/, 1, [MEMBER, 'commits.length > 0', 'false'], FEW_HEARTBEATS],
   [
     'compact',
-    /has not stepped Compact/,
+    /has not passed Compact/,
     3,
     [MEMBER, "=== 'SnapshotNeeded'", "=== 'Snapshot'"],
     FEW_HEARTBEATS,
@@ -186,7 +186,9 @@ test('a second core in each process needs the name of its group', async () => {
     new Member({ ...options, voters: [id], storage: own, transport, ...(await own.open()) });`;
   const edit = ['main.js', 'transport.listen', `${second} transport.listen`];
   const unnamed = await driverWith(edit);
-  expect((await unnamed.simulate(CALM, 1)).sentence).toContain('name those in the config');
+  expect((await unnamed.simulate(CALM, 1)).sentence).toContain(
+    "name each core's group in the config",
+  );
   const named = [
     CONFIG,
     'raft: true',

@@ -26,13 +26,13 @@ async function reportAfter(...programs) {
 
 test('both hosts are named, although the latest hundreds of messages are from one', async () => {
   expect(await reportAfter(sender(2, [100, 500]), sender(1, [200, 500], [400, 0]))).toBe(
-    'm1 and m2 keep exchanging messages, 2000 in a simulated second, most often: UDP ping',
+    'm1 and m2 keep exchanging messages, 2000 per simulated second, most often: UDP ping',
   );
 });
 
 test('a host that floods another after a single request is named as the sender', async () => {
   expect(await reportAfter(sender(2, [100, 1]), sender(1, [200, 99], [400, 0]))).toMatch(
-    /^m2 keeps sending messages to m1, 200 in a simulated second/,
+    /^m2 keeps sending messages to m1, 200 per simulated second/,
   );
 });
 

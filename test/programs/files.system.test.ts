@@ -76,6 +76,6 @@ test('a machine has the files of its project, and newer ones from the next signa
   );
   write('seedraft.config.mjs', CONFIG.replace("'/app/views'", "'./views'"));
   await expect(loadConfig(path.join(folder, 'seedraft.config.mjs'))).rejects.toThrow(
-    "files names paths on the machine, which begin with /: '/views'",
+    "are paths on the simulated host, and must begin with /, as in '/views'",
   );
 });

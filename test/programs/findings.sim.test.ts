@@ -198,13 +198,21 @@ describe('a config of programs', () => {
       "'./bank.ts'",
       'programs.bank must be a program: programs: { shop: program(',
     ],
-    ["'./bank.ts')", "'./bank.ts', { instances: 99 })", 'a run has 15 at most: lower instances'],
+    [
+      "'./bank.ts')",
+      "'./bank.ts', { instances: 99 })",
+      'a run has at most 15: lower the option instances',
+    ],
     [
       "program('./bank.ts')",
       'cluster({ api: { rediss: 1 } })',
       'api.rediss is not supported; use one of raftnode',
     ],
-    ["program('./bank.ts')", 'cluster({ api: { http: 80 } })', 'serves a machine of your own: add'],
+    [
+      "program('./bank.ts')",
+      'cluster({ api: { http: 80 } })',
+      'only with a state machine of your own: add',
+    ],
     [
       "program('./bank.ts')",
       "cluster({ api: { redis: 80 }, settings: { machine: './bank.ts' } })",
@@ -212,7 +220,11 @@ describe('a config of programs', () => {
     ],
     ["program('./bank.ts')", 'cluster({ settings: { machine: {} } })', 'machine must name a file'],
     ["program('./bank.ts')", "cluster({ settings: { machine: './no.ts' } })", './no.ts, named in'],
-    ["program('./bank.ts')", 'cluster({ env: { PORT: 80 } })', "env.PORT must be text: '80'"],
+    [
+      "program('./bank.ts')",
+      'cluster({ env: { PORT: 80 } })',
+      "env.PORT must be a string, as in '80'",
+    ],
     [
       "client: './client.ts',",
       'client: 1,',

@@ -122,7 +122,7 @@ test('a client behind a load balancer leaves a member that is cut off', () =>
   findsAndPasses('STAYS-BEHIND-BALANCER', 'cut-off', 1, /has had no answer since/, BRIEFLY));
 
 test("a client's new writes wait behind its refused ones", () =>
-  findsAndPasses('NEW-WRITES-FIRST', 'imports', 2, /later writes ended before/));
+  findsAndPasses('NEW-WRITES-FIRST', 'imports', 2, /a write was overtaken by/));
 
 test("the lookups of a dead member's name do not keep the others apart", () =>
   findsAndPasses(
@@ -200,9 +200,14 @@ test("no query overtakes its connection's commands, and a bug that lets one do s
 
 test.each([
   ['BURST-CUT-OFF', 'fast-links', 1, /\d{3} reads of \d{6} bytes/],
-  ['REPLY-PASSES-RESULT', 'slow-links', 4, /^not done after \d+ ms: a live query/],
-  ['NAME-IS-CLUSTER', 'other-clusters', 1, /clients wrote there/],
-  ['CLUSTER-SWITCHED', 'other-clusters', 8, /created again: a client has written to other data/],
+  [
+    'REPLY-PASSES-RESULT',
+    'slow-links',
+    4,
+    /^these calls have not finished after \d+ ms: a live query/,
+  ],
+  ['NAME-IS-CLUSTER', 'other-clusters', 1, /clients wrote to the other cluster/],
+  ['CLUSTER-SWITCHED', 'other-clusters', 8, /created again: a write was stored although/],
   ['ROLLBACK-FOLLOWED', 'other-clusters', 4, /under open writes: /],
   ['ROLLBACK-UNSEEN', 'other-clusters', 4, /under open writes: .* its key is absent/],
   ['ROLLBACK-OUTGROWN', 'other-clusters', 2, /under idle clients: .* its key is absent/],
@@ -224,11 +229,11 @@ async function findsAndPasses(wanted, name, pinned, sentence, config = members) 
 const CALM = { name: 'calm', workload: { clients: 1, rate: 2, for: '1s' } };
 
 test.each([
-  ['DEAD-LINK', apart, 2, 30_000, /the first answer came after/],
+  ['DEAD-LINK', apart, 2, 30_000, /the first answer came only/],
   ['REDIS-OVERLAP', CALM, 1, 18_000, /store-1: no answer/],
   ['TTL-FROM-ANSWER', CALM, 1, 28_000, /two clients hold/],
   ['OLD-CLOSE', halfOpen, 1, 15_000, /hasIncoming is false/],
-  ['BACKUPS-ONCE', CALM, 1, 20_000, /^store-\d leads, and makes no backup/],
+  ['BACKUPS-ONCE', CALM, 1, 20_000, /^the leader store-\d does not make its scheduled backup/],
 ])('%s is found', async (wanted, scenario, seed, settles, sentence) => {
   const bug = PROGRAMS.find(({ id }) => id === wanted);
   const { result } = await playWith(bug.id, scenario, seed, upTo(bug.rule, settles));

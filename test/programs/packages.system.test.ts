@@ -130,8 +130,8 @@ describe('replace', () => {
   });
 
   test.each([
-    ["replace: ['a']", 'replace must hold replacements by package'],
-    ['replace: { a: true }', "replace: 'a' must have a package, a file"],
+    ["replace: ['a']", 'replace must be an object that maps packages'],
+    ['replace: { a: true }', "replace: 'a' must be replaced by a package, a file"],
     ["replace: { './a.js': false }", 'must be the name of a package'],
     ["replace: { a: './b.js' }", /\.\/b\.js, named in .* does not exist/],
     ["replace: { a: 'b' }", /The package b, named in .* is not installed/],

@@ -91,7 +91,7 @@ describe('a run that is not deterministic', () => {
       void machine.apply(['put', 'smuggled', 'key', 1], { index: 1, time: 0, sessionId: 0 });
     const divergence = firstDivergence(honest(plan), cheating(plan, 40, extra));
     expect(divergence).not.toBeNull();
-    expect(divergence?.sentence).toMatch(/is the same in both runs .* leaves members that differ/);
+    expect(divergence?.sentence).toMatch(/is the same in both runs .* states differ after it/);
     // It names an event in which a member applied something.
     const [ours, theirs] = divergence!.traces;
     const event = `#${divergence!.event} `;

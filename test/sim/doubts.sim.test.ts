@@ -34,6 +34,6 @@ test('the swarm has members at each level', () => {
 
 test('a situation refuses the settings that it would replace', () => {
   expect(() => defineScenario({ ...DOUBTS, workload: { clients: 2 } })).toThrow(
-    'remove workload, or situation',
+    'remove workload, or remove situation',
   );
 });

@@ -146,7 +146,7 @@ describe('verdicts', () => {
     const limits = { maxEvents: 500, maxSimulatedTime: 600 * SECOND, livelock: 1000 };
     expect(run(plainPlan('limits', { limits }))).toMatchObject({
       verdict: 'inconclusive',
-      reason: 'the run reached 500 events',
+      reason: 'the run reached its limit of 500 events',
     });
     const short = { ...limits, maxEvents: 1e6, maxSimulatedTime: SECOND };
     expect(run(plainPlan('limits', { limits: short })).verdict).toBe('inconclusive');

@@ -88,7 +88,7 @@ test('a restore that does not clean up after an interruption is found, and expla
     const { result } = record(plan(seed), { own });
     return result.rule === 'S22' && result;
   });
-  expect(sentence).toMatch(/a transaction is open.*interrupted the restore/);
+  expect(sentence).toMatch(/a transaction is open.*interrupted the previous restore/);
   expectCleanedUp();
 });
 

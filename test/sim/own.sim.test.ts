@@ -267,7 +267,7 @@ describe('an error in the workload or model is not a finding about the cluster',
     [
       'a workload that takes chance from elsewhere',
       { workload: () => ({ next: () => ({ f: 'add', command: ['k', Math.random()] }) }) },
-      /next of the workload threw AmbientAccess: Math\.random/,
+      /the workload's next\(\) threw AmbientAccess: Math\.random/,
     ],
     [
       'a workload without an operation',

@@ -94,7 +94,7 @@ describe('a run', () => {
     const plan = planOf(strange);
     const runner = (options: RunOptions) => run(plan, { ...options, own: strange });
     expect(runner({}).hash).not.toBe(runner({}).hash);
-    expect(firstDivergence(runner, runner)?.sentence).toMatch(/leaves members that differ/);
+    expect(firstDivergence(runner, runner)?.sentence).toMatch(/states differ after it/);
   });
 
   test('draws members and only applicable faults, with no Raft settings', () => {
@@ -396,7 +396,7 @@ describe('the contract of a member', () => {
     [
       'an unknown type',
       () => ({ send: [{ to: 'n1', message: { type: 'Other' } }] }),
-      /type Other, which messages does not list/,
+      /type Other, which the protocol's option messages does not list/,
     ],
     [
       'what cannot be encoded',
@@ -416,7 +416,7 @@ describe('the contract of a member', () => {
     [
       'an answer to nothing',
       () => ({ replies: [{ request: 99, output: 1 }] }),
-      /answered request 99, which is not open/,
+      /answered request 99, which this member never received/,
     ],
     [
       'a throw',
@@ -459,7 +459,7 @@ describe('the contract of a member', () => {
       echo({ workload: () => ({ next: () => ({ f: 'x', to: 'n8' }) }) }),
       /x is addressed to n8, which is not a member; use one of n1, n2/,
     ],
-    ['a shape', echo({ messages: ['Copy', 'Copy'] as never }), /each type once/],
+    ['a shape', echo({ messages: ['Copy', 'Copy'] as never }), /each type only once/],
     ['a size', echo({ members: 0 }), /must be a number or \[fewest, most\]/],
   ])("a defect of %s is its author's error", (_, own, reason) => {
     const plan = planOf(echo());
@@ -481,7 +481,7 @@ describe('the contract of a member', () => {
     const plan = planOf(echo());
     const alone = { ...plan, members: plan.members.slice(0, 1) };
     expect(run(alone, { own: echo() }).reason).toMatch(
-      /counter has 2 to 4 members, and the plan has 1/,
+      /counter has 2 to 4 members, but the plan has 1/,
     );
   });
 });

@@ -76,6 +76,6 @@ test("the search by steps refuses a user's state machine", () => {
   const own = counters();
   expect(run(planOf('1', planOptionsOf(own)), { own })).toMatchObject({
     verdict: 'mistake',
-    reason: expect.stringContaining('but no machine or programs'),
+    reason: expect.stringContaining('but not a machine or programs'),
   });
 });

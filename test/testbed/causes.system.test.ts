@@ -45,7 +45,7 @@ test.each([
       cluster: { voters: 3 },
       workload: { for: '1500ms', clients: 6, callers: 1, rate: 150, sticky: '60%' },
     },
-    /served a \w+ read having applied only \d+ of read index (\d+) The read is get\(\{"key":"k\d+"\}\).* took effect at index \1/,
+    /served a \w+ read when it had applied only up to index \d+, below the read index (\d+) The read is get\(\{"key":"k\d+"\}\).* took effect at index \1/,
   ],
   [
     'HASTY-FAILURE',

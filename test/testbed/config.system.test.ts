@@ -478,7 +478,7 @@ describe('an error in a config exits with 64 and names its location', () => {
     [
       'workload',
       `${HEAD}export default {\n machine, model,\n workload: () => ({\n  next: () => { throw new Error('oh'); } }) };`,
-      /next of the workload threw Error: oh \(at seedraft\.config\.ts:8:23\)/,
+      /the workload's next\(\) threw Error: oh \(at seedraft\.config\.ts:8:23\)/,
     ],
   ];
   test.each(USED)('%s', async (name, config, message) => {

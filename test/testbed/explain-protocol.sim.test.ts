@@ -111,7 +111,7 @@ describe('the planted bug', () => {
   test('is explained by its own events', () => {
     const reported = whys(recording).join('\n');
     expect(reported).toMatch(
-      /n1 answers operation \d+: "booked"; n1 begins to write {"2":"commit"}, which was lost when it went down; n1 sends Commit to n2 \(lost on the way\), n3/,
+      /n1 answers operation \d+: "booked"; n1 begins to write {"2":"commit"}, which was lost when the member went down; n1 sends Commit to n2 \(lost on the way\), n3/,
     );
     expect(reported).toMatch(/disk-error: the next write of n1 fails/);
     expect(reported).toMatch(/n3 receives Commit {"tx":2} from n1/);
@@ -183,7 +183,7 @@ describe('other failures', () => {
     expect(stuck.header).toMatchObject({ verdict: 'liveness', rule: 'recovers' });
     const text = explanationText(explain(stuck, false));
     expect(text).toMatch(/n1 +up, mute 1/);
-    expect(text).toMatch(/c\d+ +since #\d+ +waits for operation \d+ \(\w+\), last asked of n\d/);
+    expect(text).toMatch(/c\d+ +since #\d+ +waits for operation \d+ \(\w+\), last sent to n\d/);
   });
 
   test('a failure whose message names no subject is explained by all events', () => {

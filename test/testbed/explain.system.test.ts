@@ -105,7 +105,7 @@ describe('a planted bug', () => {
     // Where colours are forced on (CI), they are not part of the words.
     const text = stripVTControlCharacters(explanationText(explain(recording, false)));
     expect(text).toMatchInlineSnapshot(`
-      "FAIL n1 acknowledges 1 to n2, but its durable log ends at 0@0
+      "FAIL n1 acknowledges index 1 to n2, but its durable log ends at 0@0
 
       Events that led to it:
       event  t (s)  what happened
@@ -131,7 +131,7 @@ describe('a planted bug', () => {
     expect(whys[0]).toMatch(/^n2 campaigns in term 1/);
     expect(whys[1]).toMatch(/^n1 campaigns in term 1/);
     expect(whys.at(-1)).toMatch(
-      /^here the rule is broken: n1 votes for n2 in term 1, a second time after its vote for itself/,
+      /^here the rule is broken: n1 votes for n2 in term 1, although it has already voted for itself/,
     );
     expect(whys).toHaveLength(3);
   });

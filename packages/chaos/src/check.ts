@@ -104,7 +104,7 @@ export function checkRun(evidence: Evidence): CheckResult {
   if (evidence.findings.length > 0) return violation(evidence.findings.join('\n'));
 
   if (evidence.isInterrupted) {
-    const message = 'interrupted: the history up to that point is legal';
+    const message = 'interrupted: the history up to that point is linearizable';
     return { ...shared, verdict: 'interrupted', exit: EXIT.interrupted, sentence: message };
   }
   const stuck = whyNotLive(evidence);
@@ -131,7 +131,8 @@ function lostWrites({ acknowledged, readBack }: Evidence): string[] {
 
 function whyNotLive({ convergence, readBack, answered }: Evidence): string | null {
   if (!convergence.converged) return convergence.message;
-  if (readBack === null) return 'no member answered when the writes were read back';
+  if (readBack === null)
+    return 'no member answered when chaos tried to read the acknowledged writes back at the end of the run';
   const silent = [...answered].filter(([, count]) => count === 0).map(([api]) => api);
   return silent.length > 0 ? `no operation was answered through ${silent.join(', ')}` : null;
 }

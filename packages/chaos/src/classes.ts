@@ -92,7 +92,7 @@ export const CHAOS_CLASSES = {
     draw: (draw) => drawPartition(draw, 'symmetric'),
   },
   'one-way': {
-    summary: 'the same, in one direction',
+    summary: 'the network is partitioned in one direction only',
     draw: (draw) => drawPartition(draw, draw.pick('direction', ['inbound', 'outbound'])),
   },
   delay: {

@@ -197,7 +197,9 @@ export class ChaosCluster {
     process?.requestStop();
     const timer = setTimeout(() => {
       if (this.#isStopping || member.status === 'gone') return;
-      this.#addFinding(`${member.name} was told to stop, and runs ${stopWithin / 1000} s later`);
+      this.#addFinding(
+        `${member.name} was told to stop, but was still running ${stopWithin / 1000} s later`,
+      );
       process?.signal('SIGKILL');
     }, timerDelay(stopWithin));
     timer.unref();

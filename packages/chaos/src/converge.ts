@@ -24,7 +24,7 @@ export const NOT_CONVERGED: Convergence = {
   converged: false,
   isDiverged: false,
   stateDigest: null,
-  message: 'the run ended before the members were asked',
+  message: 'the run ended before chaos could check that the members have the same state',
 };
 
 const POLL_MS = 100;
@@ -52,7 +52,10 @@ export async function converge(
 
   if (!operator.isBusy) await operator.idle();
   if (last.converged || last.isDiverged) return last;
-  return { ...last, message: `${within / 1000} s after everything was healed: ${last.message}` };
+  return {
+    ...last,
+    message: `${within / 1000} s after all faults were healed, the members have still not converged: ${last.message}`,
+  };
 }
 
 function checkStates(cluster: ChaosCluster, isBusy: boolean): Convergence {
@@ -81,14 +84,16 @@ function checkStates(cluster: ChaosCluster, isBusy: boolean): Convergence {
     (one) => one.stateDigest === '' && one.comparedIndex !== one.appliedIndex,
   );
   if (unknown !== undefined && named.length > 1) {
-    return notYet(`${unknown.name} has not compared its state`);
+    return notYet(
+      `${unknown.name} has not yet compared the digest of its state with the other members`,
+    );
   }
 
   return {
     converged: true,
     isDiverged: false,
     stateDigest: leader.stateDigest,
-    message: `all members are at entry ${leader.appliedIndex} with ${leader.stateDigest ? `state ${leader.stateDigest}` : 'one state'}`,
+    message: `all members are at entry ${leader.appliedIndex} with ${leader.stateDigest ? `state ${leader.stateDigest}` : 'the same state'}`,
   };
 }
 

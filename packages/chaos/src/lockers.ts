@@ -79,10 +79,14 @@ export class Lockers {
     this.#latest = lock;
     this.counts.taken += 1;
     if (before?.isHeld === true) {
-      this.findings.push(`the lock has two holders, with tokens ${before.token} and ${lock.token}`);
+      this.findings.push(
+        `the lock has two holders at once, with the fencing tokens ${before.token} and ${lock.token}`,
+      );
     }
     if (before !== null && lock.token <= before.token) {
-      this.findings.push(`the lock was taken with token ${lock.token} after token ${before.token}`);
+      this.findings.push(
+        `the lock was taken with token ${lock.token} after token ${before.token}, but fencing tokens must increase`,
+      );
     }
   }
 
@@ -91,7 +95,9 @@ export class Lockers {
     const [result] = await lock.write([step], { namespace: NAME, signal: this.#signal });
     const previous = result?.status === 'stored' ? Number(result.previous?.value ?? 0) : 0;
     if (previous > lock.token) {
-      this.findings.push(`the holder of token ${lock.token} wrote after that of token ${previous}`);
+      this.findings.push(
+        `the store accepted a write from the lock holder with token ${lock.token} after a write from the newer holder with token ${previous}`,
+      );
     }
   }
 

@@ -46,7 +46,10 @@ export function checkMachineHistory(
 
   const doubt = doubtAbout(paired.operations, evidence);
   if (doubt === null) return { verdict: 'illegal', explained: found.sentence };
-  return { verdict: 'unknown', explained: `not decided, since ${doubt}: ${found.sentence}` };
+  return {
+    verdict: 'unknown',
+    explained: `the history could not be decided, since ${doubt}. The suspect answer: ${found.sentence}`,
+  };
 }
 
 /**
@@ -83,7 +86,7 @@ function doubtAbout(
 ): string | null {
   const indexes = operations.map(({ invoked }) => requests.get(invoked)!.index);
   if (log.hasGaps || indexes.some((index = 0) => index >= log.next)) {
-    return 'a part of the log could not be copied; try a lower --rate';
+    return "chaos could not copy all of the members' log; try a lower --rate";
   }
   return indexes.includes(undefined) ? 'the outcome of some commands is unknown' : null;
 }

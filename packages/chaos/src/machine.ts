@@ -45,7 +45,7 @@ export async function chaosMachineOf(loaded: LoadedMachine): Promise<ChaosMachin
   const given = configOf(exported);
   if (typeof given === 'function') {
     throw new UsageError(
-      `${file} has no workload and model: give --machine the config of this machine, as for fuzz.`,
+      `${file} exports a machine without a workload and a model. Give --machine the config file that you use for fuzz.`,
     );
   }
   const problem = await validateConfig(given);
@@ -55,7 +55,7 @@ export async function chaosMachineOf(loaded: LoadedMachine): Promise<ChaosMachin
   // Its members would run its effects.
   if (spec === undefined && create().evaluation !== undefined) {
     throw new UsageError(
-      `${file}: machine has tables, so it must be the definition itself, not a function that calls it: defineConfig({ machine })`,
+      `${file}: the config's machine has tables, so it must be the definition itself, not a function that calls the definition. Write defineConfig({ machine })`,
     );
   }
   const hasOutside = spec !== undefined && (spec.effects.size > 0 || spec.caller !== undefined);
@@ -92,7 +92,7 @@ export default () => {
 }
 
 export const NO_OUTSIDE =
-  'No effect was run and no call had a caller, since their functions do I/O; fuzz checks those';
+  'No effect was run and no call had a caller, since chaos must not reach real services. Use fuzz to test effects and callers';
 
 export class MachineClients {
   /** By the position of the invocation among the events. */
@@ -122,7 +122,7 @@ export class MachineClients {
 
     const performNext = async (): Promise<boolean> => {
       draw.id = this.#recorder.newOperation();
-      const operation = runUserCode('next of the workload', () => own.next(draw));
+      const operation = runUserCode("the workload's next()", () => own.next(draw));
       const ending = await this.#perform(client, process, operation);
       if (ending instanceof SeedraftError) {
         process = this.#recorder.newProcess('native');
@@ -130,7 +130,7 @@ export class MachineClients {
       }
       if (ending === null) return true;
       const call = { f: operation.f, input: inputOf(operation) };
-      runUserCode('learn of the workload', () => own.learn?.(call, ending.output));
+      runUserCode("the workload's learn()", () => own.learn?.(call, ending.output));
       return true;
     };
     return { performNext, close: () => client.close({ within: 0 }) };

@@ -60,7 +60,7 @@ export function chaosText({
   if (verdict !== 'pass' && verdict !== 'interrupted') {
     lines.push(
       '',
-      pc.bold('Events before it:'),
+      pc.bold('Events before the failure:'),
       ...story.slice(-EVENTS_SHOWN).map((line) => `  ${sanitizeLine(line)}`),
       '',
     );

@@ -22,22 +22,27 @@ const always: Support = () => null;
 
 const killed: Support = ({ disk, when }) => {
   if (when !== undefined)
-    return `when: ${String(when)}: that moment cannot be observed from outside`;
+    return `when: ${String(when)}: chaos cannot see that state of a real member; remove when`;
   if (disk === 'kept' || disk === 'drawn') return null;
-  return `disk: ${String(disk)}: the operating system keeps what a killed process wrote`;
+  return `disk: ${String(disk)}: the operating system keeps what a killed process wrote; remove disk`;
 };
 
 const partition: Support = ({ shape, types, clients }) => {
-  if (types !== undefined) return 'types: a proxy sees bytes, not messages';
+  if (types !== undefined)
+    return 'types: the proxy between real members cannot tell the types of messages apart; remove types';
   const isAboutClients = shape === 'clients-cut-off' || clients === true;
-  return isAboutClients ? 'clients: there is no proxy between clients and members' : null;
+  return isAboutClients
+    ? 'clients: there is no proxy between clients and members, so chaos cannot cut clients off'
+    : null;
 };
 
 const NOT_OF_TCP = ['duplicate', 'reorder', 'reorderWindow', 'corrupt', 'truncate', 'capacity'];
 
 const network: Support = (parameters) => {
   const given = NOT_OF_TCP.find((name) => parameters[name] !== undefined);
-  return given === undefined ? null : `${given}: TCP does not duplicate, reorder or corrupt data`;
+  return given === undefined
+    ? null
+    : `${given}: TCP does not duplicate, reorder or corrupt data; remove ${given}`;
 };
 
 export const whyNoPause = (): string | null =>
@@ -77,45 +82,91 @@ export function refusalsOf(scenario: Scenario, hasOwnMachine = false): string[] 
   const { cluster, workload, swarm, clocks, disk, expect } = scenario;
   const { kind, mix, reads } = workload;
   const isBuiltIn = kind !== undefined && isBuiltInSystem(kind);
-  const drawn = 'it draws faults that only the simulator has; use --faults';
+  const drawn =
+    'a swarm chooses faults that only the simulator has; remove swarm, or leave out the scenario and use --faults';
   const refused: readonly (readonly [path: string, isGiven: boolean, why: string])[] = [
     ['swarm', swarm.length > 0, drawn],
-    ['clocks', Object.keys(clocks).length > 0, 'real clocks cannot be controlled'],
+    ['clocks', Object.keys(clocks).length > 0, 'real clocks cannot be controlled; remove clocks'],
     [
       'disk',
       Object.values(disk).some((knob) => knob !== undefined),
-      'real disks cannot be controlled',
+      'real disks cannot be controlled; remove disk',
     ],
     [
       'workload.kind',
       isUsersSystem(kind) && !hasOwnMachine,
-      'members here run the built-in machine; give --machine',
+      'the members run the built-in key-value store; name your machine with --machine FILE',
     ],
-    ['workload.kind', isBuiltIn, 'not in this workload'],
-    ['expect', expect !== 'pass', 'a chaos run is always expected to pass'],
-    ['drill', scenario.drill === true, 'its time limits hold only in simulated time'],
-    ['steady', scenario.steady !== undefined, 'its time limits hold only in simulated time'],
-    ['situation', scenario.situation !== undefined, 'its faults need the simulator'],
-    ['cluster.learners', (cluster.learners ?? 0) > 0, 'let them join with the fault add'],
-    ['cluster.logs', cluster.logs !== undefined, 'real members start with an empty log'],
-    ['cluster.terms', cluster.terms !== undefined, 'real members start with an empty log'],
-    ['cluster.turn', cluster.turn !== undefined, 'real members always work in turns'],
-    ['cluster.state', cluster.state === 'mixed', 'a real member starts the same way each time'],
-    ['cluster.snapshot.keep', cluster.snapshot?.keep !== undefined, 'serve has no such setting'],
+    ['workload.kind', isBuiltIn, 'chaos does not have this kind of workload; remove kind'],
+    ['expect', expect !== 'pass', 'a chaos run is always expected to pass; remove expect'],
+    [
+      'drill',
+      scenario.drill === true,
+      'the time limits of a drill hold only in simulated time; remove drill',
+    ],
+    [
+      'steady',
+      scenario.steady !== undefined,
+      'the time limits of a steady run hold only in simulated time; remove steady',
+    ],
+    [
+      'situation',
+      scenario.situation !== undefined,
+      'the faults of a situation need the simulator; remove situation',
+    ],
+    [
+      'cluster.learners',
+      (cluster.learners ?? 0) > 0,
+      'a real cluster starts with voters only; remove learners, and let learners join with the fault add',
+    ],
+    [
+      'cluster.logs',
+      cluster.logs !== undefined,
+      'real members start with an empty log; remove logs',
+    ],
+    [
+      'cluster.terms',
+      cluster.terms !== undefined,
+      'real members start with an empty log; remove terms',
+    ],
+    [
+      'cluster.turn',
+      cluster.turn !== undefined,
+      'real members decide themselves how long they collect inputs; remove turn',
+    ],
+    [
+      'cluster.state',
+      cluster.state === 'mixed',
+      'a real member keeps its state in the same place at each start; write state: memory or state: disk',
+    ],
+    [
+      'cluster.snapshot.keep',
+      cluster.snapshot?.keep !== undefined,
+      'seedraft serve has no such setting; remove keep',
+    ],
     ...CLIENT_SETTINGS.map(
       (key) =>
         [
           `workload.${key}`,
           workload[key] !== undefined,
-          'the real client decides that by itself',
+          'the real client has no such setting; remove it from the scenario',
         ] as const,
     ),
     ...UNSUPPORTED_OPERATIONS.map(
-      (key) => [`workload.mix.${key}`, (mix?.[key] ?? 0) > 0, 'not in this workload'] as const,
+      (key) =>
+        [
+          `workload.mix.${key}`,
+          (mix?.[key] ?? 0) > 0,
+          'the clients of chaos do not send this operation; remove it from mix',
+        ] as const,
     ),
     ...(['lease', 'stale'] as const).map(
       (key) =>
-        [`workload.reads.${key}`, (reads?.[key] ?? 0) > 0, 'reads here are linearizable'] as const,
+        [
+          `workload.reads.${key}`,
+          (reads?.[key] ?? 0) > 0,
+          'the clients of chaos send only linearizable reads; remove this weight',
+        ] as const,
     ),
   ];
   return [
@@ -167,9 +218,11 @@ function raftRefusals({ raft = {} }: Scenario['cluster']): string[] {
   const { electionTimeout, heartbeatInterval: _, ...others } = raft;
   const refusals = Object.entries(others)
     .filter(([key, value]) => value !== undefined && value !== FIXED_IN_SERVE[key])
-    .map(([key]) => `cluster.raft.${key}: serve has no such setting`);
+    .map(([key]) => `cluster.raft.${key}: seedraft serve has no such setting; remove ${key}`);
   if (electionTimeout !== undefined && electionTimeout[1] !== 2 * electionTimeout[0]) {
-    refusals.push('cluster.raft.electionTimeout: in serve the maximum is always twice the minimum');
+    refusals.push(
+      'cluster.raft.electionTimeout: in seedraft serve the maximum is always twice the minimum; write a pair such as [300, 600]',
+    );
   }
   return refusals;
 }
@@ -177,7 +230,9 @@ function raftRefusals({ raft = {} }: Scenario['cluster']): string[] {
 function networkRefusals({ network: knobs }: Scenario): string[] {
   const why =
     network(knobs) ??
-    (knobs.asymmetry === undefined ? null : 'asymmetry: the links here are all alike');
+    (knobs.asymmetry === undefined
+      ? null
+      : 'asymmetry: all links between real members have the same latency; remove asymmetry');
   return why === null ? [] : [`network: only the simulator has ${why}`];
 }
 

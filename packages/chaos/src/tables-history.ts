@@ -33,7 +33,8 @@ export function checkTablesHistory(
   if (log.hasGaps || answered.some(({ index }) => index! >= log.next)) {
     return {
       verdict: 'unknown',
-      explained: 'not decided, since a part of the log could not be copied; try a lower --rate',
+      explained:
+        "the history could not be decided, since chaos could not copy all of the members' log; try a lower --rate",
     };
   }
 
@@ -61,8 +62,8 @@ export function checkTablesHistory(
     requests,
     log: replay.log,
   });
-  const checked = `commands agree with the log, and ${repeated} calls with a second run on its rows`;
-  const unchecked = `. Handlers use the clock or chance, so ${unrepeatable} calls were not run again, and no model was asked; fuzz checks those`;
+  const checked = `commands agree with the log, and ${repeated} calls gave the same answer when they were run again on rows rebuilt from the log`;
+  const unchecked = `. Handlers use the real clock or random numbers, so ${unrepeatable} calls were not run again, and the history was not checked against a model. Use fuzz to check those calls`;
   return { ...verdict, checked: checked + (usesHost ? unchecked : '') };
 }
 
@@ -178,9 +179,10 @@ class Replay {
       const isLogged =
         outcome.refused === null &&
         this.log.commands.get(this.log.firstIndexOf(entry.index)) === command;
-      if (!isLogged) return `${showRequest(sent)} was acknowledged, and has had no effect`;
+      if (!isLogged)
+        return `${showRequest(sent)} was acknowledged, but the log shows that it had no effect`;
       if (identify(answer) !== identify(outcome.value))
-        return `${showRequest(sent)} answered ${shown(answer)}, and the log has ${shown(outcome.value)}`;
+        return `${showRequest(sent)} answered ${shown(answer)}, but the log has the answer ${shown(outcome.value)}`;
     }
     return null;
   }
@@ -225,7 +227,7 @@ class Replay {
       (one as Answer | undefined)?.[1] === 'UNKNOWN_OPERATION';
     if (isUnknown(answer) && isUnknown(again)) return null;
     if (again === undefined || agree(decodeAnswer(again), decodeAnswer(answer))) return null;
-    return `${showRequest(request)} answered ${shown(answer)}, and a second run on the rows of the log gives ${shown(again)}`;
+    return `${showRequest(request)} answered ${shown(answer)}, but running it again on rows rebuilt from the log gives ${shown(again)}`;
   }
 }
 

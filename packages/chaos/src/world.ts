@@ -143,7 +143,7 @@ export class ChaosWorld implements RaftFaultWorld {
       const { chunks } = await openBackup({ endpoints: [local.client], timeout: CALL_TIMEOUT_MS });
       for await (const _ of chunks);
     };
-    read().catch((error: Error) => this.#log(`${local.name} gives no backup: ${error.message}`));
+    read().catch((error: Error) => this.#log(`a backup of ${local.name} failed: ${error.message}`));
   }
 
   tuneClients(ratePpm: number): () => void {

@@ -168,7 +168,7 @@ export function validateOperations(operations: readonly Operation[], model: Mode
   if (keyless !== undefined) return `${where(keyless)} has no key, but other operations have one`;
   for (const operation of operations) {
     if (!(operation.invoked < operation.returned)) {
-      return `${where(operation)} does not end after it began`;
+      return `${where(operation)} has an end that is not later than its beginning`;
     }
     const refused = model.refuses?.(operation) ?? null;
     if (refused !== null) return `${where(operation)}: ${refused}`;
@@ -211,7 +211,7 @@ function illegal(partition: Partition, steps: number, options: CheckOptions): Ve
 function exhausted(what: 'steps' | 'memory', partition: Partition, steps: number): Verdict {
   const { name, search, problem } = partition;
   const where = name === null ? '' : ` of partition ${name}`;
-  const reason = `out of ${what}: placed ${search.deepest} of ${problem.completed.length} operations${where}`;
+  const reason = `the search ran out of ${what} after it had ordered ${search.deepest} of ${problem.completed.length} operations${where}`;
   return { verdict: 'unknown', steps, reason };
 }
 

@@ -52,7 +52,7 @@ export function checkClaimedOrder<S>(
   const unclaimed = operations.filter((operation) => !isClaimed(operation));
   const ended = unclaimed.find((operation) => operation.returned !== Infinity);
   if (ended !== undefined) {
-    const reason = `${describe(model, ended)} (event ${ended.invoked}) returned but claims no position`;
+    const reason = `${describe(model, ended)} (event ${ended.invoked}) returned, but has no witness that gives its position in the order`;
     return { verdict: 'unknown', reason };
   }
 
@@ -146,7 +146,7 @@ function undecided<S>(
 ): ClaimedOrderVerdict {
   const reason =
     `${label(model, operation)} does not fit its claimed position, but ${label(model, other)} ` +
-    'never returned and claims none: it may have come between';
+    'never returned and claims no position, so that operation may have taken effect first';
   return { verdict: 'unknown', reason };
 }
 

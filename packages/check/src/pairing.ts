@@ -120,20 +120,20 @@ function eventError(
     case 'invoke': {
       if (invoked === undefined) return null;
       const other = `${events[invoked]!.f} (${nameOf(invoked)})`;
-      const sentence = `process ${process} invokes ${f} while its ${other} is still open`;
+      const sentence = `process ${process} invokes ${f} while its ${other} is still open; a process may have only one open operation at a time`;
       return { code: 'TWO_OPEN_OPERATIONS', sentence, position };
     }
     case 'ok':
     case 'fail':
     case 'info': {
       if (invoked === undefined) {
-        const sentence = `process ${process} ends ${f} with ${type}, but has no operation open`;
+        const sentence = `process ${process} ends ${f} with ${type}, but has no operation open; an invoke event must come first`;
         return { code: 'COMPLETION_WITHOUT_INVOKE', sentence, position };
       }
       const begun = events[invoked]!;
       const isSame = begun.f === f && (event.key === undefined || equal(begun.key, event.key));
       if (isSame) return null;
-      const sentence = `process ${process} ends ${named(event)}, but what it began (${nameOf(invoked)}) is ${named(begun)}`;
+      const sentence = `process ${process} ends ${named(event)}, but the operation that it invoked (${nameOf(invoked)}) is ${named(begun)}`;
       return { code: 'MISMATCHED_COMPLETION', sentence, position };
     }
     default: {

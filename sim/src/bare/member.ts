@@ -203,7 +203,10 @@ export class BareMember extends Process implements MemberView {
   #answer({ id, result }: Reply): void {
     const request = this.#requests.get(id);
     if (request === undefined)
-      throw new Violation('S23', msg`${this} answers request ${id}, which is not open`);
+      throw new Violation(
+        'S23',
+        msg`${this} answers request ${id}, which it never received or has already answered`,
+      );
     this.#requests.delete(id);
     this.#world.load.answer(this, request, result);
   }

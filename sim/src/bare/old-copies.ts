@@ -107,7 +107,7 @@ export class BareOldCopies {
     for (const observer of world.observers.diskFault)
       observer.onDiskFault(member, { kind: 'old-copy', until, term });
     faults.restart(id);
-    faults.report('old-copy', msg`${member} is set back to an old copy of its disk`, ['old-copy']);
+    faults.report('old-copy', msg`${member} restarts from an old copy of its disk`, ['old-copy']);
 
     const isAware = (): boolean =>
       disk.contents.repairUntil >= until || holds(disk.contents, until, term);

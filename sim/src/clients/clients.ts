@@ -390,7 +390,7 @@ export class Clients extends Invocations implements ClientHandlers {
     if (operation.readOnly && outcome.outcome === 'unknown') {
       throw violated(
         'S23.outcome',
-        msg`a ${ref.operation(operation.id, 'read')} ended with an unknown outcome, as if it could have had an effect: ${code}`,
+        msg`a ${ref.operation(operation.id, 'read')} ended with an unknown outcome (${code}), although a read cannot have had an effect`,
       );
     }
     if (code === 'BAD_REQUEST' || code === 'MACHINE_ERROR') {
@@ -418,7 +418,7 @@ export class Clients extends Invocations implements ClientHandlers {
     if (!isKnown || bytes + ENVELOPE > maxEntryBytes) return;
     throw violated(
       'S23.outcome',
-      msg`${ref.operation(id)} has ${bytes} bytes, and was refused as larger than ${maxEntryBytes}`,
+      msg`${ref.operation(id)} has only ${bytes} bytes, but was refused as larger than the limit of ${maxEntryBytes} bytes`,
     );
   }
 

@@ -381,7 +381,10 @@ export class ClientDriver implements Port {
     } while (this.#isAsking);
 
     if (this.#isClosing && !this.isBusy && !this.#engine.isEnded) {
-      throw violated('S22.client-close', msg`client ${this.#client} was closed, and does not end`);
+      throw violated(
+        'S22.client-close',
+        msg`client ${this.#client} was closed and has no operation left, but has not shut down`,
+      );
     }
     const dialed = this.#dialed;
     if (dialed.length > 0) {

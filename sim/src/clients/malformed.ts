@@ -43,6 +43,6 @@ export function checkMalformedReply(
   const asked = JSON.stringify(request);
   throw violated(
     'S23.malformed',
-    msg`a malformed request was answered by ${type} ${code}: ${asked}`,
+    msg`a malformed request was answered with ${type} ${code} instead of being refused as malformed: ${asked}`,
   );
 }

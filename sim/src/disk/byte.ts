@@ -212,7 +212,7 @@ export class ByteDisk implements Disk, Engine {
     throw storeViolation(
       this.#host,
       'S23.wake-up',
-      'leaves a write waiting, while its disk is idle',
+      'leaves a write waiting, although its disk is idle',
     );
   }
 

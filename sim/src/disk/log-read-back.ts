@@ -130,7 +130,7 @@ export class LogReadBack {
       throw storeViolation(
         this.#member,
         'S22.read-back',
-        `would return ${listed(found)} from index ${first + at}, but was given ${listed(expected)}`,
+        `would return ${listed(found)} if its log were read from index ${first + at}, but was given ${listed(expected)}`,
       );
     }
   }
@@ -153,7 +153,7 @@ export class LogReadBack {
       throw storeViolation(
         this.#member,
         'S22.read-back',
-        `would not return the bytes of the snapshot ${id} from offset ${offset}`,
+        `would not return the written bytes if the snapshot ${id} were read from offset ${offset}`,
       );
     }
   }

@@ -44,7 +44,7 @@ export class RowsAudit {
   checkEmpty(prefix = ''): void {
     const [key] = this.#rows.keys(prefix, `${prefix}\uffff`);
     if (key === undefined) return;
-    const what = `keeps the row ${JSON.stringify(key)}, which is no part of its state`;
+    const what = `keeps the row ${JSON.stringify(key)}, which is not part of its state`;
     throw storeViolation(this.#member, 'S22.rows-space', what);
   }
 
@@ -58,7 +58,7 @@ export class RowsAudit {
       needed += openRow(key, this.#rows.get(key)!)?.pointer?.length ?? 0;
     }
     if (stored <= BOUNDS.contentsFactor * (needed + spare)) return;
-    const what = `keeps ${stored} bytes of contents, of which its rows need ${needed}`;
+    const what = `keeps ${stored} bytes of values on disk, although its rows need only ${needed}`;
     throw storeViolation(this.#member, 'S22.rows-space', what);
   }
 }

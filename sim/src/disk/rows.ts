@@ -348,7 +348,7 @@ export class SimulatedRows implements RowEngine {
       throw storeViolation(
         this.#host,
         'S25.collect',
-        `frees the space of contents, which take ${this.#contents.end} bytes`,
+        `moves stored values to free space, although they take only ${this.#contents.end} bytes`,
       );
     }
 
@@ -400,7 +400,7 @@ export class SimulatedRows implements RowEngine {
       throw storeViolation(
         this.#host,
         'S22.page',
-        `reads ${bytes} bytes of contents at once, above ${CONTENTS.pageBytes}`,
+        `reads ${bytes} bytes of stored values at once, although the limit is ${CONTENTS.pageBytes} bytes`,
       );
     }
     this.#later(this.#faults.readDelay(), () =>
@@ -490,7 +490,7 @@ export class SimulatedRows implements RowEngine {
         throw storeViolation(
           this.#host,
           'S23.wake-up',
-          'leaves a write of rows waiting, while its disk is idle',
+          'leaves a write of rows waiting, although its disk is idle',
         );
     };
     this.#host.after(delay, act);

@@ -72,7 +72,7 @@ export class StoreEfficiencyRules {
       throw storeViolation(
         this.#member,
         'S22.store-space',
-        'does not free the space of deleted groups',
+        'does not free the disk space of deleted groups of log entries',
       );
     }
   }
@@ -91,7 +91,7 @@ export class StoreEfficiencyRules {
       throw storeViolation(
         this.#member,
         'S22.store-space',
-        `keeps group ${chain.base.firstSeq}, which a snapshot has replaced`,
+        `keeps group ${chain.base.firstSeq} of its log entries, which a snapshot has replaced`,
       );
     }
 
@@ -132,7 +132,7 @@ export class StoreEfficiencyRules {
     throw storeViolation(
       this.#member,
       'S25.sync',
-      'syncs its tail marker, although term and vote are the same',
+      'syncs its tail marker, although its term and vote have not changed',
     );
   }
 
@@ -146,7 +146,7 @@ export class StoreEfficiencyRules {
       throw storeViolation(
         this.#member,
         'S22.store',
-        `says that ${first} to ${last} are deleted, but ${kept} is not`,
+        `compacts the keys ${first} to ${last} as deleted, but ${kept} still exists`,
       );
 
     if (parseKey(first)?.kind === 'group') this.#unreported = -1;
@@ -156,7 +156,7 @@ export class StoreEfficiencyRules {
     throw storeViolation(
       this.#member,
       'S22.store-batch',
-      `has ${chunks.length} chunks compacted at once`,
+      `compacts ${chunks.length} snapshot chunks at once, which is more than its limit`,
     );
   }
 }

@@ -46,7 +46,9 @@ export function decodeFlight(wire: Wire, flight: Flight, frame: Uint8Array): boo
     throw frameViolation(msg`a damaged ${named(wire, flight)} was accepted as intact`);
   }
   if (wire.isSame?.(flight.message, decoded.message) === false) {
-    throw frameViolation(msg`${named(wire, flight)} arrived as another message`);
+    throw frameViolation(
+      msg`${named(wire, flight)} was decoded as a different message than was sent`,
+    );
   }
   flight.message = decoded.message;
   return true;

@@ -232,7 +232,8 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
       if (done === this.eventsPerStep) return null;
     }
 
-    if (limit < until) throw new LimitReached(`the run reached ${limit / 1e6} simulated seconds`);
+    if (limit < until)
+      throw new LimitReached(`the run reached its limit of ${limit / 1e6} simulated seconds`);
     this.now = until;
     return false;
   }
@@ -358,11 +359,11 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
       const where = join([a, b].map(endpointRef), ' -> ');
       throw violated(
         'S22.livelock',
-        msg`livelock: ${livelock} events at ${this.now / 1e6} s, most recently ${where}`,
+        msg`livelock: ${livelock} events at ${this.now / 1e6} s without any time passing, most recently ${where}`,
       );
     }
     if (this.choices.events > maxEvents) {
-      throw new LimitReached(`the run reached ${maxEvents} events`);
+      throw new LimitReached(`the run reached its limit of ${maxEvents} events`);
     }
   }
 

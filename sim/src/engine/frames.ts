@@ -81,10 +81,11 @@ export function roundTrip<M>(
 ): M {
   const received = readWith(bytes, read);
   if (!received.ok) throw broken(sent, `was refused: ${received.reason}`);
-  if (!isSame(sent, received.message)) throw broken(sent, 'arrived as another one');
+  if (!isSame(sent, received.message))
+    throw broken(sent, 'was decoded as a different message than was sent');
   const word = randomWordOf(bytes);
   if (word % 4 === 0 && readWith(malformedFrame(bytes, word >>> 2, free), read).ok) {
-    throw broken(sent, 'was accepted with a field that it cannot have');
+    throw broken(sent, 'was accepted although one of its fields was invalid');
   }
   return received.message;
 }

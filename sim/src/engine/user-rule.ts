@@ -28,5 +28,5 @@ export function askRule(what: string, rule: () => unknown): unknown {
   if (typeof promise?.catch !== 'function') return answer;
   // Its rejection would end the process, or be taken for one of a program.
   promise.catch(() => {});
-  throw new UserMistake(`${what} returns a promise: remove its async`);
+  throw new UserMistake(`${what} returns a promise, but must be synchronous: remove its async`);
 }

@@ -73,7 +73,7 @@ function logsMatch({ after, members }: ClusterStep): Finding {
     for (const log of other.log === other.disk.log ? [other.log] : [other.log, other.disk.log]) {
       const shared = sameTermAt(after.log, log);
       if (shared === null) continue;
-      return msg`${ref.member(after.id)} and ${ref.member(other.id)} both have ${shared}, but their logs differ up to there`;
+      return msg`${ref.member(after.id)} and ${ref.member(other.id)} both have ${shared}, but their logs differ at or before that entry`;
     }
   }
   return null;
@@ -120,7 +120,7 @@ function electedOnce(step: ClusterStep, history: History): Finding {
   const counted = msg`${who} counting the votes of`;
   const nonVoters = countsNonVoters(step, configuration, holds, counted);
   if (nonVoters !== null) return nonVoters;
-  return msg`${who} with the durable votes of ${ref.members(granted)} only, which is no quorum of ${ref.configuration(configuration)}`;
+  return msg`${who} with the durable votes of ${ref.members(granted)} only, which is not a quorum of ${ref.configuration(configuration)}`;
 }
 
 /**
@@ -164,7 +164,7 @@ function commitsWhatIsCommitted({ after }: ClusterStep, history: History, first:
   const expected = upTo(committed, known);
   const found = upTo(log, known);
   if (found === expected) return null;
-  return msg`${ref.member(id)} takes index ${ref.index(known)} as committed with ${lastEntry(found)}, but the entry committed there is ${lastEntry(expected)}`;
+  return msg`${ref.member(id)} takes index ${ref.index(known)} as committed while its log has ${lastEntry(found)} there, but the entry committed there is ${lastEntry(expected)}`;
 }
 
 /**
@@ -184,7 +184,7 @@ function durableOnQuorum(step: ClusterStep, entry: LogNode): Finding {
   const counted = msg`${who} committed ${lastEntry(entry)} counting`;
   const nonVoters = countsNonVoters(step, configuration, holds, counted);
   if (nonVoters !== null) return nonVoters;
-  return msg`${who} commits ${lastEntry(entry)}, which is durable on ${ref.members(allVoters(configuration).filter(holds))} only: no quorum of ${ref.configuration(configuration)}`;
+  return msg`${who} commits ${lastEntry(entry)}, which is durable on ${ref.members(allVoters(configuration).filter(holds))} only, which is not a quorum of ${ref.configuration(configuration)}`;
 }
 
 /** Reports S15 if non-voters would complete the missing quorum. */
@@ -198,7 +198,7 @@ function countsNonVoters(
   if (others.length === 0) return null;
   return new Violation(
     'S15',
-    msg`${what} ${ref.members(others)}, without a vote in ${ref.configuration(configuration)}`,
+    msg`${what} ${ref.members(others)}, who may not vote in ${ref.configuration(configuration)}`,
   );
 }
 
@@ -208,5 +208,5 @@ function acknowledgesLeadersEntries({ after, members }: ClusterStep, rpc: PeerMe
   if (leader === undefined || leader.role !== 'leader' || leader.term !== rpc.term) return null;
   const own = upTo(after.disk.log, rpc.matchIndex);
   if (own.index < rpc.matchIndex || contains(leader.log, own)) return null;
-  return msg`${ref.member(after.id)} acknowledges ${lastEntry(own)} to ${ref.member(leader.id)}, whose log differs there`;
+  return msg`${ref.member(after.id)} acknowledges ${lastEntry(own)} to ${ref.member(leader.id)}, whose log has a different entry at that index`;
 }

@@ -72,7 +72,7 @@ function acknowledgedStays({ before, raft, log }: CoreStep): Finding {
   if (raft.currentTerm !== before.ackedTerm) return null;
   const lost = commonPrefix(before.log, log).index + 1;
   if (lost > before.ackedIndex || lost > before.log.index) return null;
-  return msg`${ref.member(before.id)} drops entry ${ref.index(lost)} in term ${ref.term(before.ackedTerm)}, although it acknowledged up to ${ref.index(before.ackedIndex)} to the leader of that term`;
+  return msg`${ref.member(before.id)} drops entry ${ref.index(lost)} in term ${ref.term(before.ackedTerm)}, although it acknowledged entries up to ${ref.index(before.ackedIndex)} to the leader of that term`;
 }
 
 function configurationsOverlap(
@@ -134,18 +134,18 @@ function acknowledgesWhatIsDurable({ before, disk, log }: CoreStep, rpc: PeerMes
   if (rpc.term === before.ackedTerm && matchIndex <= before.ackedIndex) return null;
   if (matchIndex <= disk.log.index && upTo(disk.log, matchIndex) === upTo(log, matchIndex))
     return null;
-  return msg`${ref.member(before.id)} acknowledges ${ref.index(matchIndex)} to ${ref.member(to)}, but its durable log ends at ${lastEntry(disk.log)}`;
+  return msg`${ref.member(before.id)} acknowledges index ${ref.index(matchIndex)} to ${ref.member(to)}, but its durable log ends at ${lastEntry(disk.log)}`;
 }
 
 function indexesInOrder({ before, raft, effects, log }: CoreStep): Finding {
   const { commitIndex, lastApplied } = raft;
   const who = (): Text => msg`${ref.member(before.id)} has`;
   if (commitIndex < before.commit)
-    return msg`${who()} commitIndex from ${before.commit} back to ${ref.index(commitIndex)}`;
+    return msg`${who()} moved its commitIndex from ${before.commit} back to ${ref.index(commitIndex)}`;
   if (commitIndex > log.index)
     return msg`${who()} commitIndex ${commitIndex} above its last index ${ref.index(log.index)}`;
   if (lastApplied < before.raft.lastApplied)
-    return msg`${who()} lastApplied back to ${ref.index(lastApplied)}`;
+    return msg`${who()} moved its lastApplied back to ${ref.index(lastApplied)}`;
   if (lastApplied > commitIndex)
     return msg`${who()} lastApplied ${lastApplied} above commit ${commitIndex}`;
 
@@ -166,5 +166,5 @@ function indexesInOrder({ before, raft, effects, log }: CoreStep): Finding {
 
 function latestConfigurationInForce({ before, raft, log, effects }: CoreStep): Finding {
   if (effects.persist === null || log.configured.index === raft.configurationIndex) return null;
-  return msg`${ref.member(before.id)} acts under the configuration of index ${ref.index(raft.configurationIndex)}, but the latest in its log is at ${log.configured.index}`;
+  return msg`${ref.member(before.id)} acts under the configuration of index ${ref.index(raft.configurationIndex)}, but the latest configuration in its log is at ${log.configured.index}`;
 }

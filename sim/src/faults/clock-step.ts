@@ -20,7 +20,7 @@ const MAX_HOURS = 1_000;
 const LENGTH = `expected a duration with its unit, such as 2s, of at most ${MAX_HOURS}h; or deadline`;
 
 const NOT_BACK =
-  'clock-step moves a monotonic clock, which only goes forward. To set a date back, write wall-clock-step in its place';
+  'clock-step moves a monotonic clock, which only goes forward. To set a date back, use the fault wall-clock-step instead';
 
 export const clockStep = memberFault({
   name: 'clock-step',

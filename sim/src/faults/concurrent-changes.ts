@@ -46,6 +46,8 @@ export const concurrentChanges = defineFault({
         requested.push(msg`remove ${leaving}`);
       }
     }
-    return { ...described(msg`requested at once: ${join(requested)}`) };
+    return {
+      ...described(msg`these membership changes are requested at once: ${join(requested)}`),
+    };
   },
 });

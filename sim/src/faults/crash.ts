@@ -35,7 +35,7 @@ export const crash = defineFault({
   group: 'process',
   appliesTo: ['protocol', 'programs'],
   summary:
-    'a member loses power, unsynced data kept, dropped or torn; at any moment or at a named site',
+    'a member loses power, at once or in a given state; unsynced data is kept, dropped or torn',
   schema,
   subject: 'target',
   variants: [...DISKS, ...DRAWN_SITES],

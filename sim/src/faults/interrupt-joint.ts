@@ -51,7 +51,7 @@ export const interruptJoint = defineFault({
     const moment =
       parameters.when === undefined
         ? 'while it leads in a joint configuration'
-        : 'before the end of a committed joint configuration is committed';
+        : 'after the joint configuration is committed, but before its end is committed';
     let victim: MemberView | null = null;
     let joint: Index = 0;
     const isDue = (): boolean => {

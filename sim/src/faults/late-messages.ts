@@ -59,7 +59,8 @@ export const lateMessages = defineFault({
 
     const first = hold(times);
     if (first.length === 0) return null;
-    const more = times > 1 ? `, and ${times - 1} more times those of ${word}` : '';
+    const more =
+      times > 1 ? `; this is repeated ${times - 1} more times for the target ${word}` : '';
     return {
       lasts: times * wait + (times - 1) * heartbeatInterval * 1000,
       classes: [`late-messages:${direction}`],

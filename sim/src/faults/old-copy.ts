@@ -34,7 +34,7 @@ export const oldCopy: Fault<Parameters, RaftFaultWorld> = {
     if (victim === undefined || !world.setBack(victim.id, parameters.age)) return null;
     return {
       ...described(
-        msg`${victim} will be set back to its disk as it is now, ${parameters.age / 1000} ms later`,
+        msg`${victim} has its disk copied, and will restart from that copy ${parameters.age / 1000} ms later`,
       ),
       classes: [],
       isPending: true,

@@ -40,7 +40,9 @@ export const oldMessages = defineFault({
   }),
   inject(world, { target: word, share, types }, draw) {
     if (world.plan.workload.kind !== 'protocol') {
-      throw new UserMistake('the fault old-messages needs a protocol of your own; use reboots');
+      throw new UserMistake(
+        'the fault old-messages needs a protocol of your own; for Raft, use the fault reboots instead',
+      );
     }
     const receivers = resolve(world, word, draw);
     if (receivers.length === 0) return null;

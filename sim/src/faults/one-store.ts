@@ -60,13 +60,15 @@ export const oldStore = memberFault({
       interrupt(world, member, restart);
       if (left > 0) whenPossible(() => copy(left));
       if (!world.disk(member.id, { kind: 'old-store', store })) return;
-      const message = msg`${member} restarts with its ${store} as it was before`;
+      const message = msg`${member} restarts with an older copy of its ${store}`;
       world.report('old-store', message, [`old-store:${store}`]);
     };
 
     whenPossible(() => copy(times));
     return {
-      ...described(msg`the ${store} of ${member} will be set back by ${age / 1000} ms`),
+      ...described(
+        msg`the ${store} of ${member} will be replaced by a copy that is ${age / 1000} ms old`,
+      ),
       classes: [],
       isPending: true,
     };

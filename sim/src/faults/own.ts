@@ -24,7 +24,9 @@ export const own = defineFault({
   draw: (draw) => ({ name: '', target: draw.pick('target', ['all', 'random']) }),
   inject(world: FaultWorld, { name, target: word }, draw) {
     if (world.strike === undefined) {
-      throw new UserMistake(`own: ${name}: only a user-defined protocol can declare faults`);
+      throw new UserMistake(
+        `own: ${name}: only a user-defined protocol can declare faults. Name its config with --config, or remove the fault`,
+      );
     }
     const struck = resolve(world, word, draw);
     if (struck.length === 0) return null;

@@ -70,7 +70,7 @@ export const partition = defineFault({
   group: 'partition',
   appliesTo: ['protocol', 'programs'],
   needs: 'peers',
-  summary: 'members do not reach each other, in nine shapes, one way or both, all messages or some',
+  summary: 'members do not reach each other, in one direction or both, for all messages or some',
   schema,
   subject: 'shape',
   variants: [...SHAPES, 'inbound', 'outbound', 'by-type'],

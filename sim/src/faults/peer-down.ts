@@ -59,11 +59,11 @@ export const peerDown = defineFault({
       });
     }
 
-    const truth = alarm === 'right' ? 'crashes' : 'lives';
+    const truth = alarm === 'right' ? 'and it does crash' : 'but it is still running';
     return {
       heal: () => restartIfDown(world, subject),
       classes: [`peer-down:${alarm}`],
-      ...described(msg`${names(notified)} are told that ${subject} is gone, which ${truth}`),
+      ...described(msg`${names(notified)} are told that ${subject} is gone, ${truth}`),
     };
   },
 });

@@ -32,12 +32,14 @@ export const promote = defineFault({
     world.changeMembership([{ type: 'add', member: memberOf(joining, 'learner') }], 'single');
     whenCaughtUp(world, joining, 10_000_000, () => {
       world.changeMembership([{ type: 'promote', id: joining.id }], 'single');
-      world.report('promote', msg`the operator promotes ${joining}, which caught up`, ['promote']);
+      world.report('promote', msg`the operator promotes ${joining}, which has caught up`, [
+        'promote',
+      ]);
     });
     return {
       classes: [],
       isPending: true,
-      ...described(msg`${joining} joins, to be promoted once it caught up`),
+      ...described(msg`${joining} joins, to be promoted once it has caught up`),
     };
   },
 });

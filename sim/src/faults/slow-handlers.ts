@@ -58,7 +58,7 @@ export const slowHandlers = defineFault({
     });
     return {
       ...described(
-        msg`${share / 10_000} % of the handlers of ${names(members)} are to be slow (${kind})`,
+        msg`${share / 10_000} % of the handlers of ${names(members)} become slow (${kind})`,
       ),
       isPending: true,
       classes: [],

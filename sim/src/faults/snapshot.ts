@@ -35,7 +35,9 @@ export const snapshot = defineFault({
       for (const member of members) world.ask(member.id, { type: 'Snapshot' });
     }
     return {
-      ...described(msg`${names(members)} ${members.length > 1 ? 'are' : 'is'} told to snapshot`),
+      ...described(
+        msg`${names(members)} ${members.length > 1 ? 'are' : 'is'} told to take a snapshot`,
+      ),
     };
   },
 });

@@ -65,7 +65,12 @@ function strandWithEntries(world: RaftFaultWorld, leader: MemberView, count: num
   for (let left = count; left > 0; left -= 1) {
     world.ask(leader.id, { type: 'OpenSession', timeout: 1_000 + 10 * left });
   }
-  return { ...described(msg`${leader} is cut off, and asked for ${count} sessions`), heal };
+  return {
+    ...described(
+      msg`${leader} is cut off, and then asked to open ${count} sessions, which it cannot commit`,
+    ),
+    heal,
+  };
 }
 
 function strandWithChange(world: RaftFaultWorld, leader: MemberView, draw: Draw): Stranded | null {
@@ -74,7 +79,12 @@ function strandWithChange(world: RaftFaultWorld, leader: MemberView, draw: Draw)
   if (planned === null) return null;
   const heal = cutOff(world, leader);
   world.ask(leader.id, { type: 'ChangeMembership', changes: planned.changes, mode: 'joint' });
-  return { ...described(msg`${leader} is cut off, and asked for: ${planned.description}`), heal };
+  return {
+    ...described(
+      msg`${leader} is cut off, and then asked for this change of members: ${planned.description}`,
+    ),
+    heal,
+  };
 }
 
 /** A candidate sends nothing before its own vote is durable, so no other member learns its term. */

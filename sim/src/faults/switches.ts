@@ -23,7 +23,9 @@ export const switches = defineFault({
     const isOfStore = paused === 'commands' && world.plan.workload.kind !== 'own';
     const lacksTables = world.members.some(({ machine }) => machine && !machine.evaluation);
     if (world.pauseSwitches === undefined || (lacksTables && !isOfStore))
-      throw new UserMistake('the fault switches needs a definition with tables');
+      throw new UserMistake(
+        'the fault switches needs a definition with tables; remove the fault from the scenario',
+      );
     const names = paused === 'both' ? (['commands', 'timers'] as const) : [paused];
     const shown = names.join(' and ');
     const onPaused = world.postponed<void>(() =>

@@ -17,7 +17,7 @@ export const swizzle = defineFault({
   group: 'network',
   appliesTo: ['protocol', 'programs'],
   needs: 'peers',
-  summary: 'clog a fraction of the members at staggered times, release them in another order',
+  summary: 'the links of some members are blocked one by one, and released in another order',
   schema: z.strictObject({
     fraction: ratio().default(500_000),
     spread: duration().default(1_000_000),

@@ -53,7 +53,9 @@ export const transfer = defineFault({
     if (parameters.late === undefined) return { ...described(asked) };
     world.after(parameters.late, world.clog(leader.id, successor.id));
     return {
-      ...described(msg`${asked}; ${successor} hears from it ${parameters.late / 1000} ms late`),
+      ...described(
+        msg`${asked}; ${successor} gets the leader's messages ${parameters.late / 1000} ms late`,
+      ),
     };
   },
 });

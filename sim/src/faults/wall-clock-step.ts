@@ -24,7 +24,7 @@ export const wallClockStep = memberFault({
   name: 'wall-clock-step',
   group: 'clock',
   appliesTo: ['programs'],
-  summary: "a machine's date jumps forward or back, while its timers go on",
+  summary: "a host's date jumps forward or back, while its timers go on",
   targets: ['random'],
   variants: ['forward', 'back'],
   parameters: { by: signedDuration() },

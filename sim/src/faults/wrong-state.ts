@@ -32,7 +32,9 @@ export const wrongState = defineFault({
   draw: (draw) => ({ target: 'random', kind: draw.pick('kind', KINDS) }),
   inject(world: RaftFaultWorld, { target: word, kind }, draw) {
     if (world.mislead === undefined)
-      throw new UserMistake('the fault wrong-state needs simulated members of a Raft cluster');
+      throw new UserMistake(
+        'the fault wrong-state needs simulated members of a Raft cluster; remove the fault from the scenario',
+      );
     const misled = resolve(world, word, draw, 'target')
       .filter(isRunning)
       .map((member) => ({ member, undo: world.mislead!(member.id, kind) }))

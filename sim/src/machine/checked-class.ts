@@ -289,7 +289,7 @@ class CheckedClass implements SampledMachine {
   /** The replica must keep everything else from a class that has half of a state. */
   #assertUsable(method: string): void {
     if (this.#beforeRestore !== null && method !== 'restore')
-      throw new Error(`${method} has reached a class during its restore`);
+      throw new Error(`${method} was called on a class while its restore() was still in progress`);
   }
 
   #step<T>(action: (isFirst: boolean) => T): T {
@@ -380,4 +380,4 @@ class CheckedClass implements SampledMachine {
 
 const FROZEN_HINT = `. Results of apply and query are frozen here, since ${BREACHES.changedResult}`;
 const INTERRUPTED_HINT =
-  '. A newer snapshot had interrupted the restore before, at a yield: clean up in a finally block';
+  '. A newer snapshot had interrupted the previous restore() at a yield: let restore() clean up in a finally block';

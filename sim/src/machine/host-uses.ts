@@ -14,7 +14,8 @@ export const HOST_ADVICE = {
   locale: "which depends on the locale of the host. Compare with <, or name a locale: 'en'",
   engine:
     'whose result may differ between versions of Node. Run one version on all members, or let the caller send the result',
-  environment: 'which may differ between members. Keep it in the state, and set it by a command',
+  environment:
+    'which may differ between members. Keep the value in the state, and set it by a command',
 } as const;
 
 export class HostUses {
@@ -51,7 +52,7 @@ export class HostUses {
       const subject = culpritOf(use);
       const library = kind === 'environment' ? callingLibrary(callerOf(use)) : null;
       if (subject !== null && library !== null)
-        return `${subject} calls the package ${library}, which uses ${called}. Give all members the same value, or none`;
+        return `${subject} calls the package ${library}, which uses ${called}. Give all members the same value, or leave it unset on all of them`;
       return subject && `${subject} uses ${called}, ${HOST_ADVICE[kind]}`;
     });
   }

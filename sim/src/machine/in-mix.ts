@@ -32,7 +32,7 @@ export function askInMix<Asked extends { readonly f: string }>(
   throw new UserMistake(
     `the scenario's mix asks for ${wanted}, but in ${MAX_TRIES} calls the workload returned no operation of the mix. ` +
       (near === null
-        ? `Add those that it returns: ${[...unlisted].sort().join(', ')}`
+        ? `Add the operations that it returns to mix: ${[...unlisted].sort().join(', ')}`
         : `Did you mean ${near}?`),
   );
 }

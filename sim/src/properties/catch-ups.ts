@@ -61,7 +61,7 @@ export class CatchUps {
       return;
     throw violated(
       'S25.catch-up',
-      msg`${step.shadow} has begun to send ${ref.member(to)} ${size} different snapshots in a row, although it could keep the entries after the first`,
+      msg`${step.shadow} has begun to send ${ref.member(to)} ${size} different snapshots in a row, although it could have kept the log entries after the first snapshot, and sent those`,
     );
   }
 

@@ -131,7 +131,7 @@ function wrongClaim(
   const positions = (isOutput ? [second] : pair).map(({ witness }) => witness!.index);
   const wrong =
     expected === undefined
-      ? `the order that the log claims is impossible: ${sentence}`
+      ? `the operations are not linearizable in the order of their log indexes: ${sentence}`
       : `${describe(model, second)} at index ${Math.ceil(positions[0]!)}, but the model expects ${shown(expected)} in state ${clipped(state!, 300)}`;
   const message = new Text(wrong, {
     // The writes of a batch have fractional positions just below the index of their entry.

@@ -193,7 +193,9 @@ export class Ledger {
           : 'vote';
       return msg`${ref.member(given.from)}'s ${what} of term ${ref.term(given.term)}`;
     });
-    return untrue.length === 0 ? msg`` : msg`; counted although untrue: ${join(untrue)}`;
+    return untrue.length === 0
+      ? msg``
+      : msg`; it counted these answers, although they were untrue: ${join(untrue)}`;
   }
 
   // --- updates by the rulebook
@@ -257,7 +259,7 @@ export class Ledger {
     if (!claimed.absorb(persist)) {
       throw new Violation(
         'S3',
-        msg`${shadow} appends entries that do not join its log: after index ${ref.index(before)} it writes ${describeEntries(persist.entries)}`,
+        msg`${shadow} appends entries that do not connect to the end of its log: after index ${ref.index(before)} it writes ${describeEntries(persist.entries)}`,
       );
     }
 

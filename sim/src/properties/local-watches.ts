@@ -54,7 +54,7 @@ export class LocalWatches {
 
   /** Compares the events of an entry with its changes. Returns null if they match. */
   check(index: Index, changes: readonly Change[] | undefined): Text | null {
-    if (this.#wasNotifiedLate) return msg`gets a change after its end`;
+    if (this.#wasNotifiedLate) return msg`receives a change after the watch has ended`;
     for (const { query, index: first, events } of this.#open) {
       const mismatch = describeMismatch(query, events, index > first ? changes : []);
       while (events.length > 0) events.pop();

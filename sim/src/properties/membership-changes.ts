@@ -49,7 +49,7 @@ export function checkOwnChange(
     return has?.id === id && (has.role === role || (mayPromote && role === 'learner' && !demoted));
   };
   if (staying.length !== next.members.length || !staying.every(isAllowed)) {
-    throw wrongRoles(shadow, before, next, 'nobody asked for that');
+    throw wrongRoles(shadow, before, next, 'nobody asked for that change');
   }
   for (const member of next.members) checkFields(shadow, member, before, []);
 }
@@ -82,7 +82,7 @@ function checkFields(
   if (field === undefined && demoted === (has.demoted === true)) return;
   const what =
     field === undefined
-      ? msg`${demoted ? 'forgets' : 'records'} that ${ref.member(has.id)} was demoted for good`
+      ? msg`${demoted ? 'forgets' : 'records'} that ${ref.member(has.id)} was demoted permanently`
       : msg`gives ${ref.member(has.id)} the ${field} "${has[field]}" instead of "${asked![field]}"`;
   throw violated(
     'S23.change',

@@ -31,7 +31,7 @@ export class ElectionSafety extends Rule implements Hooks {
 
     const votes = ledger.shadows.filter((voter) => holds(voter.id)).map((voter) => voter.id);
     throw this.violation(
-      msg`${shadow} became leader of term ${ref.term(term)} with the durable votes of ${ref.members(votes)} only, which is no quorum of ${ref.configuration(configuration)}${ledger.describeUntrue(election)}`,
+      msg`${shadow} became leader of term ${ref.term(term)} with the durable votes of ${ref.members(votes)} only, which is not a quorum of ${ref.configuration(configuration)}${ledger.describeUntrue(election)}`,
     );
   }
 }

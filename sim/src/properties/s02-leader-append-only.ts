@@ -32,7 +32,7 @@ export class LeaderAppendOnly extends Rule implements Hooks {
     if (led && (snapshot !== null || (truncateFrom > 0 && truncateFrom <= last))) {
       const from = snapshot === null ? truncateFrom : snapshot.lastIncludedIndex;
       throw this.violation(
-        msg`${shadow}, leader of term ${ref.term(term)}, replaces its own log from index ${ref.index(from)}; it ended at ${last}`,
+        msg`${shadow}, leader of term ${ref.term(term)}, replaces its own log from index ${ref.index(from)}; that log ended at ${last}`,
       );
     }
 

@@ -66,7 +66,7 @@ export class LogMatching extends Rule implements Hooks {
     const other = ref.member(recorded.by);
     throw this.violation(
       isSameEntry
-        ? msg`${shadow} appends ${where} after an entry of term ${ref.term(prevTerm)}, but in the log of ${other} it follows one of term ${ref.term(recorded.prevTerm)}`
+        ? msg`${shadow} appends ${where} after an entry of term ${ref.term(prevTerm)}, but in the log of ${other} that entry follows an entry of term ${ref.term(recorded.prevTerm)}`
         : msg`${shadow} appends an entry at ${where} that differs from the one ${other} appended there`,
     );
   }

@@ -38,9 +38,9 @@ export class StateMachineSafety extends Rule implements Hooks {
       const expected = canonical[index];
       const term = claimed.termAt(index);
       if (expected === null || expected === undefined || expected.entry.term === term) continue;
-      const found = term < 0 ? 'nothing there' : msg`an entry of term ${ref.term(term)}`;
+      const found = term < 0 ? 'no entry' : msg`an entry of term ${ref.term(term)}`;
       throw this.violation(
-        msg`${shadow} takes index ${ref.index(index)} as committed with ${found}, but the entry committed there is of term ${ref.term(expected.entry.term)}`,
+        msg`${shadow} takes index ${ref.index(index)} as committed while its log has ${found} there, but the entry committed there is of term ${ref.term(expected.entry.term)}`,
       );
     }
   }

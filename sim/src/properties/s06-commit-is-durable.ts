@@ -31,7 +31,7 @@ export class CommitIsDurable extends Rule implements Hooks {
     if (committing.durableOnQuorum) return;
     if (ledger.strangersCounted(committing).length > 0) return;
     throw this.violation(
-      msg`${shadow}, leader of term ${ref.term(term)}, commits ${ref.entry(commit, entryTerm)}, which is durable on ${ref.members(allVoters(configuration).filter(holds))} only: no quorum of ${ref.configuration(configuration)}${ledger.describeUntrue(committing)}`,
+      msg`${shadow}, leader of term ${ref.term(term)}, commits ${ref.entry(commit, entryTerm)}, which is durable on ${ref.members(allVoters(configuration).filter(holds))} only, which is not a quorum of ${ref.configuration(configuration)}${ledger.describeUntrue(committing)}`,
     );
   }
 }

@@ -40,14 +40,14 @@ export class IndexesInOrder extends Rule implements Hooks {
     if (commit !== shadow.commit) {
       this.checks += 1;
       if (commit < shadow.commit)
-        fail(shadow, msg`commitIndex from ${shadow.commit} back to ${ref.index(commit)}`);
+        fail(shadow, msg`moved its commitIndex from ${shadow.commit} back to ${ref.index(commit)}`);
     }
 
     const { log, snapshot, lastApplied } = raft;
     const before = this.#lastApplied[shadow.id]!;
     if (lastApplied !== before) {
       if (lastApplied < before)
-        fail(shadow, msg`lastApplied from ${before} back to ${ref.index(lastApplied)}`);
+        fail(shadow, msg`moved its lastApplied from ${before} back to ${ref.index(lastApplied)}`);
       if (lastApplied > commit)
         fail(shadow, msg`lastApplied ${lastApplied} above commit ${commit}`);
       this.#lastApplied[shadow.id] = lastApplied;
@@ -68,7 +68,7 @@ export class IndexesInOrder extends Rule implements Hooks {
     } else if (step.member.diskFaults === 'none' || firstIndex > this.#firstIndex[shadow.id]!) {
       fail(
         shadow,
-        msg`its log purged up to ${ref.index(firstIndex - 1)}, but its snapshot ends at ${covered}`,
+        msg`purged its log up to ${ref.index(firstIndex - 1)}, but its snapshot ends at ${covered}`,
       );
     }
   }
@@ -83,7 +83,7 @@ export class IndexesInOrder extends Rule implements Hooks {
     if (persist !== null && (persist.truncateFrom > 0 || persist.snapshot !== null)) return;
     fail(
       shadow,
-      msg`its durable index from ${before} back to ${ref.index(durableIndex)}, with the same log`,
+      msg`moved its durable index from ${before} back to ${ref.index(durableIndex)}, although its log has not changed`,
     );
   }
 
@@ -91,7 +91,7 @@ export class IndexesInOrder extends Rule implements Hooks {
   #checkStored({ shadow, member, raft }: CoreStep, { storedFrom, snapshot }: Compact): void {
     if (storedFrom !== 0 || !this.ledger.world.plan.snapshot.storedBytes) return;
     if (member.diskFaults !== 'none' || snapshot.id !== raft.snapshot?.id) return;
-    fail(shadow, 'given up the log on its disk, which has no fault');
+    fail(shadow, 'stopped using the log entries on its disk, although that disk has no fault');
   }
 
   onApply(shadow: MemberShadow, entry: Entry): void {
@@ -108,7 +108,7 @@ export class IndexesInOrder extends Rule implements Hooks {
     if (lastIncludedIndex > shadow.applied) {
       fail(
         shadow,
-        msg`a snapshot up to ${ref.index(lastIncludedIndex)}, but applied only ${ref.index(shadow.applied)}`,
+        msg`a snapshot up to ${ref.index(lastIncludedIndex)}, but has applied only up to ${ref.index(shadow.applied)}`,
       );
     }
   }

@@ -105,7 +105,7 @@ export function sendsBeforeDurable(
   // A refusal may contain a higher term than its sender's own, since it promises nothing.
   if (type === 'RequestVoteReply' && !message.voteGranted) return null;
   if (term > durableTerm) {
-    return msg`${ref.member(from)} sends ${type} in term ${ref.term(term)} to ${ref.member(to)}, but only term ${ref.term(durableTerm)} is durable there`;
+    return msg`${ref.member(from)} sends ${type} in term ${ref.term(term)} to ${ref.member(to)}, but only term ${ref.term(durableTerm)} is durable on its own disk`;
   }
 
   if (type !== 'RequestVoteReply' || durableVote === to) return null;

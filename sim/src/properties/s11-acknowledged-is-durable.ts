@@ -85,7 +85,7 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
     const lost = firstLost(shadow.claimed, persist);
     if (lost > shadow.ackedIndex || this.#isStale(shadow, lost)) return;
     throw this.violation(
-      msg`${shadow} drops entry ${ref.index(lost)} in term ${ref.term(term)}, although it acknowledged up to ${ref.index(shadow.ackedIndex)} to the leader of that term`,
+      msg`${shadow} drops entry ${ref.index(lost)} in term ${ref.term(term)}, although it acknowledged entries up to ${ref.index(shadow.ackedIndex)} to the leader of that term`,
     );
   }
 
@@ -100,7 +100,7 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
     const follower = raft.status().followers.find(({ id }) => id === from);
     if (round <= this.#deniedIn[from] || (follower?.matchIndex ?? 0) < forgotten) return;
     throw this.violation(
-      msg`${shadow} still counts entries up to ${ref.index(forgotten)} for ${ref.member(from)}, which has lost them, and has denied them in two rounds`,
+      msg`${shadow} still counts entries up to ${ref.index(forgotten)} as stored on ${ref.member(from)}, although that follower has lost them, and has said so in two heartbeat rounds`,
     );
   }
 
@@ -117,8 +117,8 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
     if (index <= raft.log.lastIndex && agree(raft.log.termAt(index) ?? -1, wanted)) return;
     throw this.violation(
       commit === Infinity
-        ? msg`${shadow} ends its repair before it knows what the leader of term ${ref.term(term)} has committed`
-        : msg`${shadow} ends its repair without its leader's entries up to ${ref.index(index)}, which it had acknowledged or which are committed`,
+        ? msg`${shadow} ends the repair of its log before it knows what the leader of term ${ref.term(term)} has committed`
+        : msg`${shadow} ends the repair of its log without its leader's entries up to ${ref.index(index)}, which it had acknowledged or which are committed`,
     );
   }
 
@@ -141,12 +141,12 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
     const isUnaware = raft.repairUntil === 0 && forgotten > 0 && claimed.base >= forgotten;
     if (shadow.repairUntil > index && !isUnaware) {
       throw this.violation(
-        msg`${shadow} acknowledges up to ${ref.index(index)} to ${ref.member(to)} while entries up to ${ref.index(shadow.repairUntil)}, once durable here, are still missing`,
+        msg`${shadow} acknowledges entries up to ${ref.index(index)} to ${ref.member(to)} while it is still missing entries up to ${ref.index(shadow.repairUntil)}, which its disk has lost`,
       );
     }
     if (index > durable.lastIndex || !agree(durable.termAt(index), claimed.termAt(index))) {
       throw this.violation(
-        msg`${shadow} acknowledges ${ref.index(index)} to ${ref.member(to)}, but its durable log ends at ${ref.entry(durable.lastIndex, durable.lastTerm)}${index > durable.lastIndex ? '' : msg`, with term ${ref.term(durable.termAt(index))} at ${index} instead of ${claimed.termAt(index)}`}`,
+        msg`${shadow} acknowledges index ${ref.index(index)} to ${ref.member(to)}, but its durable log ends at ${ref.entry(durable.lastIndex, durable.lastTerm)}${index > durable.lastIndex ? '' : msg`, with term ${ref.term(durable.termAt(index))} at ${index} instead of ${claimed.termAt(index)}`}`,
       );
     }
 

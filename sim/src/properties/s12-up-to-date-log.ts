@@ -49,7 +49,7 @@ export class UpToDateLog extends Rule implements Hooks {
     const successor = raft.status().transferringTo;
     if (successor === 0) return;
     throw this.violation(
-      msg`${shadow} appends ${ref.entry(first.index, first.term)} after it told ${ref.member(successor)}, which does not have it, to start an election`,
+      msg`${shadow} appends ${ref.entry(first.index, first.term)} after it told ${ref.member(successor)} to start an election, so that successor lacks the entry`,
     );
   }
 
@@ -70,7 +70,7 @@ export class UpToDateLog extends Rule implements Hooks {
     if (this.ledger.durablyHolds(message.to, lastIndex, lastTerm)) return;
     if (this.#heldBefore.has(`${message.to} ${lastIndex}@${lastTerm}`)) return;
     throw this.violation(
-      msg`${shadow} hands leadership of term ${ref.term(message.term)} over to ${ref.member(message.to)}, which does not have its last entry, ${ref.entry(lastIndex, lastTerm)}`,
+      msg`${shadow} hands leadership of term ${ref.term(message.term)} over to ${ref.member(message.to)}, which does not have the leader's last entry, ${ref.entry(lastIndex, lastTerm)}`,
     );
   }
 
@@ -88,7 +88,7 @@ export class UpToDateLog extends Rule implements Hooks {
 
     if (shadow.repairUntil > 0) {
       throw this.violation(
-        msg`${shadow} votes for ${ref.member(from)} in term ${ref.term(term)} while entries up to ${ref.index(shadow.repairUntil)}, once durable here, are still missing`,
+        msg`${shadow} votes for ${ref.member(from)} in term ${ref.term(term)} while it is still missing entries up to ${ref.index(shadow.repairUntil)}, which its disk has lost`,
       );
     }
     this.failIf(votesForOlderLog(message, shadow.claimed));
@@ -109,14 +109,14 @@ interface LogEnd {
 export function overstatesLog(request: RequestVote, own: LogEnd): Text | null {
   if (compareLogs(request, own) <= 0) return null;
   const { from, term, lastLogIndex, lastLogTerm } = request;
-  return msg`${ref.member(from)} asks for votes in term ${ref.term(term)} with a log ending at ${ref.entry(lastLogIndex, lastLogTerm)}, but its log ends at ${ref.entry(own.lastIndex, own.lastTerm)}`;
+  return msg`${ref.member(from)} asks for votes in term ${ref.term(term)}, and claims a log ending at ${ref.entry(lastLogIndex, lastLogTerm)}, but its log ends at ${ref.entry(own.lastIndex, own.lastTerm)}`;
 }
 
 /** Call it for a request that was granted. */
 export function votesForOlderLog(request: RequestVote, own: LogEnd): Text | null {
   if (compareLogs(request, own) >= 0) return null;
   const { from, to, term, lastLogIndex, lastLogTerm } = request;
-  return msg`${ref.member(to)} votes for ${ref.member(from)} in term ${ref.term(term)}, whose log ends at ${ref.entry(lastLogIndex, lastLogTerm)}, before its own at ${ref.entry(own.lastIndex, own.lastTerm)}`;
+  return msg`${ref.member(to)} votes for ${ref.member(from)} in term ${ref.term(term)}, although the candidate's log ends at ${ref.entry(lastLogIndex, lastLogTerm)}, behind the voter's own log at ${ref.entry(own.lastIndex, own.lastTerm)}`;
 }
 
 /** Positive if the candidate's log is more up to date than `own`, and negative if it is less. */

@@ -111,7 +111,7 @@ export class NoDisruption extends Rule implements Hooks {
     // Work that was due before, such as a forwarded request, may be done in any step.
     if (before <= step.message.at || deadline <= before) return;
     throw this.violation(
-      msg`${step.shadow}, in term ${ref.term(step.term)}, postpones its election timer from ${before} to ${deadline} ms of its clock because of ${message.type} of ${ref.member(message.from)} in term ${ref.term(message.term)}`,
+      msg`${step.shadow}, in term ${ref.term(step.term)}, postpones its election timer from ${before} to ${deadline} ms of its clock because of ${message.type} from ${ref.member(message.from)} in the older term ${ref.term(message.term)}`,
     );
   }
 
@@ -132,7 +132,7 @@ export class NoDisruption extends Rule implements Hooks {
     if (before === -Infinity) return;
     if (deadline <= before || (isFastEnough && from === step.raft.leader)) return;
     throw this.violation(
-      msg`${step.shadow} postpones its election timer from ${before} to ${deadline} ms of its clock because of ${rate} bytes per ms from ${ref.member(from)}, while its leader is ${ref.member(step.raft.leader)}`,
+      msg`${step.shadow} postpones its election timer from ${before} to ${deadline} ms of its clock because part of a message is arriving at ${rate} bytes per ms from ${ref.member(from)}, while its leader is ${ref.member(step.raft.leader)}`,
     );
   }
 
@@ -163,7 +163,7 @@ export class NoDisruption extends Rule implements Hooks {
 
     const heard = configuration.members.filter(({ id }) => hasContact(id)).map(({ id }) => id);
     throw this.violation(
-      msg`${step.shadow} still leads term ${ref.term(step.term)} at ${at} ms of its clock, although within ${this.#bound} ms it heard from ${ref.members(heard)} only: no quorum of ${ref.configuration(configuration)}`,
+      msg`${step.shadow} still leads term ${ref.term(step.term)} at ${at} ms of its clock, although within ${this.#bound} ms it heard from ${ref.members(heard)} only, which is not a quorum of ${ref.configuration(configuration)}`,
     );
   }
 

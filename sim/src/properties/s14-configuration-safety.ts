@@ -53,7 +53,7 @@ export class ConfigurationSafety extends Rule implements Hooks {
     if (latest === undefined) return;
     if (latest.index !== configurationIndex) {
       throw this.violation(
-        msg`${shadow} acts under the configuration of index ${ref.index(configurationIndex)}, but the latest in its log is at ${latest.index}`,
+        msg`${shadow} acts under the configuration of index ${ref.index(configurationIndex)}, but the latest configuration in its log is at ${latest.index}`,
       );
     }
     if (isSameConfiguration(configuration, latest.configuration)) return;
@@ -98,12 +98,12 @@ export function unsafeChange(
   const { term, commit, commitTerm } = leader;
   const next = entry.configuration!;
   if (previous.index > commit) {
-    return msg`${appends(leader, entry)} while the one at ${previous.index} is uncommitted (commitIndex ${commit})`;
+    return msg`${appends(leader, entry)} while the configuration at ${previous.index} is uncommitted (commitIndex ${commit})`;
   }
 
   if (sameVoters(previous.configuration, next)) return null;
   if (!quorumsIntersect(previous.configuration, next)) {
-    return msg`${appends(leader, entry)}, ${ref.configuration(next)}, which can decide without any member of a quorum of its predecessor at ${previous.index}, ${ref.configuration(previous.configuration)}`;
+    return msg`${appends(leader, entry)}, ${ref.configuration(next)}, whose quorums do not all overlap those of the previous configuration at ${previous.index}, ${ref.configuration(previous.configuration)}`;
   }
 
   const isSingle = previous.configuration.outgoing === null && next.outgoing === null;

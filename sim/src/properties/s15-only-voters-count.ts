@@ -81,7 +81,7 @@ export class OnlyVotersCount extends Rule implements Hooks {
     if (key === null || !this.#forged.has(key)) return;
     const from = ref.member(message.from);
     throw this.violation(
-      msg`${step.shadow} handled ${message.type} in term ${ref.term(message.term)} of ${from}, which lost its disk and answers under an incarnation that is not bound to its id`,
+      msg`${step.shadow} handled ${message.type} in term ${ref.term(message.term)} from ${from}, although that sender has lost its disk, and answers under an incarnation that is not bound to its id`,
     );
   }
 
@@ -92,7 +92,7 @@ export class OnlyVotersCount extends Rule implements Hooks {
     const before = effects.persist === null ? null : this.ledger.configurationBefore;
     if (before !== null && memberOf(before, from) !== undefined) return;
     throw this.violation(
-      msg`${shadow} handled ${type} in term ${ref.term(term)} of ${ref.member(from)}, which is not in ${ref.configuration(configuration)}`,
+      msg`${shadow} handled ${type} in term ${ref.term(term)} from ${ref.member(from)}, which is not in the configuration ${ref.configuration(configuration)}`,
     );
   }
 
@@ -104,7 +104,7 @@ export class OnlyVotersCount extends Rule implements Hooks {
     const nonVoters = isRight ? [] : ledger.strangersCounted(decision);
     if (nonVoters.length === 0) return;
     throw this.violation(
-      msg`${ref.member(by)} ${what()} ${ref.members(nonVoters)}, without a vote in ${ref.configuration(configuration)}`,
+      msg`${ref.member(by)} ${what()} ${ref.members(nonVoters)}, who may not vote in ${ref.configuration(configuration)}`,
     );
   }
 

@@ -134,7 +134,7 @@ export class LinearizableReads extends Rule implements Hooks {
     const received = this.#received[id];
     if (round === 0 || (received?.term === term && round <= received.round)) return;
     throw this.violation(
-      msg`${ref.member(id)} confirms round ${round} of term ${ref.term(term)} to ${ref.member(to)}, but has received no such round in this term`,
+      msg`${ref.member(id)} confirms heartbeat round ${round} of term ${ref.term(term)} to ${ref.member(to)}, but has received no such round in this term`,
     );
   }
 
@@ -158,7 +158,7 @@ export class LinearizableReads extends Rule implements Hooks {
     if (!isUsual && rounds.beginsIdly(shadow.id, term)) {
       throw violated(
         'S16.round',
-        msg`${shadow} begins a round in term ${ref.term(term)} that no read waits for`,
+        msg`${shadow} begins an extra heartbeat round in term ${ref.term(term)}, although no read waits for one`,
       );
     }
 
@@ -173,7 +173,7 @@ export class LinearizableReads extends Rule implements Hooks {
     if (isAlone && step.role === 'leader' && rounds.waitsIdly(shadow.id, term, read)) {
       throw violated(
         'S16.round',
-        msg`${shadow} begins no round in term ${ref.term(term)} for a read that waits`,
+        msg`${shadow} begins no heartbeat round in term ${ref.term(term)}, although a read waits for one`,
       );
     }
     if (this.#hasNewAnswer && step.role === 'leader') this.#checkDelay(step);
@@ -208,7 +208,7 @@ export class LinearizableReads extends Rule implements Hooks {
     if (!isQuorum(configuration, this.#rounds.confirming(shadow.id, term, read)!)) return;
     throw violated(
       'S16.round',
-      msg`${shadow} lets a read wait in term ${ref.term(term)}, although a quorum has confirmed since it arrived that it still leads`,
+      msg`${shadow} lets a read wait in term ${ref.term(term)}, although a quorum has confirmed since the read arrived that it still leads`,
     );
   }
 

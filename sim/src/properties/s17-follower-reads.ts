@@ -50,7 +50,7 @@ export class FollowerReads extends Rule implements Hooks {
   #checkFloor(shadow: MemberShadow, readIndex: Index, floor: Index): void {
     if (readIndex >= floor) return;
     throw this.violation(
-      msg`${shadow} gives a read the index ${ref.index(readIndex)}, although ${ref.index(floor)} was committed when it arrived`,
+      msg`${shadow} gives a read the read index ${ref.index(readIndex)}, although index ${ref.index(floor)} was committed when the read arrived`,
     );
   }
 
@@ -73,7 +73,7 @@ export class FollowerReads extends Rule implements Hooks {
     if (shadow.role !== 'leader') this.checks += 1;
     if (appliedIndex < readIndex) {
       throw this.violation(
-        msg`${shadow} served a ${mode} read having applied only ${ref.index(appliedIndex)} of read index ${ref.index(readIndex)}`,
+        msg`${shadow} served a ${mode} read when it had applied only up to index ${ref.index(appliedIndex)}, below the read index ${ref.index(readIndex)}`,
       );
     }
     if (readIndex > this.ledger.committed) {

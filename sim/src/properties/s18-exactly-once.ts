@@ -122,7 +122,7 @@ export class ExactlyOnce extends Rule implements Hooks {
   #onDuplicate(shadow: MemberShadow, sessionId: number, sequence: number, index: Index): void {
     if (this.#executed.get(sessionId)?.has(sequence) === true) return;
     throw this.violation(
-      msg`${shadow} treated index ${ref.index(index)} (${ref.command(sessionId, sequence)}) as a duplicate, but it was never executed`,
+      msg`${shadow} treated index ${ref.index(index)} (${ref.command(sessionId, sequence)}) as a duplicate, but that command was never executed`,
     );
   }
 
@@ -133,7 +133,7 @@ export class ExactlyOnce extends Rule implements Hooks {
     expired.set(sessionId, known);
     if (known === index) return;
     throw this.violation(
-      msg`${shadow} let session ${sessionId} expire at index ${ref.index(index)}, but elsewhere it expired at index ${ref.index(known)}`,
+      msg`${shadow} let session ${sessionId} expire at index ${ref.index(index)}, but on another member it expired at index ${ref.index(known)}`,
     );
   }
 }

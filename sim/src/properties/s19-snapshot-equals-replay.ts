@@ -42,7 +42,7 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
     this.checks += 1;
     if (expected.digest.hi === digest.hi && expected.digest.lo === digest.lo) return;
     throw this.violation(
-      msg`${shadow} restored a snapshot up to ${ref.entry(lastIncludedIndex, lastIncludedTerm)} into a state that differs from that of ${ref.member(expected.by)} after applying ${ref.index(lastIncludedIndex)}`,
+      msg`${shadow} restored a snapshot up to ${ref.entry(lastIncludedIndex, lastIncludedTerm)} into a state that differs from that of ${ref.member(expected.by)} after applying index ${ref.index(lastIncludedIndex)}`,
     );
   }
 
@@ -73,7 +73,7 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
       msg`${shadow} has a snapshot up to ${ref.index(lastIncludedIndex)} with the configuration`;
     if (inForce.index !== configurationIndex) {
       throw this.violation(
-        msg`${has()} of index ${ref.index(configurationIndex)}, but that of ${inForce.index} was in force there`,
+        msg`${has()} of index ${ref.index(configurationIndex)}, but the configuration written at ${inForce.index} was in force at that point`,
       );
     }
 
@@ -81,7 +81,7 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
     const isSame = inForce.index === 0 ? sameVoters : isSameConfiguration;
     if (isSame(configuration, inForce.configuration)) return;
     throw this.violation(
-      msg`${has()} ${ref.configuration(configuration)}, but the one in force there, of index ${ref.index(inForce.index)}, is ${ref.configuration(inForce.configuration)}`,
+      msg`${has()} ${ref.configuration(configuration)}, but the configuration in force at that point, of index ${ref.index(inForce.index)}, is ${ref.configuration(inForce.configuration)}`,
     );
   }
 
@@ -94,7 +94,7 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
     }
     if (known.checksum === checksum && known.size === size) return;
     throw this.violation(
-      msg`${shadow} has a snapshot named ${id} of ${size} bytes, but the one first given that name has ${known.size} bytes or other content`,
+      msg`${shadow} has a snapshot named ${id} of ${size} bytes, but the first snapshot with that name has ${known.size} bytes or other content`,
     );
   }
 }

@@ -52,7 +52,7 @@ export class AcknowledgedStays extends Rule implements Hooks {
       if (outcome.sessionId !== sessionId || outcome.sequence !== sequence) {
         fail(
           operation,
-          msg`but that entry is of ${ref.command(outcome.sessionId, outcome.sequence)}, not of ${ref.command(sessionId, sequence)}`,
+          msg`but that entry holds the command of ${ref.command(outcome.sessionId, outcome.sequence)}, not that of ${ref.command(sessionId, sequence)}`,
         );
       }
     }
@@ -75,7 +75,7 @@ export class AcknowledgedStays extends Rule implements Hooks {
       const holders = ledger.shadows.filter(({ id }) => holds(id)).map(({ id }) => id);
       fail(
         operation,
-        msg`but at the end ${ref.entry(index, term)} is durable on ${ref.members(holders)} only: no quorum of ${ref.configuration(configuration)}`,
+        msg`but at the end ${ref.entry(index, term)} is durable on ${ref.members(holders)} only, which is not a quorum of ${ref.configuration(configuration)}`,
       );
     }
 

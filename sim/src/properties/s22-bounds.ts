@@ -122,7 +122,7 @@ export class Bounds extends Rule implements Hooks {
       if (data.length <= maxEntryBytes) continue;
       throw violated(
         'S22.limit',
-        msg`${step.shadow} accepts a command of ${data.length} bytes at index ${ref.index(index)}, above ${maxEntryBytes}`,
+        msg`${step.shadow} accepts a command of ${data.length} bytes at index ${ref.index(index)}, above the limit of ${maxEntryBytes}`,
       );
     }
 
@@ -139,7 +139,7 @@ export class Bounds extends Rule implements Hooks {
 
     throw violated(
       'S22.limit',
-      msg`${step.shadow} accepts a proposal with ${bytes} bytes in its uncompacted log, above ${maxLogBytes}`,
+      msg`${step.shadow} accepts a proposal with ${bytes} bytes in its uncompacted log, above the limit of ${maxLogBytes}`,
     );
   }
 
@@ -170,7 +170,7 @@ export class Bounds extends Rule implements Hooks {
     if (raft.heldMessages <= max) return;
     throw violated(
       'S22.memory',
-      msg`${shadow} holds back ${raft.heldMessages} messages for ${shadow.pending.length} writes, above ${max}`,
+      msg`${shadow} holds back ${raft.heldMessages} messages for ${shadow.pending.length} writes in progress, above the limit of ${max}`,
     );
   }
 
@@ -193,7 +193,7 @@ export class Bounds extends Rule implements Hooks {
 
     throw violated(
       'S22.log-growth',
-      msg`${shadow} has appended ${grown} bytes to a log of at most ${maxLogBytes}, and asks for no snapshot`,
+      msg`${shadow} has appended ${grown} bytes to its log without asking for a snapshot, although maxLogBytes is ${maxLogBytes}`,
     );
   }
 
@@ -212,7 +212,7 @@ export class Bounds extends Rule implements Hooks {
       this.#fail(
         step,
         message,
-        msg`a chunk of ${message.length} bytes, above ${snapshotChunkBytes}`,
+        msg`a chunk of ${message.length} bytes, above the limit of ${snapshotChunkBytes}`,
       );
     }
   }
@@ -251,7 +251,7 @@ export class Bounds extends Rule implements Hooks {
         if (list === 'outstanding' && items.length - writing <= BOUNDS.listItems) continue;
         throw violated(
           'S22.memory',
-          msg`${ref.member(id)} still keeps ${items.length} ${list} at the end of the run`,
+          msg`${ref.member(id)} still keeps ${items.length} items in its list "${list}" at the end of the run`,
         );
       }
     }
@@ -278,13 +278,21 @@ export class Bounds extends Rule implements Hooks {
     const { maxAppendEntries, maxAppendBytes, maxInflightMessages } = this.ledger.config;
     const { entries } = message;
     if (entries.length > maxAppendEntries && entries.length > 1) {
-      this.#fail(step, message, msg`${entries.length} entries, above ${maxAppendEntries}`);
+      this.#fail(
+        step,
+        message,
+        msg`${entries.length} entries, above the limit of ${maxAppendEntries}`,
+      );
     }
 
     let bytes = 0;
     for (let i = 0; i < entries.length; i += 1) bytes += entries[i]?.data.length ?? 0;
     if (bytes > maxAppendBytes && entries.length > 1) {
-      this.#fail(step, message, msg`${bytes} bytes of entries, above ${maxAppendBytes}`);
+      this.#fail(
+        step,
+        message,
+        msg`${bytes} bytes of entries, above the limit of ${maxAppendBytes}`,
+      );
     }
 
     const window = this.#window(step.shadow.id, message.to, message.term);
@@ -299,7 +307,7 @@ export class Bounds extends Rule implements Hooks {
     this.#fail(
       step,
       message,
-      msg`${ends.length} appends in flight (up to ${ends.join(', ')}), above ${maxInflightMessages}`,
+      msg`${ends.length} appends in flight (up to ${ends.join(', ')}), above the limit of ${maxInflightMessages}`,
     );
   }
 

@@ -103,7 +103,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
     if (!this.#rejected.has(`${from}:${id}`)) return;
     throw violated(
       'S23.forward',
-      msg`${shadow} appends request ${id} of ${ref.member(from)}, which had been told that it was rejected`,
+      msg`${shadow} appends request ${id} of ${ref.member(from)}, although that member had been told that the request was rejected`,
     );
   }
 
@@ -133,7 +133,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
     if (!this.#appended.has(`${to}:${id}`)) return;
     throw violated(
       'S23.forward',
-      msg`${shadow} tells ${ref.member(to)} that request ${id} was rejected (${message.outcome.code}), but it had been appended`,
+      msg`${shadow} tells ${ref.member(to)} that request ${id} was rejected (${message.outcome.code}), but that request had been appended to the log`,
     );
   }
 
@@ -157,7 +157,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
 
     throw violated(
       'S23.transfer',
-      msg`${shadow} refuses to take over from ${ref.member(to)}, and its reason (${reason}) does not hold`,
+      msg`${shadow} refuses to take over leadership from ${ref.member(to)}, but its reason (${reason}) is not true`,
     );
   }
 
@@ -168,7 +168,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
     if (effects.persist !== null || rolesAfter(raft.configuration, change) === null) return;
     throw violated(
       'S23.change',
-      msg`${shadow} refuses a change of members with ${code}, but it is valid in ${ref.configuration(raft.configuration)}: ${described(change)}`,
+      msg`${shadow} refuses a change of members with ${code}, but the change is valid in ${ref.configuration(raft.configuration)}: ${described(change)}`,
     );
   }
 
@@ -193,7 +193,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
     if (heard === undefined) return;
     throw violated(
       'S23.transfer',
-      msg`${shadow} finds no successor, but has just heard from ${ref.member(heard.id)}`,
+      msg`${shadow} finds no member to hand leadership to, although it has just heard from ${ref.member(heard.id)}`,
     );
   }
 
@@ -219,7 +219,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
       if (now - askedAt <= this.#timeout) return;
       throw violated(
         'S23.read-timeout',
-        msg`${shadow} has left read ${id} without an answer for ${now - askedAt} ms, above ${this.#timeout}`,
+        msg`${shadow} has left read ${id} without an answer for ${now - askedAt} ms, above the limit of ${this.#timeout} ms`,
       );
     }
   }
@@ -242,7 +242,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
       const { index, term } = result;
       if (this.ledger.canonical[index]?.entry.term === term)
         throw this.violation(
-          msg`${step.shadow} calls request ${id} superseded, but its entry ${ref.entry(index, term)} is committed`,
+          msg`${step.shadow} answers that request ${id} was superseded, but the request's entry ${ref.entry(index, term)} is committed`,
         );
     }
 

@@ -204,7 +204,7 @@ export class ExpiredSessions extends Rule implements Hooks {
     // Clocks are read in whole milliseconds.
     else if (pace.ahead - ahead > 1.01) {
       throw this.violation(
-        msg`cluster time loses ${Math.round(pace.ahead - ahead)} ms from index ${ref.index(pace.index)} to index ${ref.index(index)}, under one leader: keys and sessions expire too late`,
+        msg`cluster time falls behind by ${Math.round(pace.ahead - ahead)} ms from index ${ref.index(pace.index)} to index ${ref.index(index)}, under one leader: keys and sessions expire too late`,
       );
     }
   }

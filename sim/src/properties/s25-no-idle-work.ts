@@ -105,7 +105,7 @@ export class NoIdleWork extends Rule implements Hooks {
       if (known?.term !== reply.term || known.round < reply.round) continue;
       throw violated(
         'S25.reply',
-        msg`${shadow} confirms round ${reply.round} to ${ref.member(reply.to)} again, before the entries up to ${ref.index(last)} are durable`,
+        msg`${shadow} confirms heartbeat round ${reply.round} to ${ref.member(reply.to)} again, before the entries up to ${ref.index(last)} are durable`,
       );
     }
   }
@@ -141,7 +141,7 @@ export class NoIdleWork extends Rule implements Hooks {
         : msg`the snapshot up to ${ref.index(index)}`;
     throw violated(
       'S25.resend',
-      msg`${shadow} sends ${ref.member(to)} ${what} for the ${times}th time since ${seconds(since)}`,
+      msg`${shadow} sends ${ref.member(to)} ${what} ${times} times since ${seconds(since)}, which is too often`,
     );
   }
 }

@@ -164,7 +164,7 @@ export class FairElections extends Rule implements Hooks {
     else if (step.raft.electionDeadline > step.shadow.electionDeadline) {
       throw violated(
         'S26.delay',
-        msg`${step.shadow} waits longer for ${ref.member(from)}, which is reported down, because its bytes still arrive`,
+        msg`${step.shadow} postpones its election because bytes still arrive from ${ref.member(from)}, although that leader is reported down`,
       );
     }
   }
@@ -180,7 +180,7 @@ export class FairElections extends Rule implements Hooks {
     const max = Math.max(timeouts * config.electionTimeoutMax, boundUntil - now);
     if (wait >= min && wait <= max) return;
 
-    const message = msg`${shadow} has heard its leader and will wait ${wait} ms for it, not ${min} to ${max}`;
+    const message = msg`${shadow} has heard from its leader, and sets its election timer to ${wait} ms instead of ${min} to ${max} ms`;
     throw wait < min ? this.violation(message) : violated('S26.delay', message);
   }
 
@@ -201,7 +201,7 @@ export class FairElections extends Rule implements Hooks {
     } else if (successor.matchIndex === lastIndex) {
       throw violated(
         'S26.delay',
-        msg`${shadow} hands over to ${ref.member(successor.id)}, which has its whole log, but does not tell it to campaign`,
+        msg`${shadow} hands leadership over to ${ref.member(successor.id)}, which has the whole log, but does not tell that member to start an election`,
       );
     }
   }
@@ -220,7 +220,7 @@ export class FairElections extends Rule implements Hooks {
     if (message.type !== 'Tick' || lasted <= transferTimeout) return;
     throw violated(
       'S26.delay',
-      msg`${shadow} still hands over to ${ref.member(target)} after ${lasted} ms, although its transferTimeout is ${transferTimeout} ms`,
+      msg`${shadow} is still handing leadership over to ${ref.member(target)} after ${lasted} ms, although its transferTimeout is ${transferTimeout} ms`,
     );
   }
 
@@ -230,7 +230,7 @@ export class FairElections extends Rule implements Hooks {
     if (role !== shadow.role || !hasQuorum(step, elector)) return;
     throw violated(
       'S26.delay',
-      msg`${shadow} stays ${role} in term ${ref.term(shadow.term)}, although ${ref.members(elector.granted)} would elect it`,
+      msg`${shadow} stays ${role} in term ${ref.term(shadow.term)}, although ${ref.members(elector.granted)} have granted it enough votes`,
     );
   }
 
@@ -244,7 +244,7 @@ export class FairElections extends Rule implements Hooks {
     const campaigns = (): Text => msg`${shadow} campaigns in term ${ref.term(term)}`;
     if (elector.now < elector.boundUntil) {
       throw this.violation(
-        msg`${campaigns()} before the promises of its earlier starts have run out`,
+        msg`${campaigns()} while a lease that it granted before its restart may still hold`,
       );
     }
     if (!elector.config.preVote || hasQuorum(step, elector)) return;
@@ -267,12 +267,16 @@ export class FairElections extends Rule implements Hooks {
       msg`${ref.member(rpc.from)} its ${rpc.type === 'PreVote' ? 'pre-' : ''}vote for term ${ref.term(rpc.term)}`;
     if (isGranted) {
       if (isBound && !isAlarmed) {
-        throw this.violation(msg`${shadow} grants ${what()}, although it is bound to a leader`);
+        throw this.violation(
+          msg`${shadow} grants ${what()}, although it must still wait for its current leader`,
+        );
       }
       // Other rules check real votes. A leader may append in any step, after it has answered.
       if (rpc.type === 'RequestVote' || step.effects.persist !== null || mayGrant(step, rpc))
         return;
-      throw this.violation(msg`${shadow} grants ${what()}, although it could not grant the vote`);
+      throw this.violation(
+        msg`${shadow} grants ${what()}, although it would have to refuse the real vote`,
+      );
     }
 
     // A member whose disk has failed answers nobody.

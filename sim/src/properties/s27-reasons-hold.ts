@@ -41,7 +41,7 @@ export class ReasonsHold extends Rule implements Hooks {
     const actual = effects.events.findLast(({ type }) => type === 'BecameRole');
     if (actual?.type === 'BecameRole' && actual.role === role && actual.term === term) return;
     throw this.violation(
-      msg`${shadow} becomes ${role} in term ${ref.term(term)}, and does not report it`,
+      msg`${shadow} becomes ${role} in term ${ref.term(term)}, but emits no event for that`,
     );
   }
 
@@ -64,7 +64,7 @@ export class ReasonsHold extends Rule implements Hooks {
     if (this.#holds(step, reply, code)) return;
     const { shadow, role, term, raft } = step;
     throw this.violation(
-      msg`${shadow} refuses request ${reply.id} with ${code}, which does not hold: it is ${role} in term ${ref.term(term)}, its leader is ${ref.member(raft.leader)}, and it has committed index ${ref.index(shadow.commit)} of ${raft.log.lastIndex}`,
+      msg`${shadow} refuses request ${reply.id} with ${code}, but that reason is not true: the member is ${role} in term ${ref.term(term)}, its leader is ${ref.member(raft.leader)}, and it has committed index ${ref.index(shadow.commit)} of ${raft.log.lastIndex}`,
     );
   }
 
@@ -121,7 +121,7 @@ export class ReasonsHold extends Rule implements Hooks {
     if (effects.events.some((event) => event.type === 'Truncated' && event.fromIndex === from))
       return;
     throw this.violation(
-      msg`${shadow} drops its log from index ${ref.index(from)} on, and does not report it`,
+      msg`${shadow} drops its log from index ${ref.index(from)} on, but emits no event for that`,
     );
   }
 
@@ -137,7 +137,7 @@ export class ReasonsHold extends Rule implements Hooks {
       return;
 
     throw this.violation(
-      msg`${shadow} reports ${event.type}${isInTurn ? '' : ' again'} with ${event.uncommittedBytes} uncommitted bytes`,
+      msg`${shadow} reports ${event.type}${isInTurn ? '' : ' again'} with ${event.uncommittedBytes} uncommitted bytes, which is the wrong time for that event`,
     );
   }
 }

@@ -64,7 +64,7 @@ export class NoEarlyExpiry extends Rule implements Hooks {
   #early(from: Reading, to: Reading): Error {
     const advance = to.clusterTime - from.clusterTime;
     return this.violation(
-      msg`cluster time advances by ${advance} ms from index ${ref.index(from.index)} to index ${ref.index(to.index)}, which were appended ${seconds(to.at - from.at)} apart: a ttl that began with the first ends too early`,
+      msg`cluster time advances by ${advance} ms from index ${ref.index(from.index)} to index ${ref.index(to.index)}, which were appended ${seconds(to.at - from.at)} apart: a ttl that began at the first of these entries ends too early`,
     );
   }
 }

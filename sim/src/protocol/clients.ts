@@ -299,19 +299,19 @@ export class ProtocolClients implements ClientHandlers {
 
   learn({ user }: WorkloadClient, { f, input = null }: ProtocolOperation, output: unknown): void {
     if (user?.learn !== undefined)
-      runUserCode('learn of the workload', () => user.learn!({ f, input }, output));
+      runUserCode("the workload's learn()", () => user.learn!({ f, input }, output));
   }
 
   #next(client: WorkloadClient): ProtocolOperation {
     const { protocol } = this.#world;
-    return runUserCode('next of the workload', () => {
+    return runUserCode("the workload's next()", () => {
       client.user ??= protocol.workload!(client.index);
       const asked = new ProtocolIds(client.draw).during(Math.floor(this.#world.now / 1000), () =>
         askInMix(client.draw, () => client.user!.next(client.draw)),
       );
       if (typeof asked?.f !== 'string') {
         throw new UserMistake(
-          "next of the workload must return an operation: { f: 'write', input: ... }",
+          "the workload's next() must return an operation: { f: 'write', input: ... }",
         );
       }
       const input = asked.input ?? null;

@@ -60,12 +60,12 @@ export function ignoredOptions(protocol: Protocol): Ignored {
   const listed: readonly number[] = typeof members === 'object' ? members : [];
   return [
     ...unknownAmong(Object.keys(protocol), OPTIONS, 'an option of defineProtocol'),
-    ...unknownAmong(without, excludable, 'a fault that without can exclude'),
+    ...unknownAmong(without, excludable, 'a fault that the option without can exclude'),
     ...(listed.length > 2
       ? [
           [
             `members[2]`,
-            `members is a range of two numbers; write sizes: [${listed.join(', ')}]`,
+            `members takes a range of only two numbers; for a list, write sizes: [${listed.join(', ')}]`,
           ] as const,
         ]
       : []),

@@ -161,7 +161,8 @@ export class SimProtocolMember extends Process implements MemberView {
       if (!protocol.faults?.includes(fault)) {
         world.uses.warn(
           `suffers ${fault}`,
-          () => `suffers('${fault}') is always false; add it to faults`,
+          () =>
+            `suffers('${fault}') is always false, since the protocol does not declare that fault; add it to the option faults`,
         );
       }
       return (this.struck.get(fault) ?? 0) > 0;
@@ -328,7 +329,9 @@ export class SimProtocolMember extends Process implements MemberView {
   #close(request: number): Submission {
     const submission = this.#requests.get(request);
     if (submission === undefined)
-      throw new BrokenContract(`it answered request ${request}, which is not open at this member`);
+      throw new BrokenContract(
+        `it answered request ${request}, which this member never received or has already answered`,
+      );
     this.#requests.delete(request);
     return submission;
   }

@@ -33,17 +33,18 @@ const isNames = (list: unknown): boolean =>
 const isCount = (count: unknown): count is number => Number.isInteger(count) && Number(count) >= 0;
 const isSize = (size: unknown): boolean => isCount(size) && size >= 1 && size <= MAX_MEMBERS;
 function mustBe(protocol: Protocol, key: keyof Protocol, what: string): string {
-  return `${key} of ${protocol.name} must be ${what}, not ${shown(protocol[key], 100)}`;
+  return `the option ${key} of ${protocol.name} must be ${what}, not ${shown(protocol[key], 100)}`;
 }
 
 function checkLists(protocol: Protocol): string | null {
   const { name, messages } = protocol;
   if (!isNames(messages)) {
-    return `messages of ${name} must list the type of every message: messages: ['Write', 'Ack']`;
+    return `the option messages of ${name} must list the type of every message: messages: ['Write', 'Ack']`;
   }
-  if (messages.length > MAX_TYPES) return `messages of ${name}: at most ${MAX_TYPES} types`;
+  if (messages.length > MAX_TYPES)
+    return `the option messages of ${name} may list at most ${MAX_TYPES} types`;
   if (new Set([...messages, ...CLIENT_TYPES]).size < messages.length + CLIENT_TYPES.length) {
-    return `messages of ${name}: each type once, and none of them ${CLIENT_TYPES.join(' or ')}`;
+    return `the option messages of ${name} must list each type only once, and must not list ${CLIENT_TYPES.join(' or ')}`;
   }
   if (typeof (protocol.sendsToSelf ?? false) !== 'boolean')
     return mustBe(protocol, 'sendsToSelf', 'true or false');
@@ -57,20 +58,20 @@ function checkLists(protocol: Protocol): string | null {
 function checkFunctions(protocol: Protocol): string | null {
   const { name, member, workload, model } = protocol;
   if (typeof member !== 'function') {
-    return `member of ${name} must be a function that boots one: member: (ports) => ({ step(input) { ... }, state() { ... } })`;
+    return `the option member of ${name} must be a function that starts a member: member: (ports) => ({ step(input) { ... }, state() { ... } })`;
   }
   if (workload !== undefined && typeof workload !== 'function') {
-    return `workload of ${name} must be a function that creates a client: workload: (client) => ({ next: (draw) => ... })`;
+    return `the option workload of ${name} must be a function that creates a client: workload: (client) => ({ next: (draw) => ... })`;
   }
   for (const key of ['model', 'history', 'recovers'] as const) {
     if (workload !== undefined || protocol[key] === undefined) continue;
-    return `${key} of ${name} checks what clients see, but there are none: add workload: (client) => ({ next: (draw) => ... })`;
+    return `the option ${key} of ${name} checks what clients see, but the protocol has no clients: add workload: (client) => ({ next: (draw) => ... })`;
   }
   for (const key of ['leads', 'recovering', 'history'] as const) {
     if (typeof (protocol[key] ?? member) !== 'function') return mustBe(protocol, key, 'a function');
   }
   if (model === undefined || isFields(model)) return null;
-  return `model of ${name} must be a model of seedraft/check, such as model: register()`;
+  return `the option model of ${name} must be a model of seedraft/check, such as model: register()`;
 }
 
 function checkSizes(protocol: Protocol): string | null {
@@ -101,7 +102,7 @@ function checkRoles(protocol: Protocol): string | null {
   }
   const fewest = fixedCount(roles) + rests;
   if (fewest > MAX_MEMBERS)
-    return `roles of ${name}: at most ${MAX_MEMBERS} members, not ${fewest}`;
+    return `the roles of ${name} may have at most ${MAX_MEMBERS} members, not ${fewest}`;
   const unfit = sizesOf(protocol).find((size) => (rests > 0 ? size < fewest : size !== fewest));
   if (unfit === undefined) return null;
   const key = protocol.members === undefined ? `sizes: [${fewest}]` : `members: ${fewest}`;
@@ -123,7 +124,7 @@ function checkMayBeDown(protocol: Protocol): string | null {
   const { name, mayBeDown, recovering } = protocol;
   if (mayBeDown === undefined) {
     if (recovering === undefined) return null;
-    return `recovering of ${name} has no effect without a limit; add mayBeDown: 'minority'`;
+    return `the option recovering of ${name} has no effect without a limit on the members that are down; add mayBeDown: 'minority'`;
   }
   const limits = isFields(mayBeDown) ? Object.values(mayBeDown) : [mayBeDown];
   if (!limits.every((limit) => limit === 'minority' || isCount(limit))) {
@@ -137,7 +138,7 @@ function checkNamedRoles(protocol: Protocol, key: 'mayBeDown' | 'mayLose'): stri
   const named = isFields(limits) ? Object.keys(limits) : [];
   const unknown = named.find((role) => !Object.hasOwn(roles, role));
   if (unknown === undefined) return null;
-  return `${key} of ${name} names the role ${unknown}, which roles does not list`;
+  return `the option ${key} of ${name} names the role ${unknown}, which the option roles does not list`;
 }
 
 function checkRules({ name, rules = [] }: Protocol): string | null {

@@ -39,12 +39,12 @@ export class ProtocolRules {
     this.#rules = rules
       .filter(({ name }) => only?.includes(name) ?? true)
       .map((rule) => {
-        const watcher = runUserCode(`watch of the rule ${rule.name}`, () => rule.watch());
+        const watcher = runUserCode(`watch() of the rule ${rule.name}`, () => rule.watch());
         const title = `the rule ${rule.name}`;
         const ask = (): unknown => watcher.check!(this.#view, this.#event!);
         if (isWatcher(watcher)) return { name: rule.name, watcher, title, ask, checks: 0 };
         throw new UserMistake(
-          `watch of the rule ${rule.name} must return { check(view, event) }, { end(view) }, or both`,
+          `watch() of the rule ${rule.name} must return { check(view, event) }, { end(view) }, or both`,
         );
       });
 

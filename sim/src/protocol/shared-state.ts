@@ -24,7 +24,7 @@ import { digestOf } from './state-digest.ts';
 const MAX_STEPS = 3_000;
 
 const NOTE =
-  'a new member acted differently on the same inputs, so members depend on a variable of their module. Deployed members share none, and a crash resets it. Move it into member(), or persist it';
+  'a new member acted differently on the same inputs, so members depend on a variable of their module. Deployed members do not share such a variable, and a crash resets it. Move the variable into member(), or persist it';
 
 const runsOf = new WeakMap<object, number>();
 

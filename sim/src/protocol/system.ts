@@ -286,7 +286,7 @@ function protocolFor(
 ): Protocol {
   if (protocol === null) {
     throw new UserMistake(
-      'the plan needs a user-defined protocol (kind: protocol), but none was given',
+      'the plan needs a user-defined protocol (kind: protocol), but none was given: name its config with --config',
     );
   }
 
@@ -297,5 +297,7 @@ function protocolFor(
   if (sizes.includes(length)) return protocol;
   const isRange = protocol.sizes === undefined && sizes.length > 1;
   const supported = isRange ? `${sizes[0]} to ${sizes.at(-1)}` : sizes.join(' or ');
-  throw new UserMistake(`${protocol.name} has ${supported} members, and the plan has ${length}`);
+  throw new UserMistake(
+    `${protocol.name} has ${supported} members, but the plan has ${length}: change cluster.voters in the scenario`,
+  );
 }

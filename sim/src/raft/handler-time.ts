@@ -60,7 +60,7 @@ export class MemberHandlerTime implements HandlerTime {
     if (busy < this.electionTimeout) return;
     throw violated(
       'S33.budget',
-      msg`${this.#member} has run handlers for ${busy} ms without a look at its timers, and its election timeout is ${this.electionTimeout} ms`,
+      msg`${this.#member} has run handlers for ${busy} ms without checking its timers, although its election timeout is ${this.electionTimeout} ms`,
     );
   }
 }

@@ -121,7 +121,7 @@ class CorePicker {
     const left = allVoters(lacking).filter((id) => !impaired.includes(id));
     if (!isQuorum(lacking, (id) => left.includes(id))) {
       throw new LivenessImpossible(
-        `no quorum of ${ref.configuration(lacking)} is left with its disk: only ${ref.members(left)} could vote`,
+        `too many members have lost their disks to form a quorum of ${ref.configuration(lacking)}: only ${ref.members(left)} could vote`,
       );
     }
     throw new Error(`liveness phase: ${ref.members(left)} are undamaged and were not revived`);
@@ -217,7 +217,7 @@ class CorePicker {
     const core = ref.members(this.#core);
     throw new Violation(
       'S6',
-      msg`entry ${ref.entry(index, last.entry.term)} was committed, and is on no disk of ${core}, who are a quorum`,
+      msg`entry ${ref.entry(index, last.entry.term)} was committed, but is on none of the disks of ${core}, who are a quorum`,
     );
   }
 }

@@ -260,7 +260,7 @@ class LivenessPhase {
     const limits = healedLimitsForAll(everySetting(this.#world.plan));
     if (limits === null) {
       throw new LivenessImpossible(
-        'the shortest election timeout is only one millisecond above the heartbeat, which is the resolution of the clocks: no leader can stay',
+        'the shortest election timeout is only one millisecond above the heartbeat, which is the resolution of the clocks, so no leader can stay in office. Raise electionTimeout, or lower heartbeatInterval',
       );
     }
     this.#latency = limits.latency;
@@ -372,7 +372,7 @@ class LivenessPhase {
       () => silent().length === 0,
       () => {
         const open = silent().map((id) => msg`${ref.member(id)} ${this.#world.unanswered(id)}`);
-        return msg`owes its clients answers after ${within}: ${join(open)}`;
+        return msg`still has unanswered requests after ${within} (by member): ${join(open)}`;
       },
     );
   }
@@ -429,7 +429,7 @@ class LivenessPhase {
         ({ id, replica, raft }) =>
           msg`${ref.member(id)} at ${replica?.appliedIndex ?? raft?.lastApplied ?? 0}${(raft?.repairUntil ?? 0) > 0 ? ', repairing' : ''}`,
       );
-      return msg`has members that have not applied ${target} after ${within}: ${join(members)}`;
+      return msg`has members that have not applied all entries up to ${target} after ${within}: ${join(members)}`;
     });
   }
 
@@ -501,7 +501,7 @@ class LivenessPhase {
   #livelock(outsiders: readonly MemberView[], what: Part): Violation {
     return this.#violation(
       'L6',
-      msg`${what}, but does once ${join(outsiders)}, connected in one direction only, is cut off`,
+      msg`${what}, but recovers once ${join(outsiders)}, connected in one direction only, is cut off completely`,
     );
   }
 

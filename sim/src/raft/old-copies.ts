@@ -92,7 +92,7 @@ export class OldCopies {
       this.#world.roster.setBack(member, copy, memory.until, memory.term);
       links.get(memory.leader)!();
       this.#faults.restart(member.id);
-      this.#faults.report('old-copy', msg`${member} is set back to an old copy of its disk`, [
+      this.#faults.report('old-copy', msg`${member} restarts from an old copy of its disk`, [
         'old-copy',
       ]);
       this.#awaitLeader(member, memory, reconnect);

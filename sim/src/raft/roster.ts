@@ -394,7 +394,7 @@ export class Roster {
     if (this.#world.atlas.impaired.includes(member.id)) return;
     throw new Violation(
       'S11',
-      msg`${member} declares its disk damaged, although no fault has hit it since it was last intact: ${message}`,
+      msg`${member} declares its disk damaged, although no fault has hit that disk since it was last intact: ${message}`,
     );
   }
 }

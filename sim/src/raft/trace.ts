@@ -75,7 +75,9 @@ export class Trace implements Observer, NetworkTrace {
 
   onRequests(member: MemberView, requests: readonly ClientRequest[]): void {
     if (!this.#on || requests.length === 1) return;
-    this.#log(`${member.name} is asked as one: ${requests.map(({ type }) => type).join(', ')}`);
+    this.#log(
+      `${member.name} receives these requests together: ${requests.map(({ type }) => type).join(', ')}`,
+    );
   }
 
   onDurable(member: MemberView, seq: number): void {

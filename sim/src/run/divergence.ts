@@ -117,6 +117,6 @@ function describe(event: number, [a, b]: readonly [Choice[], Choice[]], inside: 
     return `${eventKindName(kind)} ${endpointName(from)}->${endpointName(to)} #${ordinal} at ${seconds(time)} s`;
   };
   if (inside)
-    return `event ${event} is the same in both runs (${name(a[event])}) and leaves members that differ`;
+    return `event ${event} is the same in both runs (${name(a[event])}) but the members' states differ after it`;
   return `event ${event} is ${name(a[event])} in one run and ${name(b[event])} in the other`;
 }

@@ -174,7 +174,9 @@ function kindOfRun(plan: Plan, own: RunOptions['own']): RunKind {
   const runner = withoutClusterFor(plan, own);
   if (runner !== undefined) return { kind: 'without cluster', runner };
   if (plan.calls !== undefined)
-    return refused('calls needs a definition with tables: name its file with --config');
+    return refused(
+      "the scenario's key calls needs a definition with tables: name its file with --config",
+    );
   const isDefinition = plan.workload.kind === 'own' && (own as UserSystem | undefined)?.view;
   const { calls, kind } = plan.workload;
   const fitsClass = ({ command, query }: WrittenCall): boolean =>
@@ -194,7 +196,7 @@ function kindOfRun(plan: Plan, own: RunOptions['own']): RunKind {
     const programs = own !== undefined && isPrograms(own) ? own : undefined;
     if (programs?.machines.length === plan.members.length) return { kind: 'programs', programs };
     return refused(
-      `the plan is about ${plan.members.length} machines with programs (kind: programs), and there are ${programs?.machines.length ?? 0}`,
+      `the plan needs ${plan.members.length} hosts with programs (kind: programs), but the config has ${programs?.machines.length ?? 0}`,
     );
   }
   const searches = plan.search !== undefined && plan.schedule === undefined;
@@ -220,10 +222,11 @@ const MAX_VOTERS = 15;
 
 function onlyForProtocols({ date, search, faults, members, workload }: Plan): string | null {
   if (search !== undefined && isUsersSystem(workload.kind))
-    return 'search: steps tests a protocol or the built-in store, but no machine or programs: remove it from the scenario, or run swarm';
-  if (date !== undefined) return 'date needs a config with a protocol: remove it from the scenario';
+    return 'search: steps tests a protocol or the built-in store, but not a machine or programs: remove search from the scenario, or run the scenario swarm';
+  if (date !== undefined)
+    return 'date needs a config with a protocol: remove date from the scenario';
   if (faults.some(({ trigger }) => trigger))
-    return 'trigger needs a config with a protocol: remove it from the scenario';
+    return 'trigger needs a config with a protocol: remove trigger from the scenario';
   const voters = members.filter(({ learner }) => !learner).length;
   if (voters <= MAX_VOTERS || workload.kind === 'programs') return null;
   return `a simulated Raft cluster has at most ${MAX_VOTERS} voters: lower cluster.voters`;

@@ -9,7 +9,7 @@ import type { Plan } from '../plan/plan.ts';
 type Options = PlayOptions & { readonly own?: object | undefined };
 
 const NOT_REPEATED =
-  'With every check the same run passed, so it depends on a variable outside of the machine, or on how often snapshot() or digest() is called';
+  'The same run passed when it was repeated with all checks on, so the failure depends on a variable outside of the machine, or on how often snapshot() or digest() is called';
 
 /** By plan: the system with which it has failed. A failure is run many times to be explained. */
 const failing = new WeakMap<Plan, Options['own']>();

@@ -46,7 +46,7 @@ const CLUSTER = { events: 4_000, steps: [200, 400, 800, 1600] };
 /** Executes one run, on the system that `create` returns if it is given. */
 type Play = (plan: Plan, options: PlayOptions, create?: () => System) => RunResult;
 
-const NOT_SEARCHED = 'seeds run in time and do not search by steps, since';
+const NOT_SEARCHED = 'all seeds are timed runs and do not search by steps, since';
 
 /**
  * Runs the search and returns its result, or a note that says why the protocol cannot be searched.

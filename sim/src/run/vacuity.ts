@@ -74,7 +74,7 @@ export function namedGaps(counts: CampaignCounts, expected: Expected): Gap[] {
     ...gaps('fault', missingFaults(counts, expected), (name) => `the fault ${name} never occurred`),
     ...gaps('rule', missing(expected.rules, counts.rules), (id) => {
       const met = antecedent(id);
-      const why = met === null ? '' : `: its antecedent (${met}) never occurred`;
+      const why = met === null ? '' : `: the cases that it checks (${met}) never occurred`;
       return `rule ${id} was never put to the test${why}`;
     }),
     ...gaps(

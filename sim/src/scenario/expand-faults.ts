@@ -123,7 +123,13 @@ function expand(written: readonly WrittenLine[], end: number, choose: Choose): E
       problems.push(problem(position, 'until', message));
     }
     if (line.id !== null && all.length > before + 1)
-      problems.push(problem(position, 'id', 'this line stands for several faults; remove its id'));
+      problems.push(
+        problem(
+          position,
+          'id',
+          'this line stands for several faults, which cannot share one id; remove its id',
+        ),
+      );
   }
 
   const faults = all.filter(({ fault }) => !isStep(fault));
@@ -232,5 +238,5 @@ function endsNothing({ fault, at, parameters: { target } }: Expanded): string {
   const which = target === 'all' ? '' : ` of ${target}`;
   return fault === 'heal'
     ? `no fault${which} is in force at ${at / 1e6} s; heal ends earlier faults that have no trigger`
-    : `no crash${which} is in force at ${at / 1e6} s; name the target as its crash does, or write restart: all`;
+    : `no crash${which} is in force at ${at / 1e6} s; give restart the same target as the earlier crash, or write restart: all`;
 }

@@ -144,9 +144,10 @@ function readTiming(
   const { every, at = every ?? [0, 0], until, times, id, trigger } = data;
   const refuse = (key: string, message: string): void =>
     context.addIssue({ code: 'custom', path: [key], message });
-  if (times !== undefined && !every) refuse('times', 'times needs a period; add every');
+  if (times !== undefined && !every)
+    refuse('times', 'times counts repetitions, so it needs a period; add every');
   if (until !== undefined && until <= at[1])
-    refuse('until', `until must be after the beginning, at ${at[1] / 1e6} s`);
+    refuse('until', `until must be after the fault begins, at ${at[1] / 1e6} s`);
   if (until !== undefined && !every && data.for)
     refuse('until', 'until and for both give the end; remove one, or add every');
   for (const key of isStep(name) ? ['for', 'trigger', ...(every ? [] : ['until'])] : [])

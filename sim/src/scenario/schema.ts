@@ -38,7 +38,7 @@ const raftSchema = z.strictObject({
           (ends) => ends.map((micros) => Math.round(micros / 1000)) as [number, number],
         ),
       ],
-      { error: 'expected the shortest and the longest timeout' },
+      { error: 'expected the shortest and the longest timeout, as a list of two numbers' },
     )
     .optional(),
   heartbeatInterval: milliseconds().optional(),
@@ -311,7 +311,7 @@ const callSchema = z.union(
 const EXPECTED_DATE = 'expected a day from 2026 to 2089, such as 2027-01-01';
 
 const NO_CLOCK_BEHIND =
-  'an offset cannot be negative, since it moves a monotonic clock: put the other members ahead. To set a date back, use the fault { wall-clock-step: n1, by: -200ms }';
+  'an offset cannot be negative, since it moves a monotonic clock: give the other members a positive offset instead. To set a date back, use the fault { wall-clock-step: n1, by: -200ms }';
 
 export const scenarioSchema = z.strictObject({
   name: z.string().min(1),
@@ -320,13 +320,17 @@ export const scenarioSchema = z.strictObject({
   seeds: z
     .array(
       z
-        .union([z.int().min(0), z.string().min(1)], { error: 'expected a whole number or a text' })
+        .union([z.int().min(0), z.string().min(1)], {
+          error: 'expected a whole number or a string',
+        })
         .transform(String),
     )
     .min(1)
     .optional(),
   /** What this scenario need not test: the name that the verdict prints, and the reason. */
-  waive: z.record(z.string(), z.string().regex(/\S/, 'expected the reason, as a text')).optional(),
+  waive: z
+    .record(z.string(), z.string().regex(/\S/, 'expected the reason for the waiver, as a string'))
+    .optional(),
   cluster: clusterSchema.default({}),
   network: networkSchema.default({}),
   disk: diskSchema.default({}),

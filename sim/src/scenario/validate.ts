@@ -115,14 +115,15 @@ function checkTimeouts({ cluster, swarm }: Scenario): Problem[] {
   }
 
   if (raft.leaseReads === true && raft.checkQuorum === false) {
-    const message = 'leases need checkQuorum: without it voters do not refuse other candidates';
+    const message =
+      'leases need checkQuorum: without it voters do not refuse other candidates. Set checkQuorum: true, or leaseReads: false';
     problems.push(problem([...path, 'leaseReads'], message));
   }
   return problems;
 }
 
 const tooSlow = (heartbeat: number, timeout: number): string =>
-  `a heartbeat every ${heartbeat} ms cannot keep followers with an election timeout of ${timeout} ms from campaigning: it must be shorter`;
+  `a heartbeat every ${heartbeat} ms cannot keep followers with an election timeout of ${timeout} ms from campaigning: the heartbeat interval must be shorter than the election timeout`;
 
 function checkLogs({ cluster }: Scenario, members: Members): Problem[] {
   const { logs = {}, terms = {}, priorities = {} } = cluster;
@@ -134,7 +135,10 @@ function checkLogs({ cluster }: Scenario, members: Members): Problem[] {
     const last = log.at(-1) ?? 0;
     if (log.some((term, index) => term < (log[index - 1] ?? 0))) {
       problems.push(
-        problem(['cluster', 'logs', member], 'terms never decrease along a log (section 5.3)'),
+        problem(
+          ['cluster', 'logs', member],
+          'terms never decrease along a log; list them in ascending order',
+        ),
       );
     } else if ((terms[member] ?? last) < last) {
       const message = `the current term of ${member} must be at least the term of its last entry, ${last}`;
@@ -165,7 +169,8 @@ function checkWorkload({ workload, swarm, cluster }: Scenario): Problem[] {
   const isIdle = (weights?: object): boolean =>
     weights !== undefined && Object.values(weights).every((share) => share === 0);
   if ((isIdle(mix) || isIdle(operations)) && kind !== 'none') {
-    const message = 'every weight is 0; a run without operations is kind: none';
+    const message =
+      'every weight is 0; for a run without operations, write workload: { kind: none }';
     problems.push(problem(['workload', 'mix'], message));
   }
   for (const key of workload.calls ? (['clients', 'rate'] as const) : []) {
@@ -191,10 +196,10 @@ function checkFaults(scenario: Scenario, members: Members): Problem[] {
     ids.add(id);
 
     if (line.at >= length) {
-      const message = `it begins at ${line.at / 1e6} s, and the run ends at ${length / 1e6} s`;
+      const message = `this fault begins at ${line.at / 1e6} s, but the run ends at ${length / 1e6} s; begin it earlier, or raise workload.for`;
       problems.push(problem([...path, 'at'], message));
     } else if (line.at + line.duration > length) {
-      const message = `it ends at ${(line.at + line.duration) / 1e6} s, and the run ends at ${length / 1e6} s`;
+      const message = `this fault ends at ${(line.at + line.duration) / 1e6} s, but the run ends at ${length / 1e6} s; shorten it, or raise workload.for`;
       problems.push(problem([...path, 'for'], message));
     }
 
@@ -208,7 +213,7 @@ function checkFaults(scenario: Scenario, members: Members): Problem[] {
     }
     problems.push(...checkNames(line, path, members));
     if ([line.parameters.groups].flat(2).filter((name) => name === OTHERS).length > 1)
-      problems.push(problem([...path, 'groups'], 'only one group can hold the others'));
+      problems.push(problem([...path, 'groups'], 'only one group may contain the target others'));
     const by = line.trigger?.by;
     if (by)
       problems.push(...checkMemberExists([...path, 'trigger', 'by'], by, members.all, members));
@@ -239,7 +244,7 @@ function checkDrill({ drill, liveness }: Scenario): Problem[] {
   ];
 }
 
-export const NOT_BARE = 'needs whole members; remove it, or remove "bare: true"';
+export const NOT_BARE = 'needs whole members, not bare cores; remove it, or remove "bare: true"';
 
 /**
  * `bare: true` simulates only the Raft core, so some settings have no effect. This rejects them,
@@ -282,7 +287,12 @@ function checkSituation(scenario: Scenario): Problem[] {
     ...parts,
     ...Object.entries({ steady, schedule, bare, search: search === 'steps' }),
   ].flatMap(([key, isSet]) =>
-    isSet ? problem([key], `a situation draws the whole run: remove ${key}, or situation`) : [],
+    isSet
+      ? problem(
+          [key],
+          `with situation, the seed chooses the whole run: remove ${key}, or remove situation`,
+        )
+      : [],
   );
 }
 
@@ -344,14 +354,14 @@ function checkRuleAndMessageNames({ workload, expect, faults }: Scenario): Probl
     problems.push(
       problem(
         ['expect'],
-        'expected pass, or a whole rule. To set one finding aside, add it to known in the config',
+        'expected pass, or a whole rule, such as violation S16 or violation MACHINE. To set one finding aside, add it to known in the config',
       ),
     );
   }
   faults.forEach(({ fault, parameters }, index) => {
     for (const type of fault === 'partition' ? [parameters.types ?? []].flat() : []) {
       if (PEER_TYPES.some((known) => known === type)) continue;
-      const message = `there is no message ${String(type)}; there are ${PEER_TYPES.join(', ')}`;
+      const message = `there is no message type ${String(type)}; use one of ${PEER_TYPES.join(', ')}`;
       const suggestion = nearest(String(type), PEER_TYPES);
       problems.push(problem(['faults', index, 'types'], message, suggestion));
     }

@@ -59,11 +59,11 @@ export function modeEdits(): Edit[] {
   return [
     edit('the liveness phase', (plan) => (plan.liveness ? withoutLiveness(plan) : null)),
     edit('the drill', (plan) => (plan.drill ? withoutDrill(plan) : null)),
-    edit('the search over the history', (plan) =>
+    edit('the search for a linearization', (plan) =>
       plan.blackBox ? { ...plan, blackBox: false } : null,
     ),
     edit('turns', (plan) => (plan.turn > 0 ? { ...plan, turn: 0 } : null)),
-    edit('frames and disks as bytes', (plan) => (plan.bytes ? { ...plan, bytes: false } : null)),
+    edit('the simulation of real bytes', (plan) => (plan.bytes ? { ...plan, bytes: false } : null)),
     edit('split writes', withoutSplitWrites),
   ];
 }
@@ -188,8 +188,8 @@ export function knobEdits(plan: Plan): Edit[] {
     edit('limits of members', ({ memberLimits, ...now }) => (memberLimits ? now : null)),
     edit('limits of tables', ({ tables, ...now }) => (tables ? now : null)),
     edit('states on disk', ({ state, ...now }) => (state === undefined ? null : now)),
-    edit("Raft's knobs", (now) => ({ ...now, raft: CALM_RAFT })),
-    edit("Raft's knobs but timeouts", (now) => ({ ...now, raft: withTimeouts(now) })),
+    edit("Raft's settings", (now) => ({ ...now, raft: CALM_RAFT })),
+    edit("Raft's settings other than timeouts", (now) => ({ ...now, raft: withTimeouts(now) })),
     ...fieldsOf('network', CALM_NETWORK),
     ...bandwidthEdits(plan),
     ...fieldsOf('disk', CALM_DISK),
@@ -295,17 +295,17 @@ export function workloadEdits(plan: Plan): Edit[] {
       .filter((clients) => clients >= 1 && clients < workload.clients)
       .map((clients) => change(`${workload.clients - clients} clients`, { clients })),
     ...mixes.flatMap(([f]) =>
-      mixes.length > 1 ? [change(`operations but ${f}`, { mix: { ...none, [f]: 1 } })] : [],
+      mixes.length > 1 ? [change(`operations other than ${f}`, { mix: { ...none, [f]: 1 } })] : [],
     ),
-    change('reads but linearizable ones', { reads: one }),
+    change('lease reads and stale reads', { reads: one }),
     ...(workload.largeValues ?? []).map((_, position) =>
       edit('a large value', ({ workload: { largeValues = [], ...others }, ...rest }) => {
         const kept = largeValues.filter((_, at) => at !== position);
         return { ...rest, workload: { ...others, ...(kept.length > 0 && { largeValues: kept }) } };
       }),
     ),
-    change('keys but one', { keys: 1 }),
-    change('keys but two', { keys: 2 }),
+    change('the number of keys, to one', { keys: 1 }),
+    change('the number of keys, to two', { keys: 2 }),
     ...(workload.kind === 'own' ? OF_USER_CLIENTS : OF_CLIENTS).map((key) =>
       change(`workload.${key}`, { [key]: CALM_WORKLOAD[key] }),
     ),

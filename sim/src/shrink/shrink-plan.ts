@@ -142,7 +142,7 @@ export function shrinkPlan(
   const cut = (): boolean => {
     const { simulatedMicros } = failingRun;
     if (simulatedMicros < best.duration)
-      return attempt('what comes after', cutAt(best, simulatedMicros, false));
+      return attempt('the part of the run after the failure', cutAt(best, simulatedMicros, false));
     let changed = best.liveness && attempt('the liveness phase', withoutLiveness(best));
     for (const percent of [25, 50, 75, 90]) {
       const until = Math.floor((best.duration * percent) / 100);

@@ -89,7 +89,7 @@ function refuse(called: string, remedy: string): void {
 }
 
 function noteEscape(name: string): void {
-  refuse(`${name}, which was stored before the simulator could replace it`, LOAD_CONFIG);
+  refuse(`${name}, which a library had stored before the simulator could replace it`, LOAD_CONFIG);
 }
 
 function noteCounter(): void {

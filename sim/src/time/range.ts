@@ -26,7 +26,7 @@ export function range() {
       if (!isTooLong && least <= most) return [least, most];
       const message = isTooLong
         ? 'expected at most one hour (1h)'
-        : `a range begins with its lower end: ${ends[1]}..${ends[0]}`;
+        : `a range begins with its lower end: write ${ends[1]}..${ends[0]}`;
       context.addIssue({ code: 'custom', message });
       return z.NEVER;
     });

@@ -386,7 +386,7 @@ function unexpectedAnswer(f: string, answer: unknown): Violation {
     typeof answer === 'string' ? answer : Array.isArray(answer) ? 'a list' : `${answer}`;
   return new Violation(
     'LIN',
-    msg`a client's ${f} received an answer that does not fit it: ${shown}`,
+    msg`a client's ${f} received an answer of the wrong kind for that operation: ${shown}`,
   );
 }
 
@@ -493,7 +493,7 @@ function checkAnswerShape(f: 'any' | 'malformed', answer: KvResult): number | nu
   if (items.length <= 1 || bytes <= ANSWER_BYTES) return null;
   throw violated(
     'S22.answer-size',
-    msg`an answer has ${bytes} bytes of items, above ${ANSWER_BYTES}`,
+    msg`an answer has ${bytes} bytes of items, above the limit of ${ANSWER_BYTES}`,
   );
 }
 

@@ -159,7 +159,7 @@ class LargeSnapshot {
       const call = shown(operation.command ?? operation.query, 100);
       fail(`${call} returns ${shown(other, 100)} instead of ${shown(answer, 100)}`);
     }
-    if (digest.hi !== hi || digest.lo !== lo) fail('the restored state has another digest');
+    if (digest.hi !== hi || digest.lo !== lo) fail('the restored state has a different digest');
   }
 
   /** Encodes each chunk at once, as a member does. */

@@ -24,7 +24,7 @@ export function subjectOf(
   if (plan.workload.kind === 'own') {
     if (user !== undefined) return userSubject(user, isSampled);
     throw new UserMistake(
-      'the plan needs a user-defined state machine (kind: own), but none was given',
+      'the plan needs a user-defined state machine (kind: own), but none was given: name its config with --config',
     );
   }
 

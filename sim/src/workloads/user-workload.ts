@@ -222,11 +222,11 @@ class UserWorkload implements ClientWorkload {
   }
 
   learn(f: string, input: unknown, output: unknown): void {
-    runUserCode('learn of the workload', () => this.#client?.learn?.({ f, input }, output));
+    runUserCode("the workload's learn()", () => this.#client?.learn?.({ f, input }, output));
   }
 
   #ask(): UserOperation {
-    return runUserCode('next of the workload', () => {
+    return runUserCode("the workload's next()", () => {
       this.#client ??= this.#create();
       const operation = this.#client.next(this.#draw);
       assertOperation(operation);
@@ -260,7 +260,7 @@ function assertOperation(operation: UserOperation): void {
   if (typeof f !== 'string' || f === '' || (command === undefined) === (query === undefined)) {
     const given = isThenable(operation) ? 'a promise' : shown(operation);
     throw new UserMistake(
-      `next of the workload must return { f, command } or { f, query }, not ${given}`,
+      `the workload's next() must return { f, command } or { f, query }, not ${given}`,
     );
   }
   encodedOr(`the workload's ${f}`, command ?? query, (problem) => new UserMistake(problem));
@@ -276,7 +276,9 @@ export class StreamDraw {
 
   integer(lowest: number, highest: number): number {
     if (!Number.isSafeInteger(lowest) || !(highest >= lowest) || highest - lowest > 0xffff_fffe) {
-      throw new RangeError(`integer(${lowest}, ${highest}): give two integers, the lowest first`);
+      throw new RangeError(
+        `draw.integer(${lowest}, ${highest}): give two integers, the lowest first`,
+      );
     }
     return this.#stream.between(lowest, Math.floor(highest));
   }
@@ -286,14 +288,17 @@ export class StreamDraw {
   }
 
   pick<T>(from: readonly T[]): T {
-    if (from.length === 0) throw new RangeError('pick from an empty list');
+    if (from.length === 0) throw new RangeError('draw.pick cannot pick from an empty list');
     return from[this.#stream.below(from.length)] as T;
   }
 
   weighted<Name extends string>(weights: Readonly<Record<Name, number>>): Name {
     const all = Object.entries<number>(weights).map(([of, weight]) => ({ of: of as Name, weight }));
     const drawn = pick(all, this.#stream);
-    if (drawn === null) throw new RangeError('weighted: every weight is 0');
+    if (drawn === null)
+      throw new RangeError(
+        'draw.weighted: every weight is 0; give at least one name a weight above 0',
+      );
     return drawn;
   }
 }

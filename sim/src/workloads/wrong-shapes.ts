@@ -56,9 +56,9 @@ export function checkWrongShapes(
 
 function violationOf(commands: readonly unknown[], { finding }: BrokenMachine): Violation {
   const accepted = commands.map((command) => shown(command, 100)).join(', then ');
-  const problem = `inputSchemas.command accepts ${accepted}, which any client could send. Sent twice to a new instance: ${finding.problem}. Make the schema refuse such a command, or let apply return an error as a value`;
+  const problem = `inputSchemas.command accepts ${accepted}, which any client could send. This happens if it is sent twice to a new instance: ${finding.problem}. Make the schema refuse such a command, or let apply return an error as a value`;
   const cause = new BrokenMachine(0, problem, { ...finding, problem });
-  const text = new Text(`in a test of wrong shapes, without a cluster, ${problem}`);
+  const text = new Text(`in a test with malformed commands, without a cluster, ${problem}`);
   return Object.assign(new Violation('S22.error', text), { cause });
 }
 

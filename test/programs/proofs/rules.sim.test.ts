@@ -145,6 +145,6 @@ describe('SAME, which only a cluster has, catches', () => {
 
   test('members that do not announce their nodes, so that it cannot compare them', async () => {
     const sentence = await sentenceWith('UNANNOUNCED');
-    expect(sentence).toContain('store-1 shows no state, store-2 shows no state');
+    expect(sentence).toContain('store-1 reports no state, store-2 reports no state');
   });
 });

@@ -161,6 +161,6 @@ test.each([
 test('a key of Redis that misses a write is called stale', () => {
   const stale = { ...difference('value', [], ['*'], 'groups[]'), table: 'groups' };
   expect(finding(trial('ok ok', []), [stale]).differences[1]).toBe(
-    'groups[]: the key is stale: it lacks a value, which it gets in turn',
+    'groups[]: the key is stale: it lacks a value, which it gets when the requests are sent in turn',
   );
 });

@@ -40,8 +40,12 @@ describe.skipIf(!hasServer('postgres') || !hasServer('redis'))('a shop', () => {
     expect(result.races.tried).toMatchObject({ twice: 9, users: 2, retry: 1 });
     expect(result.races.notTried).toEqual(
       expect.arrayContaining([
-        { kind: 'twice', name: 'count', reason: 'it changes nothing' },
-        { kind: 'pair', name: 'send link + log in', reason: 'the second step needs the first' },
+        { kind: 'twice', name: 'count', reason: 'the step changes no data' },
+        {
+          kind: 'pair',
+          name: 'send link + log in',
+          reason: 'the second step needs the result of the first',
+        },
         { kind: 'users', name: 'sign up', reason: 'they share no data' },
       ]),
     );

@@ -63,7 +63,9 @@ test('a service that dies of steps out of order has no race', async () => {
   };
   const result = await search(routes, { only: { kind: 'pair', step: 1, partner: 3 } });
   expect(result.verdict).toBe('inconclusive');
-  expect(notTried(result)).toEqual({ 'one + three': 'a step between them needs the first' });
+  expect(notTried(result)).toEqual({
+    'one + three': 'a step between the two steps needs the result of the first',
+  });
 });
 
 test('the pairs over the limit are listed, and those without shared data are not', async () => {
@@ -125,7 +127,9 @@ test('a refusal gets a note only if it never occurs in turn', async () => {
     },
   });
   expect(verdict).toBe('pass');
-  expect(races.notes).toEqual(['"locked": only at once, "locked" is refused: HTTP 409']);
+  expect(races.notes).toEqual([
+    '"locked": only when the requests are sent at once, "locked" is refused: HTTP 409',
+  ]);
 });
 
 test('errors of the database and refused calls get one note each', () => {
@@ -140,8 +144,8 @@ test('errors of the database and refused calls get one note each', () => {
     ),
   );
   expect(concurrentProblems({ steps: [] }, concurrent, [trial(known)])).toEqual([
-    'only at once, the database answers error 40P01: deadlock',
-    'only at once, the call POST //bank/refunds/* is refused with 409',
+    'only when the requests are sent at once, the database answers error 40P01: deadlock',
+    'only when the requests are sent at once, the call POST //bank/refunds/* is refused with 409',
   ]);
 });
 

@@ -280,7 +280,7 @@ test('a counter of requests does not make refused steps count as tested', async 
   const { verdict, races } = await search({ deny, other: deny }, { data: { requests: 0 } });
   expect([verdict, races.coverage[0].untested]).toEqual([
     'inconclusive',
-    'it is refused in every iteration: HTTP 409',
+    'the step is refused in every iteration: HTTP 409',
   ]);
 });
 

@@ -50,7 +50,9 @@ describe('the search finds', () => {
       tried: { ...NONE, twice: 1, users: 1 },
       orders: 4,
       notes: [],
-      notTried: [{ kind: 'last', reason: expect.stringContaining('nothing ran out within') }],
+      notTried: [
+        { kind: 'last', reason: expect.stringContaining('no supply of items ran out within') },
+      ],
     });
     expect(described(result)).toEqual([
       [
@@ -190,7 +192,10 @@ describe('the search finds', () => {
     });
     const allowed = await search({ create }, { only: TWICE, races: { allow: ['create: crash'] } });
     expect(allowed.races.coverage).toMatchObject([
-      { orders: 0, untested: expect.stringContaining('even in turn, shop-1') },
+      {
+        orders: 0,
+        untested: expect.stringContaining('even when the requests are sent in turn, shop-1'),
+      },
     ]);
   });
 
@@ -227,7 +232,7 @@ describe('a retry', () => {
   test('that takes effect again is a finding of its own, also for an allowed step', async () => {
     const finding = [
       '"pay" takes effect again if it is repeated after its answer was lost',
-      'The connection broke before the answer to the client. Against one request:',
+      'The connection broke before the answer to the client. Compared with sending one request:',
       'balance: +2 instead of +1',
     ];
     expect(described(await search({ pay: deposit }, { data, races })).slice(1)).toEqual([finding]);
@@ -260,8 +265,10 @@ describe('a retry', () => {
     const pay = (db, user, { crash }) => save(db, user).catch(() => crash('no database'));
     const result = await search({ pay, look }, { races });
     expect(result.races.notes).toEqual([
-      expect.stringMatching(/^"pay": a retry met no service, since shop-1 .*$/),
-      expect.stringContaining('Each trial got a new user'),
+      expect.stringMatching(
+        /^"pay": the service was down when the retry arrived, since shop-1 .*$/,
+      ),
+      expect.stringContaining('each trial used a new user'),
     ]);
     expect(result.races.tried.retry).toBe(1);
   });
@@ -300,16 +307,16 @@ describe('the option', () => {
     expect([result.verdict, result.races.notes]).toEqual([
       'pass',
       [
-        'races.allow names "depot", which is no step of the client',
+        'races.allow names "depot", which is not a step of the client',
         'races.ignore names "log:*", which matches nothing that was compared',
       ],
     ]);
     expect(notTried(result)).toEqual([
-      'twice deposit: races.allow names it',
-      'twice look: it changes nothing',
-      'pair deposit + count: races.allow names it',
-      'pair count + look: races.allow names it',
-      expect.stringContaining('last count: nothing ran out'),
+      'twice deposit: listed in races.allow',
+      'twice look: the step changes no data',
+      'pair deposit + count: listed in races.allow',
+      'pair count + look: listed in races.allow',
+      expect.stringContaining('last count: no supply of items ran out'),
     ]);
   });
 
@@ -357,7 +364,7 @@ describe('a plan of 0.4.0', () => {
     const only = { kind: 'users', step: 1, afterOthers: true };
     expect(await search({ pay }, { data, only })).toMatchObject({
       verdict: 'inconclusive',
-      races: { coverage: [{ untested: 'for a second user, it is refused: HTTP 409' }] },
+      races: { coverage: [{ untested: 'for a second user, the step is refused: HTTP 409' }] },
     });
   });
 });
@@ -371,7 +378,7 @@ describe('the search passes, and notes', () => {
 
   test('a refusal, but nothing about a server error that a sequence gets too', async () => {
     expect(await notes(overlapping(() => REFUSED))).toEqual([
-      expect.stringContaining('only at once'),
+      expect.stringContaining('only when the requests are sent at once'),
     ]);
     expect(
       await notes(async (db, user) => (await db.setIfNew(`user:${user}`, 1)) && FAILED),
@@ -391,15 +398,15 @@ describe('the search passes, and notes', () => {
     // The difference occurs once on restored data, and once with new users.
     const amounts = [5, 1, 1, 5];
     expect(await notes(overlapping((db) => db.add('visits', amounts.pop() ?? 1)))).toEqual([
-      '"pay": visits differed once, and not when that order was repeated',
-      expect.stringMatching(/did not undo a trial of "pay".*got a new user/),
+      '"pay": visits differed in one trial, but not when that order of statements was repeated',
+      expect.stringMatching(/did not undo a trial of "pay".*used a new user/),
     ]);
   });
 
   test('a server error that occurs only on restored data', async () => {
     const answers = [FAILED];
     expect(await notes(overlapping(() => answers.pop() ?? REFUSED))).toContain(
-      '"pay": "server error" occurred on restored data, but not with new users',
+      '"pay": "server error" occurred in trials on a restored database, but could not be confirmed with new users',
     );
   });
 });
@@ -417,10 +424,10 @@ describe('the search says why it has not tried', () => {
       races: { tried: { ...NONE, twice: 2, users: 1, pair: 1 } },
     });
     expect(notTried(result)).toEqual([
-      'twice deny: it is refused in every iteration: HTTP 400',
-      'twice look: it changes nothing',
+      'twice deny: the step is refused in every iteration: HTTP 400',
+      'twice look: the step changes no data',
       'users save: they share no data',
-      expect.stringContaining('last publish: nothing ran out'),
+      expect.stringContaining('last publish: no supply of items ran out'),
     ]);
     expect(result.races.coverage.filter(({ untested }) => untested)).toMatchObject([
       { name: 'deny' },
@@ -430,7 +437,11 @@ describe('the search says why it has not tried', () => {
   test('a step of a client that is always the same user', async () => {
     const client = ({ step }) => step('save', 'ann').then(() => step('look', 'ann'));
     expect((await search({ save, look }, { client })).races.coverage).toMatchObject([
-      { untested: expect.stringContaining('Build its names from client and iteration') },
+      {
+        untested: expect.stringContaining(
+          'Build the names in the request from client and iteration',
+        ),
+      },
       { untested: null },
     ]);
   });
@@ -441,7 +452,7 @@ describe('the search says why it has not tried', () => {
       { add: (db, user) => increment(spelt(user))(db) },
       { only: TWICE },
     );
-    expect(races.coverage[0].untested).toContain('all that it writes is masked');
+    expect(races.coverage[0].untested).toContain('nothing that the step writes can be compared');
   });
 
   test('one call of a loop', async () => {
@@ -454,7 +465,7 @@ describe('the search says why it has not tried', () => {
     const pay = (db, user, { exit }) => (/1-[45]/.test(user) ? exit() : count(db));
     const options = { races: { retry: ['pay'] }, only: { kind: 'retry', step: 1 } };
     expect(notTried(await search({ pay }, options))).toEqual([
-      'retry pay: even in turn, shop-1 exits',
+      'retry pay: even when the requests are sent in turn, shop-1 exits',
     ]);
   });
 
@@ -464,45 +475,45 @@ describe('the search says why it has not tried', () => {
     ).toMatchObject({
       verdict: 'inconclusive',
       reason:
-        'no race could be tried. "look": it changes nothing; "lost": it is refused in every iteration: HTTP 500. If every iteration is the same user, build its names from client and iteration',
+        'no race could be tried. "look": the step changes no data; "lost": the step is refused in every iteration: HTTP 500. If every iteration is the same user, build the user\'s names from client and iteration',
     });
   });
 
   test.each([
     [
-      'the second step needs the first',
+      'the second step needs the result of the first',
       { kind: 'pair', step: 1 },
       async ({ step }) => (await step('save')) && step('count'),
     ],
     [
-      'the client does not get to it',
+      'the client does not reach the step',
       TWICE,
       ({ step, iteration }) => step(iteration === 1 ? 'count' : 'save'),
     ],
     [
-      'a second user does not get to it: no account',
+      'a second user does not reach the step: no account',
       { kind: 'users', step: 1 },
       ({ step, client }) =>
         client === 1 ? step('count') : Promise.reject(new Error('no\n account')),
     ],
     [
-      'for a second user, "deny" fails before it: HTTP 409',
+      'for a second user, the earlier step "deny" fails: HTTP 409',
       { kind: 'users', step: 1 },
       ({ step, client }) => step(client === 1 ? 'count' : 'deny'),
     ],
     [
-      'for a second user, it is refused: HTTP 409',
+      'for a second user, the step is refused: HTTP 409',
       { kind: 'users', step: 1 },
       ({ operation, request, client }) =>
         operation('count', () => request(client === 1 ? 'count' : 'deny')),
     ],
     [
-      'even in turn, it gets no answer: it has not ended after 180 s',
+      'even when the requests are sent in turn, a request gets no answer: the request has not ended after 180 s',
       TWICE,
       ({ step }) => step('hang'),
     ],
     [
-      'even in turn, it gets no answer: timed out',
+      'even when the requests are sent in turn, a request gets no answer: timed out',
       TWICE,
       ({ operation, request }, calls = 0) =>
         operation('count', () =>
@@ -510,7 +521,7 @@ describe('the search says why it has not tried', () => {
         ),
     ],
     [
-      'it takes too long to get to the last item. Let the setup create fewer',
+      "using up all but the last item takes too many requests. Let the database's setup create fewer items",
       { kind: 'last', step: 1 },
       ({ operation }) => operation('idle', () => {}),
     ],
@@ -587,13 +598,13 @@ describe('the steps of a client', () => {
 const fail = () => Promise.reject(new Error('no way'));
 
 test.each([
-  ['programs has none. Add one', { config: { programs: { shop: program('shop') } } }],
-  ['races needs a client', { config: { client: undefined } }],
+  ['the config has no database. Add one', { config: { programs: { shop: program('shop') } } }],
+  ['the config has no client', { config: { client: undefined } }],
   ["the client's file has not loaded after 300 s", { client: null }],
   ['the client has no steps', { client: ({ request }) => request('count') }],
   ['the client threw outside of an operation', { client: fail }],
   [
-    'step "pay" fails even alone: no way',
+    'step "pay" fails even when no other request runs: no way',
     { client: ({ operation }) => operation('pay', fail).then(fail) },
   ],
   ['has not ended after 600 s. Let', { client: () => new Promise(() => {}) }],
@@ -602,11 +613,14 @@ test.each([
     { client: ({ operation }) => operation('pay', () => new Promise(() => {})) },
   ],
   [
-    'names "pay", which is no step of the client. Use one of: count, look',
+    'names "pay", which is not a step of the client. Use one of: count, look',
     { races: { retry: ['count', 'pay'] } },
   ],
-  ['--step names "pay", which is no step', { step: 'pay' }],
-  ['the client has no race "pair" at its step 2', { only: { kind: 'pair', step: 2 } }],
+  ['--step names "pay", which is not a step', { step: 'pay' }],
+  [
+    'the race "pair" at step 2 of the client, but the client has no such race',
+    { only: { kind: 'pair', step: 2 } },
+  ],
   ['a database could not be read for 60 s', { isLocked: true }],
 ])("a user's mistake ends the search: %s", async (text, options) => {
   expect(await search({ count, look }, options)).toMatchObject({

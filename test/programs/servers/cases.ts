@@ -58,7 +58,7 @@ export const CASES: readonly Case[] = [
     rule: 'nobody is charged twice',
     story: [
       /reset just after a commit/,
-      /COMMIT; shop-\d never learns it/,
+      /COMMIT; shop-\d never learns this result/,
       /INSERT INTO charges VALUES \('(1-\d+)'[\s\S]*INSERT INTO charges VALUES \('\1'/,
     ],
     underFaults: {

@@ -85,7 +85,7 @@ describe.skipIf(!hasServer('postgres'))('a server that reads real randomness', (
     );
     const { code, text } = await project.seedraft(['fuzz', '--seeds', '1', '--workers', '1']);
     expect(text.replace(/\s+/g, ' ')).toMatch(
-      /db-1 \(PostgreSQL [\d.]+, \S+\) answered the same requests in two ways: byte \d+ of what it sent on its connection 4 was 0x\w\w in ".*it is /,
+      /db-1 \(PostgreSQL [\d.]+, \S+\) gave different replies when it was sent the same requests again: byte \d+ of what it sent on its connection 4 was 0x\w\w in ".*it is /,
     );
     expect(code).toBe(12);
   });

@@ -30,7 +30,7 @@ async function expectMistake(project, words, message) {
 
 test('races and explain name a missing database, in every format', async () => {
   const project = projectWith(ASKS, '');
-  const message = /programs has none\. Add one: db: postgres\(\)/;
+  const message = /the config has no database\. Add one to programs: db: postgres\(\)/;
   await expectMistake(project, ['races'], message);
   await expectMistake(project, ['explain', 'races', '--seed', '1'], message);
   expect(

@@ -43,7 +43,7 @@ describe('a checked store', () => {
       const { store } = watched();
       for (let at = 1; at < 20; at += 1) store.refused('NO_SPACE', at * pause);
     };
-    expectViolation('S25', 'n1 asks its full disk again and again', () => refuse(100));
+    expectViolation('S25', 'n1 retries writes to its full disk again and again', () => refuse(100));
     refuse(RAFT.heartbeatInterval * 1000);
   });
 });

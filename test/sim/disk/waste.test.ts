@@ -44,7 +44,7 @@ describe('a store', () => {
       });
     rules.onTailMarkerSync(tailMarker(1), true);
     rules.onTailMarkerSync(tailMarker(2), false);
-    expectViolation('S25', 'term and vote are the same', () =>
+    expectViolation('S25', 'term and vote have not changed', () =>
       rules.onTailMarkerSync(tailMarker(2), false),
     );
     expectViolation('S25', 'nothing in it', () => rules.onWritten(putting()));
@@ -83,7 +83,7 @@ describe('a store', () => {
     expectViolation('S22', 'keeps 3 chunks', () => rules.checkSnapshots());
     rules.onWritten(deleting(...chunks));
     rules.checkSnapshots();
-    expectViolation('S22', '3 chunks compacted at once', () =>
+    expectViolation('S22', 'compacts 3 snapshot chunks at once', () =>
       rules.onReclaim(chunks[0], chunks[2]),
     );
   });
@@ -99,7 +99,7 @@ describe('rows', () => {
 
   it('are frozen only for a reader, and released with their snapshot', () => {
     const rows = watched();
-    expectViolation('S25.scan', 'nobody needs', () => rows.freeze());
+    expectViolation('S25.scan', 'no follower or backup needs it', () => rows.freeze());
     rows.wanted('follower');
     const take = (snapshot) => {
       const view = rows.freeze();

@@ -30,9 +30,11 @@ describe('S22 bounds', () => {
   };
 
   it('catches too many entries or bytes in one message, and accepts a single large entry', () => {
-    expectViolation('S22', '5 entries, above 4', () => send(leading(), 2, 6));
+    expectViolation('S22', '5 entries, above the limit of 4', () => send(leading(), 2, 6));
     const big = 'x'.repeat(CONFIG.maxAppendBytes - 1);
-    expectViolation('S22', 'bytes of entries, above 1000', () => send(leading(), 2, 3, big));
+    expectViolation('S22', 'bytes of entries, above the limit of 1000', () =>
+      send(leading(), 2, 3, big),
+    );
     send(leading(), 2, 5);
     send(leading(), 2, 2, big.repeat(2));
   });
@@ -40,7 +42,7 @@ describe('S22 bounds', () => {
   it('catches too many appends in flight, and accepts as many once some are acknowledged or sent again', () => {
     const cluster = leading();
     for (let index = 2; index <= 5; index += 1) send(cluster, index, index);
-    expectViolation('S22', '5 appends in flight (up to 2, 3, 4, 5, 6), above 4', () =>
+    expectViolation('S22', '5 appends in flight (up to 2, 3, 4, 5, 6), above the limit of 4', () =>
       send(cluster, 6, 6),
     );
     const patient = leading();
@@ -145,7 +147,7 @@ describe('S25 work makes progress', () => {
         cluster.now += pause * 1000;
       }
     };
-    expectViolation('S25', 'the snapshot up to 3 for the 11th time since 0.000 s', () => begin(12));
+    expectViolation('S25', 'the snapshot up to 3 11 times since 0.000 s', () => begin(12));
     begin(CONFIG.electionTimeoutMax);
   });
 
@@ -161,7 +163,7 @@ describe('S25 work makes progress', () => {
         leader.seal(snapshot);
       }
     };
-    expectViolation('S25', 'the snapshot up to 3 for the 11th time', () => send(1));
+    expectViolation('S25', 'the snapshot up to 3 11 times', () => send(1));
     send(2);
   });
 
@@ -176,7 +178,7 @@ describe('S25 work makes progress', () => {
         }
       }
     };
-    expectViolation('S25', 'the snapshot up to 3 for the 11th time', () => send(2));
+    expectViolation('S25', 'the snapshot up to 3 11 times', () => send(2));
     send(1);
   });
 
@@ -189,7 +191,7 @@ describe('S25 work makes progress', () => {
         cluster.now += pause * 1000;
       }
     };
-    expectViolation('S25', 'the entries from 5 on for the 11th time', () => send(2));
+    expectViolation('S25', 'the entries from 5 on 11 times', () => send(2));
     send(CONFIG.heartbeatInterval);
   });
 });
@@ -239,7 +241,7 @@ describe('the vacuity guard', () => {
       sometimes: { ...full.sometimes, [SOMETIMES[0]]: 0 },
     });
     expect(gaps).toEqual([
-      'rule S16 was never put to the test: its antecedent (reads served within two election timeouts of a leader change) never occurred',
+      'rule S16 was never put to the test: the cases that it checks (reads served within two election timeouts of a leader change) never occurred',
       'no member ever handled a message of type TimeoutNow',
       `never seen: ${SOMETIMES[0]}`,
     ]);

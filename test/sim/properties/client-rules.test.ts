@@ -33,8 +33,8 @@ describe('a watch', () => {
   });
 
   it('must not receive an old change', () => {
-    expect(() => watching(2)).toThrow('receives index 2 after index 2');
-    expect(() => watching(4, 3)).toThrow('receives index 3 after index 4');
+    expect(() => watching(2)).toThrow('out of order: index 2 after index 2');
+    expect(() => watching(4, 3)).toThrow('out of order: index 3 after index 4');
   });
 });
 
@@ -60,14 +60,16 @@ describe('a client', () => {
     const rules = connected(1);
     rules.onTurnEnd(0, [put('a')]);
     rules.onTurnStart(100);
-    expect(() => rules.onTurnStart(101)).toThrow('has asked nobody for 101 ms');
+    expect(() => rules.onTurnStart(101)).toThrow('has sent no request to any member for 101 ms');
   });
 
   it('probes a silent member', () => {
     const rules = connected(1);
     rules.onSend(0, 1, { type: 'request', requestId: 1, request: { type: 'Snapshot' } });
     rules.onTurnStart(500);
-    expect(() => rules.onTurnStart(501)).toThrow('does not probe it');
+    expect(() => rules.onTurnStart(501)).toThrow(
+      'does not check whether that member is still alive',
+    );
   });
 
   it('is not blamed for the time in which it was frozen', () => {
@@ -80,7 +82,9 @@ describe('a client', () => {
     rules.onThaw(9000);
     rules.onSettled(9000, { id: 1 }, 6000, { ok: false, code: 'TIMEOUT' });
     rules.onTurnStart(9500);
-    expect(() => rules.onTurnStart(9501)).toThrow('does not probe it');
+    expect(() => rules.onTurnStart(9501)).toThrow(
+      'does not check whether that member is still alive',
+    );
   });
 
   it('tries all members that it knows', () => {

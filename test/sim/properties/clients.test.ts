@@ -142,7 +142,7 @@ describe('S17 reads wait for their index', () => {
   it('catches a read before its index is applied, and an index that is not committed', () => {
     const cluster = serving(['S17']);
     const { view } = cluster.member(2);
-    expectViolation('S17', 'having applied only 3 of read index 4', () => {
+    expectViolation('S17', 'had applied only up to index 3, below the read index 4', () => {
       cluster.rulebook.onRead(view, null, 'linearizable', 4, 3);
     });
     expectViolation('S17', 'read index 9, but only 4 is committed', () => {
@@ -178,7 +178,7 @@ describe('S18 sessions execute exactly once', () => {
     expectViolation('S18', 'executed session 7, sequence 1 at index 3, but it had been', () => {
       cluster.rulebook.onSession(view, 7, 1, 'executed', 3);
     });
-    expectViolation('S18', 'but it was never executed', () => {
+    expectViolation('S18', 'but that command was never executed', () => {
       cluster.rulebook.onSession(view, 7, 2, 'duplicate', 4);
     });
   });
@@ -197,7 +197,7 @@ describe('S18 sessions execute exactly once', () => {
     cluster.rulebook.onSession(one, 9, 0, 'expired', 3);
     expectViolation(
       'S18',
-      'session 9 expire at index 4, but elsewhere it expired at index 3',
+      'session 9 expire at index 4, but on another member it expired at index 3',
       () => {
         cluster.rulebook.onSession(other, 9, 0, 'expired', 4);
       },
@@ -251,10 +251,14 @@ describe('S19 snapshot and tail equal full replay, S20 equal states', () => {
   it('catches a snapshot with the wrong configuration, and two contents under one name', () => {
     const cluster = serving(['S19']);
     cluster.member(1).seal(snapshotAt(3, 1, cluster.bootstrap));
-    expectViolation('S19', 'the configuration of index 2, but that of 0 was in force', () => {
-      const more = { id: 'x', configurationIndex: 2 };
-      cluster.member(1).seal(snapshotAt(3, 1, cluster.bootstrap, more));
-    });
+    expectViolation(
+      'S19',
+      'the configuration of index 2, but the configuration written at 0 was in force',
+      () => {
+        const more = { id: 'x', configurationIndex: 2 };
+        cluster.member(1).seal(snapshotAt(3, 1, cluster.bootstrap, more));
+      },
+    );
     expectViolation('S19', 'has a snapshot named snapshot-3-1', () => {
       cluster.member(1).seal(snapshotAt(3, 1, cluster.bootstrap, { checksum: 99 }));
     });
@@ -264,7 +268,7 @@ describe('S19 snapshot and tail equal full replay, S20 equal states', () => {
     const cluster = serving(['S19']);
     const other = snapshotAt(3, 1, configuration([1, 2]));
     const what =
-      'the configuration {n1, n2}, but the one in force there, of index 0, is {n1, n2, n3}';
+      'the configuration {n1, n2}, but the configuration in force at that point, of index 0, is {n1, n2, n3}';
     expectViolation('S19', what, () => cluster.member(1).seal(other));
     expectViolation('S19', what, () => cluster.member(2).boot({ snapshot: other }));
   });
@@ -297,7 +301,7 @@ describe('S21 acknowledged writes stay', () => {
     sessions.complete(sessions.invoke({ sessionId: 7, sequence: 1 }), 2);
     expectViolation(
       'S21',
-      'that entry is of session 7, sequence 1, not of session 7, sequence 2',
+      'that entry holds the command of session 7, sequence 1, not that of session 7, sequence 2',
       () => {
         sessions.complete(sessions.invoke({ sessionId: 7, sequence: 2 }), 2);
       },
@@ -361,7 +365,7 @@ describe('LIN', () => {
 
   it('catches a stale read by the claimed order alone, and by search when no order is claimed', () => {
     const history = [write('a', 0, 1), write('b', 2, 2), read('a', 4, 1)];
-    expectViolation('LIN', 'the order that the log claims is impossible', () =>
+    expectViolation('LIN', 'not linearizable in the order of their log indexes', () =>
       assertHistory(history, { blackBox: false }),
     );
     const silent = history.map(silenced);

@@ -195,7 +195,7 @@ describe('S12 votes only for an up-to-date log', () => {
 
   it('catches a vote for a shorter log and for an older last term', () => {
     for (const rpc of [ask(1, 2), ask(9, 1)]) {
-      expectViolation('S12', 'before its own at 2@2', () => {
+      expectViolation('S12', "behind the voter's own log at 2@2", () => {
         voter().member(3).receive(rpc, { term: 3, vote: 1 });
       });
     }
@@ -234,7 +234,7 @@ describe('S12 votes only for an up-to-date log', () => {
     };
     for (const isCut of [false, true]) {
       transfer(2, isCut);
-      expectViolation('S12', 'does not have its last entry', () => transfer(1, isCut));
+      expectViolation('S12', "does not have the leader's last entry", () => transfer(1, isCut));
     }
   });
 

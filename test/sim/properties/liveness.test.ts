@@ -150,7 +150,8 @@ describe('the core', () => {
     expect(phase(settled(), lost(1))).toMatchObject({ core: [2, 3] });
     expect(phase(settled(), lost(1, 2))).toEqual({
       outcome: 'inconclusive',
-      reason: 'no quorum of {n1, n2, n3} is left with its disk: only n3 could vote',
+      reason:
+        'too many members have lost their disks to form a quorum of {n1, n2, n3}: only n3 could vote',
     });
     const wiped = settled();
     for (const id of [2, 3]) wiped.rulebook.onWipe(wiped.member(id).view);
@@ -166,7 +167,7 @@ describe('the core', () => {
   it('holds the last committed entry on one of its disks, or it never was committed', () => {
     const cluster = settled();
     for (const id of [1, 2]) cluster.rulebook.ledger.shadowOf(id)?.durable.reset(0, 0);
-    expectViolation('S6', 'entry 1@1 was committed, and is on no disk of n1, n2', () =>
+    expectViolation('S6', 'entry 1@1 was committed, but is on none of the disks of n1, n2', () =>
       phase(cluster, { tick: () => follow(cluster, 1) }),
     );
   });
@@ -210,7 +211,7 @@ describe('liveness requirements', () => {
   });
 
   it('L7: every request ends', () => {
-    expectViolation('L7', 'owes its clients answers after', () => {
+    expectViolation('L7', 'still has unanswered requests after', () => {
       phase(settled(), { tick: (cluster) => follow(cluster, 1), silent: [2] });
     });
     const outsider = phase(settled(), { tick: (cluster) => follow(cluster, 1), silent: [3] });
@@ -266,7 +267,7 @@ describe('liveness requirements', () => {
   it('L5: followers catch up', () => {
     const cluster = settled();
     cluster.member(2).replica = { appliedIndex: 0 };
-    expectViolation('L5', 'has members that have not applied 1 after', () => {
+    expectViolation('L5', 'has members that have not applied all entries up to 1 after', () => {
       phase(cluster, { tick: () => follow(cluster, 1) });
     });
   });
@@ -275,9 +276,13 @@ describe('liveness requirements', () => {
     const tick = (cluster: FakeCluster, cut: ReadonlySet<MemberId>): void => {
       if (cut.has(3)) follow(cluster, 1);
     };
-    expectViolation('L6', 'but does once n3, connected in one direction only, is cut off', () => {
-      phase(settled(), { tick, shape: 'receives nothing' });
-    });
+    expectViolation(
+      'L6',
+      'but recovers once n3, connected in one direction only, is cut off',
+      () => {
+        phase(settled(), { tick, shape: 'receives nothing' });
+      },
+    );
     const harmless = phase(settled(), {
       tick: (cluster) => follow(cluster, 1),
       shape: 'sends nothing',

@@ -70,7 +70,7 @@ describe('S3 log matching', () => {
   });
 
   it('catches a gap', () => {
-    expectViolation('S3', 'do not join its log', () => {
+    expectViolation('S3', 'do not connect to the end of its log', () => {
       new FakeCluster({ only: ['S3'] }).member(2).step({ write: { entries: [entry(2, 1)] } });
     });
   });
@@ -98,7 +98,7 @@ describe('S5 state machine safety', () => {
     cluster.replicate([entry(1, 1)], [3]);
     cluster.elect(1, 2);
     cluster.settle(1, [1, 2]);
-    expectViolation('S5', 'index 1 as committed with an entry of term 1', () => {
+    expectViolation('S5', 'index 1 as committed while its log has an entry of term 1', () => {
       cluster.member(3).step({ commit: 1 });
     });
   });
@@ -147,7 +147,7 @@ describe('S6 a commit is durable on a quorum', () => {
   it('requires three of four voters', () => {
     const cluster = leading(4);
     cluster.replicate(cluster.member(1).raft.log.entries, [2]);
-    expectViolation('S6', 'no quorum of {n1, n2, n3, n4}', () =>
+    expectViolation('S6', 'not a quorum of {n1, n2, n3, n4}', () =>
       cluster.member(1).step({ commit: 2 }),
     );
   });
@@ -214,8 +214,10 @@ describe('S8 indexes in order', () => {
     const cluster = settled(['S8']);
     const member = cluster.member(1);
     member.raft.log.firstIndex = 3;
-    expectViolation('S8', 'purged up to 2, but its snapshot ends at 0', () => member.step());
-    expectViolation('S8', 'a snapshot up to 3, but applied only 0', () => {
+    expectViolation('S8', 'purged its log up to 2, but its snapshot ends at 0', () =>
+      member.step(),
+    );
+    expectViolation('S8', 'a snapshot up to 3, but has applied only up to 0', () => {
       cluster.member(2).seal(snapshotAt(3, 1, cluster.bootstrap));
     });
   });
@@ -241,7 +243,9 @@ describe('S8 and a snapshot that cannot be read back (swarm seed 52652)', () => 
   it('catches a member with a healthy disk that discards the snapshot', () => {
     const member = withSnapshotUpTo2();
     member.raft.snapshot = null;
-    expectViolation('S8', 'purged up to 2, but its snapshot ends at 0', () => member.step());
+    expectViolation('S8', 'purged its log up to 2, but its snapshot ends at 0', () =>
+      member.step(),
+    );
   });
 
   it('catches a member that purges more of its log meanwhile', () => {
@@ -250,7 +254,9 @@ describe('S8 and a snapshot that cannot be read back (swarm seed 52652)', () => 
     member.raft.snapshot = null;
     member.step();
     member.raft.log.firstIndex = 4;
-    expectViolation('S8', 'purged up to 3, but its snapshot ends at 0', () => member.step());
+    expectViolation('S8', 'purged its log up to 3, but its snapshot ends at 0', () =>
+      member.step(),
+    );
   });
 });
 
@@ -264,7 +270,9 @@ describe('S8 and entries that only the disk has', () => {
     Object.assign(log, { storedFrom: 0 });
     member.step();
     log.firstIndex = 4;
-    expectViolation('S8', 'purged up to 3, but its snapshot ends at 0', () => member.step());
+    expectViolation('S8', 'purged its log up to 3, but its snapshot ends at 0', () =>
+      member.step(),
+    );
   });
 });
 
@@ -348,7 +356,7 @@ describe('S11 acknowledged appends are durable', () => {
     const cluster = follower();
     const member = cluster.member(2);
     const { entries } = cluster.member(1).raft.log;
-    expectViolation('S11', 'acknowledges 3 to n1, but its durable log ends at 0@0', () => {
+    expectViolation('S11', 'acknowledges index 3 to n1, but its durable log ends at 0@0', () => {
       member.step({ write: { entries }, send: [ack(3)] });
     });
     member.sync();
@@ -455,7 +463,7 @@ describe('S11 acknowledged appends are durable', () => {
     member.crash();
     member.boot({ entries: entries.slice(0, 1), repairUntil: 3 });
     member.stepDurably({ write: { entries: entries.slice(1, 2) } });
-    expectViolation('S11', 'entries up to 3, once durable here, are still missing', () => {
+    expectViolation('S11', 'still missing entries up to 3, which its disk has lost', () => {
       member.step({ send: [ack(2)] });
     });
     member.stepDurably({ write: { entries: entries.slice(2) } });

@@ -88,13 +88,13 @@ describe('S14 configuration safety', () => {
     const cluster = leading(['S14']);
     const first = change(2, 1, configuration([1, 2, 3, 4]));
     cluster.member(1).stepDurably({ write: { entries: [first] } });
-    expectViolation('S14', 'while the one at 2 is uncommitted', () => {
+    expectViolation('S14', 'while the configuration at 2 is uncommitted', () => {
       cluster.member(1).step({ write: { entries: [change(3, 1, configuration([1, 2, 3]))] } });
     });
   });
 
   it('catches a step of two servers at once', () => {
-    expectViolation('S14', 'can decide without any member of a quorum', () => {
+    expectViolation('S14', 'whose quorums do not all overlap', () => {
       const two = change(2, 1, configuration([1, 2, 3, 4, 5]));
       leading(['S14'])
         .member(1)
@@ -127,7 +127,7 @@ describe('S14 configuration safety', () => {
     const entries = [change(2, 1, configuration([1, 2, 3, 4]))];
     expectViolation(
       'S14',
-      'acts under the configuration of index 0, but the latest in its log is at 2',
+      'acts under the configuration of index 0, but the latest configuration in its log is at 2',
       () => {
         cluster.member(2).step({ write: { entries }, configurationIndex: 0 });
       },
@@ -161,7 +161,7 @@ describe('S15 only voters count', () => {
     cluster.replicate(cluster.member(1).raft.log.entries, [4]);
     expectViolation(
       'S15',
-      'n1 committed 2@1 counting n4, without a vote in {n1, n2, n3} + n4',
+      'n1 committed 2@1 counting n4, who may not vote in {n1, n2, n3} + n4',
       () => {
         cluster.member(1).step({ commit: 2 });
       },
@@ -173,16 +173,20 @@ describe('S15 only voters count', () => {
     cluster.append(1, 1);
     cluster.replicate(cluster.member(1).raft.log.entries, [4]);
     const late = appended({ from: 2, to: 1, term: 1, matchIndex: 2 });
-    expectViolation('S6', "counted although untrue: n2's acknowledgement up to 2 of term 1", () => {
-      cluster.member(1).receive(late, { commit: 2 });
-    });
+    expectViolation(
+      'S6',
+      "counted these answers, although they were untrue: n2's acknowledgement up to 2 of term 1",
+      () => {
+        cluster.member(1).receive(late, { commit: 2 });
+      },
+    );
   });
 
   it('catches a removed leader that counts itself', () => {
     const cluster = leading(['S15']);
     cluster.member(1).stepDurably({ write: { entries: [change(2, 1, configuration([2, 3]))] } });
     cluster.replicate(cluster.member(1).raft.log.entries.slice(1), [2]);
-    expectViolation('S15', 'counting n1, without a vote in {n2, n3}', () => {
+    expectViolation('S15', 'counting n1, who may not vote in {n2, n3}', () => {
       cluster.member(1).step({ commit: 2 });
     });
   });
@@ -205,7 +209,7 @@ describe('S15 only voters count', () => {
     const late = (from: number) => appended({ from, to: 1, term: 5, success: false });
     expectViolation(
       'S15',
-      'n1 handled AppendEntriesReply in term 5 of n3, which is not in {n1, n2}',
+      'n1 handled AppendEntriesReply in term 5 from n3, which is not in the configuration {n1, n2}',
       () => {
         cluster.member(1).receive(late(3), { term: 5, role: 'follower' });
       },
@@ -225,7 +229,7 @@ describe('S15 only voters count', () => {
     expect(cluster.rulebook.checks().S15).toBe(1);
     expectViolation(
       'S15',
-      'n2 handled RequestVoteReply in term 9 of n3, which lost its disk',
+      'n2 handled RequestVoteReply in term 9 from n3, although that sender has lost its disk',
       () => {
         cluster.member(2).receive(vote);
       },

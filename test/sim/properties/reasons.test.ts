@@ -34,13 +34,13 @@ describe('S26 elections are neither forced nor delayed', () => {
   it('requires a follower to wait for an election timeout', () => {
     hearing(150);
     hearing(300);
-    expectViolation('S26', 'will wait 149 ms for it, not 150 to 300', () => hearing(149));
-    expectViolation('S26.delay', 'will wait 301 ms', () => hearing(301));
+    expectViolation('S26', 'timer to 149 ms instead of 150 to 300', () => hearing(149));
+    expectViolation('S26.delay', 'timer to 301 ms', () => hearing(301));
   });
 
   it('lets a follower wait up to ten election timeouts if others have priority', () => {
     hearing(3000, true);
-    expectViolation('S26.delay', 'will wait 3001 ms', () => hearing(3001, true));
+    expectViolation('S26.delay', 'timer to 3001 ms', () => hearing(3001, true));
   });
 
   it('forbids votes while the leader is in contact, and requires them after that', () => {
@@ -51,7 +51,9 @@ describe('S26 elections are neither forced nor delayed', () => {
     };
     ask(1149, {});
     ask(1150, { term: 2, vote: 3 });
-    expectViolation('S26', 'bound to a leader', () => ask(1149, { term: 2, vote: 3 }));
+    expectViolation('S26', 'must still wait for its current leader', () =>
+      ask(1149, { term: 2, vote: 3 }),
+    );
     expectViolation('S26', 'refuses n3 its vote for term 2', () => ask(1150, { term: 2 }));
   });
 
@@ -92,7 +94,7 @@ describe('S26 elections are neither forced nor delayed', () => {
       n1.step({ ...becomes('candidate', 1), term: 1, vote: 1 });
     };
     restarted(300);
-    expectViolation('S26', 'promises of its earlier starts', () => restarted(299));
+    expectViolation('S26', 'a lease that it granted before its restart', () => restarted(299));
   });
 });
 
@@ -109,7 +111,9 @@ describe('S27 reported reasons are true', () => {
   it('distinguishes no leader from a different leader, and rejects a full disk without a fault', () => {
     refuse('NO_LEADER', 0);
     refuse('NOT_LEADER', 2);
-    expectViolation('S27', 'with NO_LEADER, which does not hold', () => refuse('NO_LEADER', 2));
+    expectViolation('S27', 'with NO_LEADER, but that reason is not true', () =>
+      refuse('NO_LEADER', 2),
+    );
     expectViolation('S27', 'with NOT_LEADER', () => refuse('NOT_LEADER', 0));
     expectViolation('S27', 'with NO_SPACE', () => refuse('NO_SPACE', 2));
   });
@@ -125,6 +129,8 @@ describe('S27 reported reasons are true', () => {
   });
 
   it('requires a change of role to be reported', () => {
-    expectViolation('S27', 'does not report it', () => member().step({ role: 'pre-candidate' }));
+    expectViolation('S27', 'emits no event for that', () =>
+      member().step({ role: 'pre-candidate' }),
+    );
   });
 });

@@ -122,7 +122,9 @@ test('clocks stay within their bound, and wrong steps are refused', async () => 
   const play = (...steps) => run(scheduled(own, steps), { own });
   expect(play('drift n1 10001ppm', 'jump n1 50ms', 'tick n1').simulatedMicros).toBe(100_000);
   expect(play('drift n1 10000ppm', 'tick n1', 'wait 0.5ms').simulatedMicros).toBe(99_510);
-  expect(play('deliver n1->n2 Notes#0').reason).toContain('names Notes; use one of Note');
+  expect(play('deliver n1->n2 Notes#0').reason).toContain(
+    'names Notes, which the protocol does not have; use one of Note',
+  );
   expect(play('deliver n1->n2 Note#0').warnings.join()).toContain('Note#0" was skipped');
   expect(play('c0#1 a at n1', 'c1#1 a at n1').reason).toContain('have the number 1');
   expect(readScenario({ name: 'a', schedule: ['stall n1'] }).problems[0].message).toContain(

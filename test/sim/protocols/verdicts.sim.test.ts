@@ -85,7 +85,7 @@ test('a pass lists what it did not test, and suggests the names that were meant'
 
 test.each([
   [({ name }) => ({ send: [{ to: name, message: { type: 'Ping' } }] }), 'to itself'],
-  [({ suffers }) => void suffers('mail'), 'add it to faults'],
+  [({ suffers }) => void suffers('mail'), 'add it to the option faults'],
   [() => void new Date(0).getHours(), 'time zone'],
 ])('a likely mistake of a member is a warning: %#', (step, warning) => {
   const member = (ports) => ({ state: () => 0, step: () => step(ports) });

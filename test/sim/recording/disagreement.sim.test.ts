@@ -89,7 +89,7 @@ function headerOf(
 }
 
 const LOSSY =
-  'Likely cause: `snapshot()` and `restore()` do not keep the whole state, or a chunk shares an object with it.';
+  'Likely cause: `snapshot()` and `restore()` do not keep the whole state, or a chunk shares an object with the live state.';
 
 test('a snapshot that loses state is explained by both answers and the snapshot between them', () => {
   class Forgetful extends Counters {

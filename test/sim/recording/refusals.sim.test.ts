@@ -56,7 +56,7 @@ test('repeatedly refused entries are explained with their predecessor', () => {
     states: [{ event: 0, member: 'n2', set: { log } }],
   };
   expect(repeatedRefusal(recording)).toBe(
-    'Likely cause: n2 refused the entries of n1 6 times, since they follow 7@3 and its own log ends at 5@2.',
+    'Likely cause: n2 refused the entries of n1 6 times, since those entries follow 7@3 and its own log ends at 5@2.',
   );
 });
 

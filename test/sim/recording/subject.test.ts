@@ -41,7 +41,9 @@ test('a number that was given twice leads to both answers, and to the write that
   const [number] = recording.header.sentence.split(' ');
   const answer = `n1 answers operation \\d+: ${number};`;
   expect(stepsOf(recording)).toMatch(
-    new RegExp(`${answer}.* lost when it went down[^]*n1 starts from its disk[^]*${answer}`),
+    new RegExp(
+      `${answer}.* lost when the member went down[^]*n1 starts from its disk[^]*${answer}`,
+    ),
   );
 });
 

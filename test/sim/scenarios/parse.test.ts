@@ -190,13 +190,13 @@ describe('an error is reported at its location', () => {
     [
       'a fault after the end',
       'name: x\nworkload: { for: 5s }\nfaults:\n  - { at: 6s, crash: n1 }',
-      '4:7 faults[0].at: it begins at 6 s',
+      '4:7 faults[0].at: this fault begins at 6 s',
       'ends at 5 s',
     ],
     [
       'a window beyond the end',
       'name: x\nworkload: { for: 5s }\nfaults:\n  - { at: 4s, pause: n1, for: 2s }',
-      '4:26 faults[0].for: it ends at 6 s',
+      '4:26 faults[0].for: this fault ends at 6 s',
       '5 s',
     ],
     [

@@ -41,7 +41,7 @@ const BUGS = [
       ],
     },
     seed: 2,
-    sentence: /since its snapshot and takes none/,
+    sentence: /since its last snapshot and takes no new snapshot/,
   },
   {
     id: 'a leader that removes itself does not take the date from the one voter that is left',

@@ -70,7 +70,7 @@ test('a mix is reported as a mistake if the workload never returns its operation
   const config = { machine: replayed, workload: () => ({ next: () => ({ f: 'add' }) }) };
   expect(simulate(config, scenario({ reset: 1 }), 1)).toMatchObject({
     verdict: 'mistake',
-    reason: expect.stringContaining('Add those that it returns: add'),
+    reason: expect.stringContaining('Add the operations that it returns to mix: add'),
   });
 });
 

@@ -204,7 +204,9 @@ describe('sampled checks', () => {
     const config = counting(() => new Slipping(() => slips++ === 0));
     expect(simulate(config, scenarioWith(), 1)).toMatchObject({
       rule: 'S20',
-      sentence: expect.stringMatching(/differs from that of a replay.* With every check .* passed/),
+      sentence: expect.stringMatching(
+        /differs from that of a replay.* The same run passed .* with all checks on/,
+      ),
     });
   });
 

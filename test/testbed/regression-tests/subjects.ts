@@ -208,7 +208,10 @@ const protocol: Subject = {
   shifts: [['send: copies(version), persist', 'send: version > 1 ? copies(version) : [], persist']],
   fixes: [[SEND_LATER, /note: the step "deliver n1->n\d Copy#0" was skipped/]],
   removals: [
-    [["'Copy'", "'Replicate'"], /names Copy; use one of Replicate/],
+    [
+      ["'Copy'", "'Replicate'"],
+      /names Copy, which the protocol does not have; use one of Replicate/,
+    ],
     [
       [...SEND_LATER, "'write'", "'put'"],
       /the operation write of the step .* is gone; the workload draws/,

@@ -53,7 +53,8 @@ async function checkBackups(): Promise<void> {
   const leader = hostOf(await within(TIMEOUT, () => leaderOf('store')));
   const before = uploads.length;
   await within(TIMEOUT, () => {
-    if (!uploads.includes(leader, before)) throw new Error(`${leader} leads, and makes no backup`);
+    if (!uploads.includes(leader, before))
+      throw new Error(`the leader ${leader} does not make its scheduled backup`);
   });
   await within(TIMEOUT, async () => {
     const { backup } = JSON.parse(await readPage(leader, '/status'));
@@ -93,7 +94,8 @@ async function checkJobs(turn: number): Promise<void> {
     within(TIMEOUT, async () => {
       const { results, open } = await control<{ results: number; open: string[] }>(member, 'live');
       if (results <= after) throw new Error(`a live query on ${member} gets no new result`);
-      if (open.length > 0) throw new Error(`by a live query on ${member}, job ${open[0]}`);
+      if (open.length > 0)
+        throw new Error(`a live query on ${member} still shows that job ${open[0]}`);
       return results;
     });
   const before = await Promise.all(MEMBERS.map((member) => drained(member, 0)));

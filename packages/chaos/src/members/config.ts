@@ -57,7 +57,7 @@ const holds =
     if (checks?.includes(guarantee) === false) return true;
     const violation = exposed['client-1']?.[guarantee];
     if (violation === undefined)
-      return `the client has not finished checking it (last error: ${exposed['client-1']?.lastError ?? 'none'})`;
+      return `the client has not finished checking this rule (last error: ${exposed['client-1']?.lastError ?? 'none'})`;
     return typeof violation === 'string' ? violation : violation === null;
   };
 
@@ -74,7 +74,9 @@ const inTime = (rules: ServiceRules): ServiceRules =>
       name,
       (seen: Seen) => {
         const result = rule(seen);
-        return result === true && seen.exposed['client-1']?.isLate ? 'it held too late' : result;
+        return result === true && seen.exposed['client-1']?.isLate
+          ? 'the rule held only after its time limit'
+          : result;
       },
     ]),
   );
@@ -164,7 +166,7 @@ export default defineConfig({
         return (
           first !== undefined &&
           (first.ended! - healed! <= RECOVERY_MS ||
-            `the first answer came after ${Math.round(first.ended! - healed!)} ms`)
+            `the first answer came only ${Math.round(first.ended! - healed!)} ms after the faults were healed`)
         );
       },
       ...coordination.eventually(RECOVERY_MS),

@@ -54,7 +54,8 @@ export const always: ServiceRules = {
       return attempt?.code === null && !attempt.isHeld;
     });
     return (
-      lost === undefined || `${lost.client} got ${lost.input.name} when it had lost it already`
+      lost === undefined ||
+      `${lost.client} was given the lock ${lost.input.name}, but had already lost that lock when the call returned`
     );
   },
 
@@ -67,10 +68,10 @@ export const always: ServiceRules = {
       latest.set(name, hold);
       if (before === undefined) continue;
       if ((before.ended ?? Infinity) > hold.began) {
-        return `${hold.client} got ${name} at ${ms(hold.began)}, while ${before.client} held it`;
+        return `${hold.client} got the lock ${name} at ${ms(hold.began)}, while ${before.client} held it`;
       }
       if (token <= before.input.token) {
-        return `${hold.client} got ${name} with token ${token}, after token ${before.input.token}`;
+        return `${hold.client} got the lock ${name} with token ${token}, which is not above the previous token ${before.input.token}`;
       }
     }
     return true;
@@ -83,7 +84,7 @@ export const always: ServiceRules = {
     );
     return (
       lost === undefined ||
-      `${lost.client} lost ${lost.input.name} at ${ms(lost.ended!)}, although its writes were answered`
+      `${lost.client} lost the lock ${lost.input.name} at ${ms(lost.ended!)}, although its writes were answered`
     );
   },
 
@@ -95,7 +96,7 @@ export const always: ServiceRules = {
       if (code === null || code === 'STATE_LIMIT') continue;
       const isLate = code === 'LOCK_HELD' || code === 'TIMEOUT';
       if (isLate && ended! - began >= input.timeout - 1) continue;
-      return `${client} got ${code} after ${ms(ended! - began)} of ${ms(input.timeout)}`;
+      return `${client} got ${code} after waiting ${ms(ended! - began)} for a lock, although its timeout was ${ms(input.timeout)}`;
     }
     return true;
   },
@@ -121,21 +122,26 @@ export const eventually = (soon: number): ServiceRules => ({
   'keys expire soon after their ttl, and waits end': (seen) => {
     for (const name of NAMES) {
       const open = named(seen, name).findLast(({ outcome }) => outcome === 'open');
-      if (open !== undefined) return `operation ${open.id} (${name}) of ${open.client} is open`;
+      if (open !== undefined)
+        return `operation ${open.id} (${name}) of ${open.client} has not ended`;
     }
     // The client reads at intervals of a fifth of the ttl.
     const late = named(seen, 'ttl').find(
       ({ input, ended }) => ended! > seen.healed! + soon + 1.2 * input.ttl,
     );
-    return late === undefined || `a key of ${late.client} was there until ${ms(late.ended!)}`;
+    return (
+      late === undefined ||
+      `a key of ${late.client} still existed at ${ms(late.ended!)}, long after its ttl`
+    );
   },
 
   "a watcher's mirror equals the store": ({ exposed }) => {
     const stored = exposed['client-1']?.watched;
     for (const [client, { mirror, 'is elected': isElected }] of Object.entries(exposed)) {
-      if (isElected === true) return `${client} still sees somebody as elected`;
+      if (isElected === true)
+        return `${client} still sees a winner of the election, although no client holds it any more`;
       if (mirror === undefined || mirror === stored) continue;
-      return `${client} has "${mirror}", and the store "${stored}"`;
+      return `the watch of ${client} shows "${mirror}", but the store has "${stored}"`;
     }
     return true;
   },

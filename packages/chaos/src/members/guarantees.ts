@@ -107,12 +107,14 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
     } finally {
       newcomer.close();
     }
-    if (dials > MAX_DIALS) throw new Error(`${dials} times in two seconds`);
+    if (dials > MAX_DIALS)
+      throw new Error(`the newcomer was dialled ${dials} times in two seconds`);
   },
 
   'a client that expects TLS is told at once that there is none': async () => {
     const code = await withClient(MEMBERS, TIMEOUT, async () => {}, { tls: {} }).catch(codeOf);
-    if (code !== 'TLS_UNSUPPORTED') throw new Error(`it got ${code}`);
+    if (code !== 'TLS_UNSUPPORTED')
+      throw new Error(`the client got ${code} instead of TLS_UNSUPPORTED`);
   },
 
   'one address has one member': () =>
@@ -124,7 +126,7 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
         if (codeOf(error) === 'ADDRESS_IN_USE') return;
         throw error;
       }
-      throw new Error(`a second member was recorded at ${peerAddress}`);
+      throw new Error(`the cluster accepted a second member with the address ${peerAddress}`);
     }),
 
   'what an operator changes in the list of members stays': () =>
@@ -136,7 +138,10 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
       const after = (await members.configuration()).members;
       for (const one of before) await members.update(one);
       const wrong = after.find(({ id, clientAddress }) => clientAddress !== balanced(id));
-      if (wrong !== undefined) throw new Error(`${wrong.name} is at ${wrong.clientAddress} again`);
+      if (wrong !== undefined)
+        throw new Error(
+          `the client address of ${wrong.name} has changed back to ${wrong.clientAddress} after an operator's update`,
+        );
     }),
 
   'a backup may take as long as somebody allows': async () => {
@@ -145,7 +150,7 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
     const { chunks } = await openBackup({ endpoints, timeout: LONG, silence: LONG, signal });
     let bytes = 0;
     for await (const chunk of chunks) bytes += chunk.length;
-    if (bytes === 0) throw new Error('it is empty');
+    if (bytes === 0) throw new Error('the backup is empty');
   },
 
   'a lock has one holder although answers are slow': () =>
@@ -158,12 +163,12 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
       const lock = await client.lock(KEY, { ttl: 1000 });
       try {
         for (const key of keys) await kv.put(key, 'x'.repeat(STATE_LIMIT / 4));
-        throw new Error('there is no limit');
+        throw new Error('the cluster accepted writes beyond the size limit of its state');
       } catch (error) {
         if (codeOf(error) !== 'STATE_LIMIT') throw error;
       }
       await wait(1000);
-      if (!lock.isHeld) throw new Error('a lock was lost at the limit');
+      if (!lock.isHeld) throw new Error('a lock was lost while the state was at its size limit');
       await lock.release();
       for (const key of keys) await kv.delete(key);
       await kv.put(KEY, '');

@@ -40,7 +40,10 @@ async function holdAndStop(endpoint: string, work: number, rival: Client): Promi
   const next = await rival.lock(name, { ttl: TTL, timeout: 3 * TTL });
   const { isHeld } = lock;
   await next.release();
-  if (isHeld) throw new Error(`after answers that took ${DELAY} ms, two clients hold ${name}`);
+  if (isHeld)
+    throw new Error(
+      `after answers that took ${DELAY} ms, two clients hold the lock ${name} at once`,
+    );
 }
 
 function relay(client: Socket, host: string): void {

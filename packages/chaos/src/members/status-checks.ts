@@ -193,7 +193,7 @@ export function checkAlarms(): Promise<void> {
           seesLag: metrics.raft.followerLagEntries > 0,
         };
         const truth = { isAlarmed: true, isConnected: false, seesLag: status.role === 'leader' };
-        assertFields(`${status.name} about a missing member`, said, truth);
+        assertFields(`what ${status.name} reports about a missing member`, said, truth);
       }
     });
     await members.remove(id);

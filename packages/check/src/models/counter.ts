@@ -33,5 +33,5 @@ export function counter(initial = 0): Model<Box<number>> {
 }
 
 function validateNumber(by: unknown): string | null {
-  return Number.isFinite(by) ? null : 'the input must be a number that a double holds';
+  return Number.isFinite(by) ? null : 'the input must be a finite number that fits a 64-bit float';
 }

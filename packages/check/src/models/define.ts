@@ -90,7 +90,7 @@ export function defineModel<S>(definition: Definition<S>): Model<Box<S>> {
         if (outcome === null) return null;
 
         const problem = isChanged(before)
-          ? 'apply changes the state in place; it must return a new one'
+          ? 'apply changes the state in place; it must return a new state instead'
           : validateOutcome(outcome);
         if (problem !== null) throw new ModelError(name, `operation ${operation.f}`, problem);
 

@@ -107,6 +107,6 @@ function deadlineOf({ ttl, time }: TtlInput): number | null {
 
 function validateInput(input: unknown): string | null {
   const { key, time } = (input ?? {}) as Partial<KeyInput>;
-  if (key === undefined || key === null) return 'the input lacks key';
-  return Number.isFinite(time) ? null : 'the input lacks time';
+  if (key === undefined || key === null) return 'the input lacks the field key';
+  return Number.isFinite(time) ? null : 'the input lacks the field time, which must be a number';
 }

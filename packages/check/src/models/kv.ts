@@ -129,13 +129,14 @@ function requireFields(input: unknown, fields: readonly string[]): string | null
   const given = (typeof input === 'object' ? input : null) as Record<string, unknown> | null;
   for (const field of fields) {
     const value = given !== null && Object.hasOwn(given, field) ? given[field] : undefined;
-    if (value === undefined) return `the input lacks ${field}`;
-    if (value === null && field !== 'expected') return `${field} may not be null`;
+    if (value === undefined) return `the input lacks the field ${field}`;
+    if (value === null && field !== 'expected')
+      return `the input's field ${field} must not be null`;
   }
   return null;
 }
 
 function validateBoolean(output: unknown): string | null {
   if (output === undefined || typeof output === 'boolean') return null;
-  return `the output is true or false, not ${canonical(output)}`;
+  return `the output must be true or false, not ${canonical(output)}`;
 }

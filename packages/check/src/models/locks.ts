@@ -91,7 +91,7 @@ function whileHeld(state: State, input: LockInput, next: () => State): Outcome<S
 
 function validateInput(input: unknown): string | null {
   const { lock, holder, time } = (input ?? {}) as Partial<LockInput>;
-  if (lock === undefined || lock === null) return 'the input lacks lock';
-  if (typeof holder !== 'string') return 'the input lacks holder';
-  return Number.isFinite(time) ? null : 'the input lacks time';
+  if (lock === undefined || lock === null) return 'the input lacks the field lock';
+  if (typeof holder !== 'string') return 'the input lacks the field holder, which must be a string';
+  return Number.isFinite(time) ? null : 'the input lacks the field time, which must be a number';
 }

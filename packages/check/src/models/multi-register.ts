@@ -50,7 +50,9 @@ export function multiRegister(initial: unknown = null): Model<Box<State>> {
           }
           const isSame =
             output === undefined || (isTransaction(output) && haveSameSteps(input, output));
-          return isSame ? null : 'the output must be the transaction, with what it read';
+          return isSame
+            ? null
+            : 'the output must repeat the steps of the input, with the values of the reads filled in';
         },
       },
     },

@@ -39,10 +39,10 @@ const cas: OperationRule<unknown> = {
   },
   matches: (observed, answered) => (observed !== false) === answered,
   refuses: (input, output) => {
-    if (!isSwap(input)) return 'the input of cas is {expected, value} or [expected, value]';
+    if (!isSwap(input)) return 'the input of cas must be {expected, value} or [expected, value]';
     if (output === undefined || typeof output === 'boolean') return null;
     if (canonical(output) === canonical(input)) return null;
-    return 'the output of cas is true, false or an echo of its input';
+    return 'the output of cas must be true, false or a copy of its input';
   },
   show: (input: Swap) => pairOf(input).map(canonical).join(' -> '),
 };

@@ -121,7 +121,11 @@ function dispatch(scanner: Scanner): Node {
     scanner.take();
     const name = word(scanner, 'a symbolic value');
     const value = SYMBOLIC[name];
-    if (value === undefined) throw scanner.fault(`##${name} is not a symbolic value`, place);
+    if (value === undefined)
+      throw scanner.fault(
+        `##${name} is not a symbolic value of EDN, such as ##Inf or ##NaN`,
+        place,
+      );
     return { kind: 'literal', value, place };
   }
   const tag = word(scanner, 'a tag');
@@ -185,7 +189,7 @@ export function printEdn(value: unknown): string {
   if (typeof value === 'number') return printNumber(value);
   if (value instanceof ElementSet) return `#{${value.map(printEdn).join(' ')}}`;
   if (Array.isArray(value)) return `[${value.map(printEdn).join(' ')}]`;
-  if (typeof value !== 'object') throw new TypeError(`a ${typeof value} has no EDN form here`);
+  if (typeof value !== 'object') throw new TypeError(`a ${typeof value} cannot be written as EDN`);
   const members = Object.entries(value).filter(([, member]) => member !== undefined);
   return `{${members.map(([name, member]) => `${printKeyword(name)} ${printEdn(member)}`).join(', ')}}`;
 }

@@ -149,7 +149,7 @@ export class EventReader implements Events {
       return null;
     }
     if (fields.twice !== undefined) {
-      this.refuse('BAD_FIELD', `the event has ${fields.twice} twice`, place);
+      this.refuse('BAD_FIELD', `the event has the field ${fields.twice} twice`, place);
     }
 
     const event: Event = {
@@ -202,7 +202,8 @@ export class EventReader implements Events {
   private claimedOrder(node: Node): ClaimedOrder {
     const { index, read } = (this.value(node) ?? {}) as ClaimedOrder;
     if (!Number.isSafeInteger(index) || typeof read !== 'boolean') {
-      const message = 'witness must be {index, read}: an integer, and true or false';
+      const message =
+        'witness must be {index, read}, where index is an integer and read is true or false';
       this.refuse('BAD_FIELD', message, node.place);
     }
     return { index, read };
@@ -219,7 +220,8 @@ export class EventReader implements Events {
 
   private required(fields: Fields, field: Field, place: Place): Node | undefined {
     const found = fields[field];
-    if (found === undefined) this.refuse('MISSING_FIELD', `the event lacks ${field}`, place);
+    if (found === undefined)
+      this.refuse('MISSING_FIELD', `the event lacks the field ${field}`, place);
     return found;
   }
 

@@ -89,7 +89,8 @@ function sequence<T>(scanner: Scanner, close: string, inside: string, read: () =
       const comma = scanner.place;
       scanner.take();
       scanner.skip(SPACE);
-      if (scanner.peek() === close) throw scanner.fault(`a trailing comma before ${close}`, comma);
+      if (scanner.peek() === close)
+        throw scanner.fault(`JSON does not allow a trailing comma before ${close}`, comma);
     }
   }
   scanner.expect(close, inside);

@@ -135,7 +135,8 @@ export class Scanner {
 
   /** Runs `read` one level deeper. */
   nested<T>(read: () => T): T {
-    if (++this.depth > MAX_DEPTH) throw this.fault(`nested more than ${MAX_DEPTH} deep`);
+    if (++this.depth > MAX_DEPTH)
+      throw this.fault(`this value is nested more than ${MAX_DEPTH} levels deep`);
     const result = read();
     this.depth -= 1;
     return result;

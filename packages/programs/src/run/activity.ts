@@ -30,5 +30,7 @@ export function unlessLimited(world: ProgramWorld, outcome: RunOutcome): RunOutc
   const [limit] = [...world.limits].find(([, isProbe]) => !isProbe) ?? [];
   if (outcome.rule === null || limit === undefined) return outcome;
   const [first] = outcome.sentence!.split('\n');
-  return inconclusive(`${limit} That may be why "${outcome.rule}" was broken: ${first}`);
+  return inconclusive(
+    `${limit} This limit of the simulator may be why "${outcome.rule}" was broken: ${first}`,
+  );
 }

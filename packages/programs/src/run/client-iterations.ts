@@ -39,7 +39,7 @@ interface Client {
 export function assertClient(module: ClientModule): void {
   if (typeof module.default === 'function') return;
   throw new UserMistake(
-    'the client file must export a function by default: export default async function client() { ... }',
+    'the client file must have a function as its default export: export default async function client() { ... }',
   );
 }
 

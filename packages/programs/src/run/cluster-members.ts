@@ -77,11 +77,11 @@ export class ClusterMembers {
       };
       if (yield { until: world.deadline(CONVERGE_TIMEOUT), isMet }) continue;
       const found = join(
-        names.map((name, at) => msg`${{ name }} ${states()[at] ?? 'shows no state'}`),
+        names.map((name, at) => msg`${{ name }} ${states()[at] ?? 'reports no state'}`),
       );
       throw new Violation(
         SAME,
-        msg`the members are not in one state ${CONVERGE_TIMEOUT / 1e6} s after every fault was over: ${found}`,
+        msg`the members do not all have the same state ${CONVERGE_TIMEOUT / 1e6} s after every fault was over: ${found}`,
       );
     }
   }

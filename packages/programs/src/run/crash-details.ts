@@ -17,7 +17,7 @@ export const stackOf = (thrown: unknown): string =>
   thrown instanceof Error ? (thrown.stack ?? thrown.message) : inspect(thrown);
 
 const REJECTED =
-  '\nA promise was rejected with this, and nothing handled the rejection. If your code has that promise, await it or add .catch(). If a library never hands it out, the bug is in the library.';
+  '\nA promise was rejected with this error, and nothing handled the rejection. If your code has that promise, await it or add .catch(). If a library made the promise and never returns it to your code, the bug is in the library.';
 
 /** Returns the lines that follow the error's stack. */
 export function crashDetails(thrown: unknown, isRejection = false): string {

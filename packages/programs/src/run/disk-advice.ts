@@ -16,7 +16,7 @@ const REWRITE =
 export function diskErrorAdvice(host: Host, thrown: unknown): string {
   const { code } = Object(thrown) as NodeJS.ErrnoException;
   if (host.diskFaults === 'none' || (code !== 'EIO' && code !== 'ENOSPC')) return '';
-  const other = host.driven === null ? 'fail the operation' : 'step PersistFailed';
+  const other = host.driven === null ? 'fail the operation' : 'pass PersistFailed to step()';
   return `\nThe simulator has injected this disk error. Catch it, then ${other}, or call process.exit(1) to be restarted.`;
 }
 

@@ -31,10 +31,10 @@ const CRASH_LOOP = 3;
 /** The rules keep their members in lists by id. */
 const MAX_ID = 65_535;
 const NAME_GROUPS =
-  "If they belong to different groups, name those in the config: raft: ({ machine, id, position }) => 'name'";
+  "If the two cores belong to different Raft groups, name each core's group in the config: raft: ({ machine, id, position }) => 'name'";
 
 export const NO_CORE =
-  "the config has raft, but no program has created a Raft of 'seedraft/core'. If your build bundles seedraft, mark it as external";
+  "the config sets raft, but no program has created a Raft of 'seedraft/core'. If your build bundles seedraft, mark it as external";
 
 /** Observes the cores for the recording of a run. */
 export interface DriversObserver {
@@ -113,7 +113,9 @@ export class Drivers {
     this.#dropEnded();
     const { id } = options;
     if (id > MAX_ID)
-      throw new UserMistake(`${host.name} has the id ${id}: simulate ids up to ${MAX_ID}`);
+      throw new UserMistake(
+        `${host.name} has created a core with the id ${id}, but the simulator supports only ids up to ${MAX_ID}. Use smaller ids in tests`,
+      );
     const earlier = [...this.#cores.values()].filter((one) => one.host === host);
     const failed = earlier.find(({ member }) => member.id === id && member.hasFailed);
     const position = failed?.position ?? new Set(earlier.map((one) => one.position)).size;
@@ -142,7 +144,7 @@ export class Drivers {
       if (typeof this.#option === 'function')
         name = String(this.#option({ machine, id, position }));
     } catch (thrown) {
-      throw new UserMistake('raft of the config threw', thrown);
+      throw new UserMistake("the config's function raft threw", thrown);
     }
     if (!this.#groups.has(name)) this.#groups.set(name, new DrivenGroup(this.#world));
     return this.#groups.get(name)!;

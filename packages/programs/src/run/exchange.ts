@@ -114,7 +114,7 @@ export class Exchanges {
       .filter((text) => text !== '');
     const common = groupsOf(texts, (text) => text.replaceAll(/\d+/g, ''))[0]?.[0];
     const example = common === undefined ? '' : `, most often: ${common}`;
-    return `${who}, ${Number(rate.toPrecision(2))} in a simulated second${example}`;
+    return `${who}, ${Number(rate.toPrecision(2))} per simulated second${example}`;
   }
 }
 

@@ -171,7 +171,7 @@ export class FinalOperations {
       'If that is a correct answer, as for a missing key, let the operation return it instead of throwing';
     if (!this.#hasWorked(failed)) {
       return new UserMistake(
-        `the final operation ${call} has never succeeded (${how}), so the model cannot tell whether data was lost. ${remedy}. If the service fails only after a fault, the service has a bug`,
+        `the final operation ${call} has never succeeded (${how}), so the model cannot tell whether data was lost. ${remedy}. If the operation fails only after a fault, the service has a bug`,
       );
     }
     const losses = startups.map(({ host }) => describeLosses(host)).join('');

@@ -45,7 +45,7 @@ const HEALED_LATENCY = 5_000;
 const DRAIN_TIMEOUT = 180_000_000;
 const SETTLES_MS = 30_000;
 const NOTHING_SEEN =
-  "the rules had nothing to check: there is no client, and no program called operation or expose, or printed a line. Call one of them, or add client: './client.ts' to the config";
+  "the rules had nothing to check: there is no client, and no program called operation or expose, or printed a line. Call operation or expose in a program, or add client: './client.ts' to the config";
 const LATE_SUCCESS =
   'only the final operations of a run succeeded. If the programs start slowly, give the scenario workload: { warmUp: 60s }.';
 const NO_RULES =
@@ -128,7 +128,7 @@ export class FuzzRun implements Activity {
     iterations.end();
     // The user's rules measure their recovery deadlines from this time.
     seen.healed = world.deadline(0) / 1000;
-    world.reportFault('healed', 'every fault is over; clients begin nothing new');
+    world.reportFault('healed', 'every fault is over; clients begin no new iterations');
 
     yield* awaitRecovery(world, startups);
     // Start the final reads while clients are still busy, unless the user has written rules (custom

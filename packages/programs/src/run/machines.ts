@@ -170,7 +170,7 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
     }
     const relativePath = Object.entries(one?.files ?? {}).find(([path]) => !path.startsWith('/'));
     if (relativePath !== undefined) {
-      return `programs.${name}: files names paths on the machine, which begin with /: '/${relativePath[0].replace(/^[./]+/, '')}'`;
+      return `programs.${name}: the keys of files are paths on the simulated host, and must begin with /, as in '/${relativePath[0].replace(/^[./]+/, '')}'`;
     }
     if (one?.kind === 'cluster') {
       const error = validateCluster(one);
@@ -181,11 +181,11 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
       return `programs.${name} must be a program: ${example}`;
     }
     if (!(Number.isInteger(one.instances) && one.instances >= 1)) {
-      return `programs.${name}: instances must be a whole number from 1, not ${JSON.stringify(one.instances)}`;
+      return `programs.${name}: instances must be a whole number of at least 1, not ${JSON.stringify(one.instances)}`;
     }
     const { args = [], cwd = '.' } = one;
     if (!Array.isArray(args) || args.some((arg) => typeof arg !== 'string')) {
-      return `programs.${name}: args must be a list of texts: args: ['--port', '80']`;
+      return `programs.${name}: args must be a list of strings: args: ['--port', '80']`;
     }
     if (typeof cwd !== 'string') return `programs.${name}: cwd must name a folder: cwd: './server'`;
     const error = validateReadiness(one.ready) ?? validateEnv(one.env);
@@ -194,7 +194,7 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
 
   const { length } = machinesOf({ programs });
   if (length > MAX_MACHINES) {
-    return `programs need ${length} machines, and a run has ${MAX_MACHINES} at most: lower instances`;
+    return `the programs need ${length} hosts, but a run has at most ${MAX_MACHINES}: lower the option instances, or remove a program`;
   }
 
   if (client !== undefined && typeof client !== 'string') {
@@ -211,7 +211,7 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
     return 'model must be a model of seedraft/check: model: kv()';
   }
   if (!['undefined', 'boolean', 'function'].includes(typeof config.raft))
-    return "raft must be true, or name the group of each core: raft: ({ machine, id, position }) => 'name'";
+    return "raft must be true, or a function that returns the Raft group of each core: raft: ({ machine, id, position }) => 'name'";
   if (!['undefined', 'boolean'].includes(typeof config.sharedLocalhost))
     return 'sharedLocalhost must be true or false: sharedLocalhost: true';
 
@@ -231,7 +231,7 @@ function validateEnv(env: Machine['env']): string | null {
   if (name === undefined) return null;
   return value === undefined
     ? `env.${name} is undefined. Give it a value, or leave it out`
-    : `env.${name} must be text: '${String(value)}'`;
+    : `env.${name} must be a string, as in '${String(value)}'`;
 }
 
 function validateReadiness(ready: Readiness | undefined): string | null {
@@ -248,7 +248,7 @@ function validateReadiness(ready: Readiness | undefined): string | null {
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) return `ready.${unknown} is not known; use ${forms}`;
   if (port !== undefined && !isPort(port))
-    return 'ready.port must be a port: ready: { port: 3000 }';
+    return 'ready.port must be a number from 1 to 65535: ready: { port: 3000 }';
   if (path !== undefined && !(typeof path === 'string' && /^\/[!-~]*$/.test(path)))
     return "ready.path must be the path of a URL: ready: { path: '/health' }";
   return log === undefined || typeof log === 'string' || types.isRegExp(log)
@@ -258,14 +258,14 @@ function validateReadiness(ready: Readiness | undefined): string | null {
 
 function validateRaces(races: unknown = {}): string | null {
   if (typeof races !== 'object' || races === null || Array.isArray(races))
-    return "races must hold options: races: { allow: ['pay'] }";
+    return "races must be an object of options, as in races: { allow: ['pay'] }";
   for (const [key, value] of Object.entries(races) as [string, unknown][]) {
     if (!['allow', 'ignore', 'retry', 'orders', 'pairs'].includes(key))
       return `races.${key} is not a known key; use one of allow, ignore, retry, orders, pairs`;
     if (value === undefined) continue;
     const least = { orders: 1, pairs: 0 }[key];
     if (least !== undefined && !(Number.isInteger(value) && (value as number) >= least))
-      return `races.${key} must be a whole number from ${least}, not ${JSON.stringify(value)}`;
+      return `races.${key} must be a whole number of at least ${least}, not ${JSON.stringify(value)}`;
     const isList =
       Array.isArray(value) && value.every((one) => typeof one === 'string' && one !== '');
     if (least === undefined && !isList)
@@ -277,12 +277,12 @@ function validateRaces(races: unknown = {}): string | null {
 function validatePackages({ replace = {}, addons = [] }: Partial<ProgramsConfig>): string | null {
   const example = "replace: { bcrypt: 'bcryptjs', canvas: './canvas.js', sharp: false }";
   if (typeof replace !== 'object' || replace === null || Array.isArray(replace)) {
-    return `replace must hold replacements by package: ${example}`;
+    return `replace must be an object that maps packages to their replacements, as in ${example}`;
   }
   for (const [name, target] of Object.entries(replace)) {
     if (!/^[^./]/.test(name)) return `replace: '${name}' must be the name of a package: ${example}`;
     if (target !== false && !(typeof target === 'string' && /^[^/]/.test(target))) {
-      return `replace: '${name}' must have a package, a file relative to the config, or false: ${example}`;
+      return `replace: '${name}' must be replaced by a package, a file relative to the config, or false: ${example}`;
     }
   }
   const isList = Array.isArray(addons) && addons.every((name) => typeof name === 'string');
@@ -292,10 +292,11 @@ function validatePackages({ replace = {}, addons = [] }: Partial<ProgramsConfig>
 function validateCluster(definition: ClusterDefinition): string | null {
   const { members, api, settings, env } = definition;
   if (!(Number.isInteger(members) && members >= 1)) {
-    return `members must be a whole number from 1, not ${JSON.stringify(members)}`;
+    return `members must be a whole number of at least 1, not ${JSON.stringify(members)}`;
   }
   const example = "settings: { machine: './machine.ts' }";
-  if (Object(settings) !== settings) return `settings must hold settings of serve: ${example}`;
+  if (Object(settings) !== settings)
+    return `settings must be an object with settings of seedraft serve, or a function that returns one, as in ${example}`;
   const isDrawn = typeof settings === 'function';
   if (!isDrawn && 'machine' in settings && typeof settings.machine !== 'string')
     return `settings.machine must name a file, relative to the config: ${example}`;
@@ -307,7 +308,7 @@ function validateCluster(definition: ClusterDefinition): string | null {
     }
     if (!isDrawn && (protocol === 'http') !== mayServeMachine(definition)) {
       return protocol === 'http'
-        ? `api.http serves a machine of your own: add ${example}`
+        ? `api.http works only with a state machine of your own: add ${example}`
         : `api.${protocol} works only with the built-in key-value store: use api: { http: 8080 }`;
     }
     if (!isPort(port)) {
@@ -323,9 +324,10 @@ function validateLoadBalancer(
 ): string | null {
   const targets = Object.keys(programs).filter((name) => programs[name]?.kind !== 'load balancer');
   if (!targets.includes(target)) {
-    return `loadBalancer takes the name of another entry of programs: loadBalancer('${targets[0] ?? 'shop'}')`;
+    return `loadBalancer needs the name of another program of the config, as in loadBalancer('${targets[0] ?? 'shop'}')`;
   }
-  if (!isPort(port)) return `port must be a port: loadBalancer('${target}', { port: 3000 })`;
+  if (!isPort(port))
+    return `port must be a number from 1 to 65535: loadBalancer('${target}', { port: 3000 })`;
   return per === 'request' || per === 'connection'
     ? null
     : `per must be 'request' or 'connection', not ${JSON.stringify(per)}`;
@@ -337,7 +339,7 @@ function validateRules(kind: string, rules: unknown): string | null {
   const shape = `${kind}: { 'nobody is charged twice': ({ operations }) => ... }`;
   if (rules === undefined) return null;
   if (typeof rules !== 'object' || rules === null)
-    return `${kind} must hold rules by name: ${shape}`;
+    return `${kind} must be an object that maps the names of rules to functions, as in ${shape}`;
   const wrong = Object.entries(rules as ServiceRules).find(
     ([, rule]) => typeof rule !== 'function',
   );

@@ -301,7 +301,9 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
   strike(id: MemberId, name: string): () => void {
     const host = this.#world.member(id);
     if (!Object.hasOwn(OS_CONSTANTS.signals, name)) {
-      throw new UserMistake(`own: ${name} is not a signal, such as SIGTERM or SIGHUP`);
+      throw new UserMistake(
+        `own: ${name} is not a signal. For programs, the fault own sends a signal, such as SIGTERM or SIGHUP`,
+      );
     }
     if (!host.isAlive) return () => {};
     host.isSupervised = name !== 'SIGTERM';

@@ -34,7 +34,7 @@ export function refuseIdleFaults(faults: readonly FaultPlan[], config: ProgramsC
   for (const planned of faults) {
     if (!config.raft && needsOf(planned.fault) === 'cores')
       throw new UserMistake(
-        `the fault ${planned.fault} needs a driver of seedraft/core; add raft: true to its config, or remove the fault`,
+        `the fault ${planned.fault} needs a driver of seedraft/core; add raft: true to the config, or remove the fault`,
       );
     const lacksClient = config.client === undefined && needsOf(planned.fault) === 'clients';
     const reason = lacksClient

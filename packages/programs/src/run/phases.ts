@@ -58,7 +58,7 @@ export function* awaitReadiness(
     if (isLate) {
       throw new Violation(
         ALIVE,
-        msg`${awaited[0]!.host} is not ready after ${READY_WITHIN / 1e6} s. Check its option ready`,
+        msg`${awaited[0]!.host} is not ready after ${READY_WITHIN / 1e6} s. Check that its option ready in the config names the right port, path or log line`,
       );
     }
   }
@@ -72,7 +72,7 @@ export function readinessWarnings(startups: readonly Startup[]): readonly string
     .map(({ host }) => host.programName);
   return [...new Set(names)].map(
     (name) =>
-      `${name} did not listen within ${LISTENS_WITHIN / 1e6} s, for which clients and faults waited. Give program() the option ready: false if it never listens, or ready: { port: 80 } if it needs longer.`,
+      `${name} did not listen within ${LISTENS_WITHIN / 1e6} s, so clients and faults began only after that wait. Give program() the option ready: false if it never listens, or ready: { port: 80 } if it needs longer.`,
   );
 }
 

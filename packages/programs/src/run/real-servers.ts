@@ -33,7 +33,7 @@ interface Prepared {
 }
 
 const RANDOMIZED =
-  'this system does not let address randomization be switched off, so a server may answer one seed in two ways, as in the memory figures of INFO. In Docker, allow it: --security-opt seccomp=unconfined';
+  'this system does not let address randomization (ASLR) be switched off, so a database server may give different replies for the same seed, such as the memory figures of INFO. In Docker, start the container with --security-opt seccomp=unconfined';
 
 export class RealServers {
   readonly #machines: readonly Machine[];
@@ -128,7 +128,7 @@ export class RealServers {
       const difference = driver.isClosed ? null : transcript.repeat(onStep);
       if (difference === null) continue;
       const { version, executable } = server.installation;
-      return `${name} (${version}, ${executable}) answered the same requests in two ways: ${difference}. Use a build that docs/services/databases.md lists, and no extension or query that reads the real machine`;
+      return `${name} (${version}, ${executable}) gave different replies when it was sent the same requests again: ${difference}. Use a build that docs/services/databases.md lists, and avoid extensions and queries that read from the real host`;
     }
     return null;
   }

@@ -79,7 +79,7 @@ export async function runSetupProgram({
   });
   if (!hasEnded) {
     throw failure(
-      `still runs after ${TIME_LIMIT / 1e6} virtual seconds. Close its connections when it is done`,
+      `still runs after ${TIME_LIMIT / 1e6} virtual seconds. Let the program close its connections when its work is done, so that it exits`,
     );
   }
   for (const [host, code] of codes)

@@ -53,13 +53,16 @@ const KILLED = 137;
 /** The definitions of the built-in rules, beside LIN, which a config with a model gets. */
 export const PROGRAM_RULES: ReadonlyMap<string, string> = new Map([
   [ALIVE, 'A program comes up, and then has no unhandled error. No server exits without cause.'],
-  [ANSWERED, 'Once every fault is over, clients finish all that they started.'],
+  [ANSWERED, 'Once every fault is over, clients finish every iteration that they have started.'],
   [
     READABLE,
-    'Once every fault is over, the operations that show the data to the model work again.',
+    'Once every fault is over, the final operations, which read the data back for the model, succeed.',
   ],
   [SAME, 'Once every fault is over, the members of a cluster converge to the same state.'],
-  [RACE, 'Two requests at once do what they would do in turn. A request and its retry act as one.'],
+  [
+    RACE,
+    'Two concurrent requests have the same effect as they would have one after the other. A request and its retry have the effect of one request.',
+  ],
 ]);
 
 export class ProgramsSystem implements System {

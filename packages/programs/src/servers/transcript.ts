@@ -70,7 +70,7 @@ function differenceOf(
       one.id !== other.id
     ) {
       const [was, is] = [one, other].map((next) => (next ? streamOf(next) : 'nothing'));
-      return `it went on with ${was}, and the second time with ${is}`;
+      return `the server's next output was ${was} the first time, and ${is} the second time`;
     }
     if (one.bytes.equals(other.bytes)) {
       advance(offsets, one);
@@ -107,7 +107,7 @@ class Playback implements ServerLink {
     this.#position += 1;
     if (next?.id === checksumOf(request)) return next.bytes;
     throw new ServerError(
-      `request ${this.#position} to ${this.#machine} is not the recorded one, so its recorded replies do not fit. Run the scenario and seed afresh, with the server installed`,
+      `request ${this.#position} to ${this.#machine} differs from the recorded request, so the recorded replies cannot be replayed. Install the server, and run the scenario again: npx seedraft run SCENARIO --seed SEED`,
     );
   }
 }

@@ -50,7 +50,7 @@ function validateSetup({ kind, setup }: ServerDefinition): string | null {
 
 function validateSettings({ kind, settings }: ServerDefinition): string | null {
   if (typeof settings !== 'object' || settings === null || Array.isArray(settings)) {
-    return `settings must hold values by name: ${EXAMPLES[kind]}`;
+    return `settings must be an object that maps the names of settings to values, as in ${EXAMPLES[kind]}`;
   }
 
   for (const [name, value] of Object.entries(settings)) {
@@ -59,7 +59,7 @@ function validateSettings({ kind, settings }: ServerDefinition): string | null {
     // PostgreSQL takes hyphens for underscores.
     const spellings = [name, name.replaceAll('-', '_')];
     if (spellings.some((one) => KINDS[kind].fixedSettings.test(one))) {
-      return `the simulation needs its own value of ${name}; remove it from settings`;
+      return `the simulator controls the setting ${name}; remove it from settings`;
     }
     if (!['string', 'number', 'boolean'].includes(typeof value) || /[\0\n]/.test(String(value))) {
       return `settings.${name} must be one line of text, a number or a boolean, not ${JSON.stringify(value)}`;

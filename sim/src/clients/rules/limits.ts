@@ -65,7 +65,10 @@ export class ClientLimitRules {
     const took = now - this.#searchesSince;
     this.#searchesSince = Infinity;
     if (took <= this.#limits.search * 1000) return;
-    throw this.#violation('L2', msg`needed ${seconds(took)} to find a member that answers`);
+    throw this.#violation(
+      'L2',
+      msg`needed ${seconds(took)} to find a member that answers, which is too long`,
+    );
   }
 
   /** Checks a request. `operation` is the first one in it, or null if no caller asked for it. */
@@ -77,7 +80,7 @@ export class ClientLimitRules {
   ): void {
     at.open += 1;
     if (at.open > at.credits) {
-      const what = msg`has ${at.open} requests open at ${ref.member(at.member)}, which allows ${at.credits}`;
+      const what = msg`has ${at.open} requests open at ${ref.member(at.member)}, which allows only ${at.credits}`;
       throw this.#violation('S22.client-limit', what);
     }
     if (request.type === 'Status') {
@@ -103,7 +106,7 @@ export class ClientLimitRules {
     if (calls.length > maxCommands) {
       throw this.#violation(
         'S22.client-limit',
-        msg`sends ${calls.length} commands as one, above ${maxCommands}`,
+        msg`sends ${calls.length} commands in one batch, although the limit is ${maxCommands}`,
       );
     }
 
@@ -112,7 +115,7 @@ export class ClientLimitRules {
     if (length <= 3 * maxBytes) return;
     throw this.#violation(
       'S22.client-limit',
-      msg`sends ${length} bytes of commands as one, far above ${maxBytes}`,
+      msg`sends ${length} bytes of commands in one batch, far above the limit of ${maxBytes} bytes`,
     );
   }
 
@@ -126,14 +129,14 @@ export class ClientLimitRules {
     if (isExpired && invokedAt >= (this.#outlived.get(sessionId) ?? Infinity)) {
       throw this.#violation(
         'S25.client-session',
-        msg`loses ${ref.operation(id)} with session ${sessionId}, which had expired while the client was frozen`,
+        msg`fails ${ref.operation(id)} because it used session ${sessionId}, which had expired while the client was frozen; it should have opened a new session first`,
       );
     }
     if (outcome.ok || !['CONNECTION_LOST', 'UNKNOWN_OUTCOME'].includes(outcome.code)) return;
     if (readOnly ? 'address' in ask && ask.address !== null : sessionId === 0) return;
     throw this.#violation(
       'S25.client-retry',
-      msg`gives up ${ref.operation(id)} with ${outcome.code}, although it could retry it`,
+      msg`gives up ${ref.operation(id)} with ${outcome.code}, although a retry would have been safe`,
     );
   }
 
@@ -165,7 +168,7 @@ export class ClientLimitRules {
       if (used !== sessionId) continue;
       throw this.#violation(
         'S25.client-session',
-        msg`closes the session of ${ref.operation(id)}, which is open`,
+        msg`closes the session of ${ref.operation(id)}, although that operation is still in progress`,
       );
     }
   }
@@ -198,7 +201,7 @@ export class ClientLimitRules {
     if (this.#lost.has(sessionId)) {
       throw this.#violation(
         'S25.client-session',
-        msg`uses session ${sessionId}, although it was told that it has expired`,
+        msg`uses session ${sessionId}, although it was told that this session has expired`,
       );
     }
     this.#checkSession(sessionId);
@@ -206,7 +209,7 @@ export class ClientLimitRules {
     if (request.type === 'Command' || request.commands.length > 0) {
       this.#usedAt = now;
       if (sequence - firstIncomplete <= window) return;
-      const what = msg`sends sequence ${sequence} although it still waits for ${firstIncomplete}: more than ${window} are open`;
+      const what = msg`sends sequence ${sequence} although it still waits for sequence ${firstIncomplete}, so more than the session's limit of ${window} commands are open`;
       throw this.#violation('S22.client-limit', what);
     }
 
@@ -223,7 +226,7 @@ export class ClientLimitRules {
   #checkSession(sessionId: number): void {
     if (sessionId === 0 || this.#sessions.has(sessionId)) return;
     if (this.#session !== 0 && !this.#mayReplace) {
-      const what = msg`changes to session ${sessionId}, although session ${this.#session} is open`;
+      const what = msg`changes to session ${sessionId}, although session ${this.#session} is still open`;
       throw this.#violation('S25.client-session', what);
     }
     this.#sessions.add(sessionId);
@@ -237,7 +240,7 @@ export class ClientLimitRules {
     if (since * BOUNDS.probes >= this.#limits.silence * 1000) return;
     throw this.#violation(
       'S25.client-probe',
-      msg`asks ${ref.member(at.member)} for its status again after ${seconds(since)}`,
+      msg`asks ${ref.member(at.member)} for its status again after only ${seconds(since)}`,
     );
   }
 

@@ -90,7 +90,7 @@ export class ClientProgressRules {
       (one) => !this.#tried.includes(one) && !connected.includes(one),
     );
     if (left !== undefined)
-      throw this.#violation(msg`finds no member, and never tries ${ref.member(left)}`);
+      throw this.#violation(msg`finds no member that answers, but never tries ${ref.member(left)}`);
   }
 
   onSend(at: number, id: number, frame: ClientFrame): void {
@@ -160,7 +160,7 @@ export class ClientProgressRules {
     const silence = at - Math.max(connection.quietSince, connection.flowedUntil);
     if (silence >= 3 * this.#options.silence) return;
     throw this.#mistimed(
-      msg`stops waiting for ${ref.member(connection.member)} after ${silence} ms`,
+      msg`stops waiting for ${ref.member(connection.member)} too early, after only ${silence} ms of silence`,
     );
   }
 
@@ -186,7 +186,7 @@ export class ClientProgressRules {
     const { backoff, silence } = this.#options;
     if (at - this.#waitsSince > backoff.max) {
       throw this.#violation(
-        msg`has asked nobody for ${at - this.#waitsSince} ms, although calls wait`,
+        msg`has sent no request to any member for ${at - this.#waitsSince} ms, although calls are waiting`,
       );
     }
 
@@ -203,7 +203,7 @@ export class ClientProgressRules {
       if (isProbed || open.size === 0 || open.size >= credits || watches.size > 0) continue;
       if (at - Math.max(quietSince, movedAt) <= silence) continue;
       throw this.#violation(
-        msg`waits ${at - quietSince} ms for ${ref.member(member)}, and does not probe it`,
+        msg`waits ${at - quietSince} ms for ${ref.member(member)}, and does not check whether that member is still alive`,
       );
     }
   }
@@ -237,7 +237,7 @@ export class ClientProgressRules {
     const waiting = calls.find((call) => isForAnyMember(call) && !call.unit?.connection);
     if (waiting === undefined) return;
     throw this.#violation(
-      msg`lets a ${waiting.ask.type} wait that ${ref.member(member)} could answer`,
+      msg`keeps a ${waiting.ask.type} waiting, although ${ref.member(member)} could answer it`,
     );
   }
 

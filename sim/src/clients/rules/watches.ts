@@ -69,7 +69,10 @@ export class Watches {
       receive(watch, index, value as KvChange | null);
     const onSettled = (outcome: Outcome): void => {
       if (outcome.ok || outcome.code !== 'BAD_REQUEST' || AT_LIMIT.test(outcome.reason)) return;
-      throw violation(client, msg`is refused as malformed: ${JSON.stringify(query)}`);
+      throw violation(
+        client,
+        msg`is refused as malformed, although it is valid: ${JSON.stringify(query)}`,
+      );
     };
     return { ask: { type: 'watch', query, onEvent }, onSettled };
   }
@@ -97,7 +100,8 @@ export class ServedWatches {
       this.#open.set(submission, { client, query, first: -1, last: -1, events: new Map() });
     }
     const watch = this.#open.get(submission);
-    if (watch === undefined) throw violation(client, msg`gets a change after its end`);
+    if (watch === undefined)
+      throw violation(client, msg`receives a change after the watch has ended`);
     receive(watch, index, value as KvChange | null);
   }
 
@@ -137,7 +141,10 @@ function checkWatch(watch: Watch, through: Index, changes: ChangesByIndex): void
 function malformed(client: number, stream: Stream): Begun {
   const query = MALFORMED[stream.below(MALFORMED.length)];
   const onEvent = (): never => {
-    throw violation(client, msg`is malformed, and begins: ${JSON.stringify(query)}`);
+    throw violation(
+      client,
+      msg`is malformed, but was started instead of being refused: ${JSON.stringify(query)}`,
+    );
   };
   return { ask: { type: 'watch', query, onEvent }, onSettled: () => {} };
 }
@@ -150,7 +157,7 @@ function receive(watch: Watch, index: Index, change: KvChange | null): void {
   if (!isInOrder)
     throw violation(
       watch.client,
-      msg`receives index ${ref.index(index)} after index ${ref.index(watch.last)}`,
+      msg`receives changes out of order: index ${ref.index(index)} after index ${ref.index(watch.last)}`,
     );
 
   watch.last = index;

@@ -24,7 +24,8 @@ export const electionCut = defineFault({
   group: 'process',
   appliesTo: ['programs'],
   needs: 'cores',
-  summary: "a candidate's messages are held, so that a member truncates or votes late, and crashes",
+  summary:
+    'an election is disturbed so that a member truncates its log or votes late; it then crashes',
   schema: z.strictObject({ write: z.enum(WRITES).default('truncation') }),
   subject: 'write',
   variants: WRITES,

@@ -17,7 +17,7 @@ export const hang = memberFault({
   targets: ['random'],
   hit(world: ProgramFaultWorld, { id, name, status }) {
     if (status === 'down') return null;
-    const message = msg`${{ name }} hangs, while its kernel answers`;
+    const message = msg`${{ name }} hangs, while its kernel still accepts connections and data`;
     return { ...described(message), heal: world.hang(id) };
   },
 });

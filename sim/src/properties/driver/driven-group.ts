@@ -74,7 +74,7 @@ export class DrivenGroup {
     if (member.seeds.has(seed))
       throw violated(
         'DRIVER.restart',
-        msg`${member} started twice with the seed ${seed}. Leave seed out, or draw a new one`,
+        msg`${member} started twice with the seed ${seed}. Leave out the option seed, or choose a new random seed at each start`,
       );
     member.seeds.add(seed);
 
@@ -87,7 +87,7 @@ export class DrivenGroup {
     if (other === undefined || snapshot !== null) return;
     throw violated(
       'DRIVER.restart',
-      msg`${member} started with the voters [${voters}], but ${other} had started with [${other.voters!}]. Always give the first voters, or [] for a member that is added`,
+      msg`${member} started with the voters [${voters}], but ${other} had started with [${other.voters!}]. At every start, give the cluster's initial voters, or [] for a member that was added later`,
     );
   }
 
@@ -124,7 +124,7 @@ export class DrivenGroup {
     if (recorded === null || hasSameBytes(recorded.entry.data, data)) return;
     throw violated(
       'DRIVER.transport',
-      msg`${member} has other bytes in the entry ${ref.entry(index, term)} than were proposed. The core keeps the buffers that it gets, so do not reuse them`,
+      msg`${member} has bytes in the entry ${ref.entry(index, term)} that differ from the proposed bytes. The core keeps the buffers that it gets, so do not reuse them`,
     );
   }
 

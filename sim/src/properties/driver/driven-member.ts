@@ -82,12 +82,12 @@ export class DrivenMember implements MemberView {
     if (message.at === undefined && (message.type === 'Receive' || message.type === 'Read'))
       throw violated(
         'DRIVER.clock',
-        msg`${this} stepped ${message.type} without the time. Add at: performance.now()`,
+        msg`${this} passed ${message.type} to step() without the time. Add at: performance.now()`,
       );
     if (message.at < this.#at)
       throw violated(
         'DRIVER.clock',
-        msg`${this} stepped ${message.type} at ${message.at} ms, after ${this.#at} ms. Read performance.now() right before each step, since the date can jump`,
+        msg`${this} passed ${message.type} to step() with the time ${message.at} ms, which is before the previous step's ${this.#at} ms. Read performance.now() right before each step, since the date can jump`,
       );
     this.#at = message.at ?? this.#at;
 

@@ -51,7 +51,10 @@ export class Progress {
       this.#deadlines.set(member, { deadline, since: now });
     const isMissed = deadline !== Infinity && now - this.#deadlines.get(member)!.since >= TICKLESS;
     return isMissed
-      ? ['DRIVER.tick', msg`${member} has had no Tick for its deadline of ${deadline} ms`]
+      ? [
+          'DRIVER.tick',
+          msg`${member} has not passed a Tick to step(), although the core's deadline of ${deadline} ms is over`,
+        ]
       : null;
   }
 }
@@ -63,23 +66,29 @@ function neglectOf(member: DrivenMember): Neglect | null {
   const { issued, persisted, incoming } = member;
   const { lastApplied, deliveredIndex } = member.raft!;
   if (member.hasFailed)
-    return ['DRIVER.failure', msg`${member} has stepped PersistFailed, and was not restarted`];
+    return [
+      'DRIVER.failure',
+      msg`${member} has passed PersistFailed to step(), but has not restarted its core from storage`,
+    ];
   if (persisted < issued)
     return [
       'DRIVER.persist',
-      msg`${member} has not stepped Persisted for its write ${persisted + 1}`,
+      msg`${member} has not passed Persisted to step() for its write ${persisted + 1}`,
     ];
   if (lastApplied < deliveredIndex)
     return [
       'DRIVER.apply',
-      msg`${member} has not stepped Applied for index ${ref.index(deliveredIndex)}`,
+      msg`${member} has not passed Applied to step() for index ${ref.index(deliveredIndex)}`,
     ];
   if (incoming !== null && (incoming.stored < incoming.handed || incoming.stored === incoming.size))
     return [
       'DRIVER.persist',
-      msg`${member} has not stepped SnapshotStored${incoming.handed === incoming.size ? ' with complete' : ''} for ${incoming.handed} bytes of a snapshot`,
+      msg`${member} has not passed SnapshotStored${incoming.handed === incoming.size ? ' with complete' : ''} to step() for ${incoming.handed} bytes of a snapshot`,
     ];
   return owesSnapshot(member)
-    ? ['DRIVER.compact', msg`${member} has not stepped Compact after SnapshotNeeded`]
+    ? [
+        'DRIVER.compact',
+        msg`${member} has not passed Compact to step() after the event SnapshotNeeded`,
+      ]
     : null;
 }

@@ -12,7 +12,7 @@ import { LogShadow, type MemberShadow } from '../shadow.ts';
 import { firstDifference } from './sent-messages.ts';
 
 const SYNC =
-  'Sync each write, and the folder of a new or renamed file, before Persisted, and what you have read before a start';
+  'Before you report Persisted, sync the write, and also the folder of a new or renamed file. At a start, sync the data that you have read before you give it to the core';
 const TRUNCATE = 'Delete the entries that truncateFrom or a snapshot replaces, and sync that too';
 
 const voteText = (term: Term, vote: number): Text =>
@@ -58,7 +58,7 @@ function checkHardState(
   if (term > durableTerm)
     throw violated(
       'DRIVER.restart',
-      msg`${restarted}, which no write has held. Write the hardState atomically`,
+      msg`${restarted}, but the core never asked to write that term and vote. Write the hardState atomically`,
     );
   throw violated(
     'DRIVER.durable',
@@ -81,7 +81,7 @@ function checkEntries(
     if (changed === null) continue;
     const how = fits
       ? `whose ${changed.slice(1)} differs from what was written`
-      : 'which no write has put behind the entry before it';
+      : 'which was never written after the entry that now precedes it';
     throw violated(
       'DRIVER.restart',
       msg`${shadow} restarted with the entry ${ref.entry(entry.index, entry.term)}, ${how}`,
@@ -103,7 +103,7 @@ function checkEnd(
   const isReceived = !isShort && snapshot?.lastIncludedIndex === lastIndex;
   if (isReceived && ledger.canonical[lastIndex]?.entry.term === lastTerm) return;
 
-  const ends = msg`${shadow} restarted with a log that ends at ${ref.entry(lastIndex, lastTerm)}, but had reported one up to ${ref.entry(durable.lastIndex, durable.lastTerm)} as durable`;
+  const ends = msg`${shadow} restarted with a log that ends at ${ref.entry(lastIndex, lastTerm)}, but had reported a log up to ${ref.entry(durable.lastIndex, durable.lastTerm)} as durable`;
   throw violated('DRIVER.durable', msg`${ends}. ${cause ?? (isShort ? SYNC : TRUNCATE)}`);
 }
 

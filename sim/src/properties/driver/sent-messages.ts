@@ -28,7 +28,7 @@ export class SentMessages {
       const closest =
         sent.length === 0
           ? ''
-          : `: ${firstDifference(sent.at(-1), message)!.slice(1)} differs from the latest one`;
+          : `: ${firstDifference(sent.at(-1), message)!.slice(1)} differs from the latest such message that was sent`;
       throw violated(
         'DRIVER.transport',
         msg`${receiver} received a message ${type} of term ${ref.term(term)} that member ${from} has not sent${closest}`,
@@ -62,7 +62,7 @@ export class SentMessages {
     if (!this.#chunks.has(part)) this.#chunks.set(part, checksum);
     if (data!.length === length && this.#chunks.get(part) === checksum) return;
     const found =
-      data!.length === length ? 'other bytes than were sent before' : `${data!.length} bytes`;
+      data!.length === length ? 'bytes that differ from an earlier copy' : `${data!.length} bytes`;
     throw violated(
       'DRIVER.snapshot',
       msg`${receiver} received ${found} from member ${from}, in place of ${part}`,

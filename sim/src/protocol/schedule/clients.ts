@@ -39,7 +39,7 @@ export class ScheduledClients {
       const call = JSON.stringify([client, f, input]);
       if ((calls.get(operation) ?? call) !== call)
         throw new UserMistake(
-          `two operations of the schedule have the number ${operation}; give each its own`,
+          `two operations of the schedule have the number ${operation}; give each its own number`,
         );
       calls.set(operation, call);
       this.#left.set(operation, (this.#left.get(operation) ?? 0) + 1);

@@ -106,7 +106,7 @@ export class SchedulePlayer {
     this.#world.uses.warn(
       'skipped',
       () =>
-        `the step "${formatProtocolStep(step)}" was skipped: it is impossible there, or exceeds the assumptions`,
+        `the step "${formatProtocolStep(step)}" was skipped: it is impossible at that point of the schedule, or exceeds the protocol's assumptions`,
     );
   }
 
@@ -258,7 +258,7 @@ function assertKnown({ names, protocol }: ScheduledWorld, step: ProtocolStep): v
   const check = (name: string, known: readonly string[]): void => {
     if (known.includes(name)) return;
     throw new UserMistake(
-      `the step "${formatProtocolStep(step)}" names ${name}; use one of ${known.join(', ') || 'the faults of the protocol'}`,
+      `the step "${formatProtocolStep(step)}" names ${name}, which the protocol does not have; use one of ${known.join(', ') || 'the faults of the protocol'}`,
     );
   };
   if ('member' in step) check(step.member, names);

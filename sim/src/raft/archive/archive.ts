@@ -77,7 +77,7 @@ export class Archive implements Observer {
     if (history.id !== this.#history.id)
       throw violated(
         'S34.fork',
-        msg`${member} begins a new history at index ${ref.index(entry.index)}, although nobody has copied the cluster`,
+        msg`${member} begins a new history in the archive at index ${ref.index(entry.index)}, although nobody has restored or copied the cluster`,
       );
     if (entry.index > history.firstIndex) this.#heldBy(member).onApply(entry);
   }
@@ -165,7 +165,7 @@ export class Archive implements Observer {
     if (backups.length > 0 && reached >= appliedIndex) return;
     throw violated(
       'S34.restorable',
-      msg`${member} says that the archive is up to date, and no restore reaches its index ${ref.index(appliedIndex)}`,
+      msg`${member} says that the archive is up to date, but no restore reaches its applied index ${ref.index(appliedIndex)}`,
     );
   }
 
@@ -188,7 +188,7 @@ export class Archive implements Observer {
     if (index === undefined) return;
     throw violated(
       'S34.retention',
-      msg`index ${ref.index(index)} is within the retention, and can no longer be restored`,
+      msg`index ${ref.index(index)} is within the archive's retention period, but can no longer be restored`,
     );
   }
 
@@ -246,7 +246,7 @@ export class Archive implements Observer {
       const member = members().find((one) => pendingAt(one) > 0)!;
       throw violated(
         'S34.complete',
-        msg`${member} has ${pendingAt(member)} entries to archive, and makes no progress in ${seconds(bound)} with a healed store`,
+        msg`${member} has ${pendingAt(member)} entries to archive, and makes no progress in ${seconds(bound)}, although the object store works again`,
       );
     }
     this.#checkGaps(members(), last);
@@ -266,14 +266,14 @@ export class Archive implements Observer {
     if (!(yield { until: world.now + bound, isMet }))
       throw violated(
         'S34.restorable',
-        msg`no leader finds the present restorable within ${seconds(bound)} with a healed store`,
+        msg`no leader reports that the current state can be restored from the archive within ${seconds(bound)}, although the object store works again`,
       );
     const stored = this.#stored();
     const { obstacle } = stored.catalog.restorable();
     if (obstacle !== null)
       throw violated(
         'S34.restorable',
-        msg`the leader finds the present restorable, and a restore is refused (${obstacle})`,
+        msg`the leader reports that the current state can be restored from the archive, but a restore is refused (${obstacle})`,
       );
   }
 
@@ -293,7 +293,10 @@ export class Archive implements Observer {
             );
         }
         if (!segments.some(({ first, kind }) => first === name.first && kind === 'after-gap'))
-          throw violated('S34.complete', msg`${gap} that no member has declared`);
+          throw violated(
+            'S34.complete',
+            msg`${gap}, but no member has marked that gap in the archive`,
+          );
         this.#world.note('archive:gap');
       }
       reached = Math.max(reached, name.last);

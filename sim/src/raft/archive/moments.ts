@@ -83,7 +83,7 @@ export class Moments {
         if (stop >= index)
           throw violated(
             'S34.time',
-            msg`a restore to ${error} ms before index ${ref.index(index)} was appended stops only at index ${ref.index(stop)}`,
+            msg`a restore to ${error} ms before index ${ref.index(index)} was appended goes too far, up to index ${ref.index(stop)}`,
           );
       }
       if (!areExact) continue;
@@ -99,7 +99,7 @@ export class Moments {
         if (!isRight)
           throw violated(
             'S34.time',
-            msg`a restore to the moment after index ${ref.index(index)} was appended does not reach it`,
+            msg`a restore to the moment after index ${ref.index(index)} was appended does not include that entry`,
           );
       }
     }

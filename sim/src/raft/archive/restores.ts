@@ -130,7 +130,7 @@ export class Restores {
       if (forged > 0 || (hi === expected?.hi && lo === expected.lo)) return;
       throw violated(
         'S34.state',
-        msg`${subject} gives another state at index ${ref.index(index)} than the members had`,
+        msg`${subject} gives a different state at index ${ref.index(index)} than the members had`,
       );
     };
 

@@ -105,7 +105,10 @@ export class CheckedRows implements RowStore {
 
   freeze(): number {
     if (!this.#isWanted)
-      throw this.#violation('S25.scan', 'reads its whole state, which nobody needs');
+      throw this.#violation(
+        'S25.scan',
+        'reads its whole state, although no follower or backup needs it',
+      );
     this.#beforeNewest = this.#newest;
     this.#newest = this.#rows.freeze();
     this.#views.add(this.#newest);

@@ -121,14 +121,17 @@ export class CheckedStore implements Store {
     if (now - (this.#refusals[0] ?? 0) >= this.#heartbeat) this.#refusals = [];
     this.#refusals.push(now);
     if (this.#refusals.length <= BOUNDS.fullDiskWrites) return;
-    throw this.#violation('S25.full-disk', 'asks its full disk again and again, without a pause');
+    throw this.#violation(
+      'S25.full-disk',
+      'retries writes to its full disk again and again, without a pause',
+    );
   }
 
   persist(write: Persist): void {
     if (write.seq <= this.#lastDurable) {
       throw this.#violation(
         'S25.rewrite',
-        msg`issues write ${write.seq} again, although it is durable`,
+        msg`issues write ${write.seq} again, although that write is already durable`,
       );
     }
     if (write.snapshot !== null) {
@@ -152,7 +155,7 @@ export class CheckedStore implements Store {
     if (storedFrom !== undefined && storedFrom < this.#storedFrom) {
       throw this.#violation(
         'S8',
-        msg`relies on index ${ref.index(storedFrom)} on its disk, which it has released for deletion`,
+        msg`relies on index ${ref.index(storedFrom)} on its disk, although it has released that entry for deletion`,
       );
     }
     const first = Math.min(compactTo + 1, storedFrom ?? Infinity);
@@ -162,7 +165,7 @@ export class CheckedStore implements Store {
     if (own < metadata.lastIncludedIndex - this.#keep && !isForArchive) {
       throw this.#violation(
         'S22.log-space',
-        msg`keeps its entries from ${ref.index(own)} on, beside a snapshot up to ${ref.index(metadata.lastIncludedIndex)}`,
+        msg`keeps its entries from ${ref.index(own)} on, which is more than it needs beside a snapshot up to ${ref.index(metadata.lastIncludedIndex)}`,
       );
     }
     this.#sealing.set(metadata.id, first);

@@ -66,14 +66,17 @@ export class CoreWork {
     if (raft.role === 'leader') return this.#ofConfiguration() ?? this.#ofReplication();
     if (this.transfers.size > 0 && raft.leader !== 0) return 'the answer to a finished transfer';
     const hasAsked = this.#readRequest !== 0 || raft.heldMessages > 0;
-    return this.#reads.size > 0 && !hasAsked ? 'a read, about which no leader was asked,' : null;
+    return this.#reads.size > 0 && !hasAsked
+      ? 'a read that it has not yet passed to the leader'
+      : null;
   }
 
   #decidedProposal(): string | null {
     const { role, currentTerm, deliveredIndex, configuration, configurationIndex } = this.#raft;
     for (const { isChange, term, end } of this.proposals.values()) {
       if (end === Infinity) continue;
-      if (role !== 'leader' || term !== currentTerm) return 'a proposal of a lost leadership';
+      if (role !== 'leader' || term !== currentTerm)
+        return 'the answer to a proposal from a term in which it no longer leads';
       // A joint change is answered with the entry that ends it.
       if (isChange && (configuration.autoLeave || configurationIndex > deliveredIndex)) continue;
       if (end <= deliveredIndex) return 'the answer to a committed proposal';

@@ -45,7 +45,10 @@ export function checkHandshakeFrames(id: MemberId, incarnation: string, boots: n
   const dialled = proofInput('dialler', frame, frame);
   const accepted = proofInput('acceptor', frame, frame);
   if (isSame(dialled, accepted)) {
-    throw violated('S22.handshake', msg`the proof of one side would be valid for the other`);
+    throw violated(
+      'S22.handshake',
+      msg`in the handshake of a connection, one side's proof of the secret would also be valid for the other side`,
+    );
   }
 
   const mac = dialled.slice(0, 32);

@@ -100,7 +100,7 @@ export class Limits {
     if (code === 'OVERLOADED' && Math.max(open, arrival.open) <= maxOpenRequests) {
       throw this.#violation(
         'S27',
-        msg`is OVERLOADED by ${open} requests, and allows ${maxOpenRequests}`,
+        msg`refuses a request with OVERLOADED while only ${open} requests are open, although it allows ${maxOpenRequests}`,
       );
     }
     if (arrival.mayWait) return;
@@ -121,11 +121,14 @@ export class Limits {
   #checkRefusal(names: readonly unknown[], stateBytes: number): void {
     const { maxStateBytes } = this.#limits;
     if (stateBytes <= maxStateBytes) {
-      const what = msg`refuses a request with STATE_LIMIT at ${stateBytes} of ${maxStateBytes} bytes`;
+      const what = msg`refuses a request with STATE_LIMIT, although its state has only ${stateBytes} of the allowed ${maxStateBytes} bytes`;
       throw this.#violation('S27', what);
     }
     if (!names.every((name) => ALLOWED.has(name))) return;
-    throw this.#violation('S27', 'refuses a request with STATE_LIMIT that adds nothing');
+    throw this.#violation(
+      'S27',
+      'refuses a request with STATE_LIMIT, although the request adds no data',
+    );
   }
 
   #checkAccepted(names: readonly unknown[], stateBytes: number): void {
@@ -134,7 +137,7 @@ export class Limits {
     if (stateBytes <= maxStateBytes || growing === undefined) return;
     throw this.#violation(
       'S22.state-size',
-      msg`accepts a ${String(growing)} with ${stateBytes} bytes, above ${maxStateBytes}`,
+      msg`accepts a ${String(growing)} although its state has ${stateBytes} bytes, above the limit of ${maxStateBytes}`,
     );
   }
 

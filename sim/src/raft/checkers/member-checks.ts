@@ -166,7 +166,7 @@ export class MemberChecks {
       this.#snapshotAudit!.onSend(message.snapshot);
     if (message.type === 'StateDigest') this.wrongState.onSend(message);
     if (message.to === 0)
-      throw violated('S22.output', msg`${this.#member} sends ${message.type} to nobody`);
+      throw violated('S22.output', msg`${this.#member} sends ${message.type} without a receiver`);
   }
 
   /** Called while the request still counts as open. */
@@ -174,7 +174,10 @@ export class MemberChecks {
     const member = this.#member;
     const asked = this.#requests.get(requestId);
     if (asked === undefined)
-      throw violated('S22.output', msg`${member} answers request ${requestId}, which is not open`);
+      throw violated(
+        'S22.output',
+        msg`${member} answers request ${requestId}, which it never received or has already answered`,
+      );
 
     if ('client' in asked) this.readWork.onReply(asked, reply);
     this.wrongState.onReply(asked.request as AskedRequest['request'], reply);

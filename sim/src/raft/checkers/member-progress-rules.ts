@@ -45,7 +45,10 @@ export class MemberProgressRules {
     for (const asked of open) {
       if (!('client' in asked) || this.#member.checks.readWork.mayDefer(asked)) continue;
       const what = `the ${asked.request.type} of client ${asked.client}`;
-      throw violated('S23.leaderless', msg`${this.#member} knows no leader, and lets ${what} wait`);
+      throw violated(
+        'S23.leaderless',
+        msg`${this.#member} knows no leader, but lets ${what} wait instead of refusing it`,
+      );
     }
   }
 
@@ -54,7 +57,7 @@ export class MemberProgressRules {
     if (!this.isSnapshotDue(replica) || member.store!.isWritingSnapshot) return;
     throw violated(
       'S22.snapshot-due',
-      msg`${member} has applied ${this.#entriesSinceSnapshot(replica)} entries since its snapshot and takes none, although one is due after ${this.#everyEntries}`,
+      msg`${member} has applied ${this.#entriesSinceSnapshot(replica)} entries since its last snapshot and takes no new snapshot, although one is due after ${this.#everyEntries} entries`,
     );
   }
 

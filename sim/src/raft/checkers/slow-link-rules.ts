@@ -171,7 +171,7 @@ export class SlowLinkRules implements Observer {
       const to = link.isClient ? 'the members' : endpointRef(link.to);
       throw violated(
         'S25.link-bytes',
-        msg`${endpointRef(link.from)} has sent ${to} ${bytes} bytes, for operations of ${this.#payload} bytes`,
+        msg`${endpointRef(link.from)} has sent ${to} ${bytes} bytes, which is too much for operations of ${this.#payload} bytes in all`,
       );
     }
   }

@@ -167,7 +167,7 @@ export class WrongState {
     if (!this.#member.replica?.dispute || this.hasSeen.disputed || this.hasSeen.outvoted) return;
     this.#fail(
       'S23.false-alarm',
-      msg`${this.#member} stops serving because of a dispute, although its state is sound`,
+      msg`${this.#member} stops serving because other members' digests differ from its own, although its state is sound`,
     );
   }
 }

@@ -395,7 +395,7 @@ export class Drill {
     for (const member of cluster.members) {
       yield* cluster.demand(
         'L7',
-        msg`has open requests at ${member}`,
+        msg`still has unanswered requests at ${member}`,
         () => member.unanswered === 0,
       );
     }
@@ -426,7 +426,7 @@ export class Drill {
     this.#load.set('light');
     while (leader.store!.storedFrom < index) {
       if (this.#world.now >= until) {
-        const what = msg`keeps entries before ${ref.index(index)} on the disk of ${leader}, which no member needs`;
+        const what = msg`keeps entries before ${ref.index(index)} on the disk of ${leader}, although no member needs them`;
         throw cluster.violation('S22.log-space', what);
       }
       yield* cluster.wait(cluster.heartbeat);

@@ -81,6 +81,6 @@ function check({ needed, done }: Account, what: () => Part): void {
   if (done <= BOUNDS.workFactor * (needed + ALLOWANCE)) return;
   throw violated(
     'S25.repeat',
-    msg`${what()} on a healthy cluster, where ${Math.ceil(needed)} would do`,
+    msg`${what()} on a healthy cluster, where ${Math.ceil(needed)} would be enough`,
   );
 }

@@ -5,7 +5,7 @@ import type { UserSystem } from '../../machine/system.ts';
 import { isSameFinding } from '../../violations/identity.ts';
 
 export const USE_TIME =
-  "Likely cause: clock skew, since this does not happen without it. Date and performance.now() read the clocks of one member, and can go back. Use the handler's time, which cannot: run(state, input, { time }).";
+  "Likely cause: clock skew, since this failure does not occur without it. Date and performance.now() read the clocks of one member, and can go back. Use the handler's time, which never goes back: run(state, input, { time }).";
 
 /** `run(system)` must repeat the failed run on `system`, with the same settings and faults. */
 export function needsSkew(

@@ -10,9 +10,9 @@ import { storageFaults } from './storage-faults.ts';
 import { code, comparisonOf, entryText, valueText } from './text.ts';
 
 const LOSSY =
-  'Likely cause: `snapshot()` and `restore()` do not keep the whole state, or a chunk shares an object with it.';
+  'Likely cause: `snapshot()` and `restore()` do not keep the whole state, or a chunk shares an object with the live state.';
 const IMPURE =
-  'Likely cause: `apply()` depends on more than the command and the state, such as chance, a clock, or a variable outside of the machine; or `query()` changes the state.';
+  'Likely cause: `apply()` depends on more than the command and the state, such as random numbers, a clock, or a variable outside of the machine; or `query()` changes the state.';
 const LOCAL =
   'Likely cause: members differ in time zone and locale, and the machine uses them (see the note).';
 

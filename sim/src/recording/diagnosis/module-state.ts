@@ -34,7 +34,7 @@ export function moduleState({ machines, recording, inspector, create }: Evidence
   try {
     const entry = withoutAmbient(differing, true);
     if (entry === null) return {};
-    const likelyCause = `Likely cause: module state, a variable outside of the machine, which members do not share and no snapshot holds. Two new machines that applied the same commands differed after ${entry}. Make it a field, and add it to ${code('snapshot()')}.`;
+    const likelyCause = `Likely cause: module state, a variable outside of the machine, which members do not share and no snapshot holds. Two new machines that applied the same commands differed after ${entry}. Make the variable a field of the class, and add it to ${code('snapshot()')}.`;
     return { kind: 'module state', likelyCause };
   } catch {
     // The machine throws, which is the failure or hides it.

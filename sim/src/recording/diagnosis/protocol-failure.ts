@@ -70,7 +70,9 @@ function ignoredMessage(log: ProtocolLog, member: string, path: Path): Diagnosis
       .find((one) => valueAt(message, one) !== undefined);
     if (place === undefined || isSame(valueAt(message, place), kept)) continue;
     const content = `${code(pathText('', place))} ${valueText(valueAt(message, place))}`;
-    return [{ event: step.event, why: `${inputText(step)} with ${content}, and keeps its own` }];
+    return [
+      { event: step.event, why: `${inputText(step)} with ${content}, and keeps its own value` },
+    ];
   }
   return [];
 }

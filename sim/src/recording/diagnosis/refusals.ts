@@ -48,7 +48,7 @@ function reasonOf(recording: Recording, refusal: RecordedMessage): string {
   const own = lastIn(log);
   if (type === 'AppendEntriesReply') {
     const { prevIndex = 0, prevTerm = 0 } = asked ?? {};
-    return `, since they follow ${prevIndex}@${prevTerm} and its own log ends at ${own.index}@${own.term}`;
+    return `, since those entries follow ${prevIndex}@${prevTerm} and its own log ends at ${own.index}@${own.term}`;
   }
 
   const { lastIndex = 0, lastTerm = 0 } = asked ?? {};

@@ -166,17 +166,17 @@ const WRITE_OUTCOMES = {
   durable: '',
   kept: ', which a crash kept though it was not durable yet',
   torn: ', of which a crash left a part',
-  undone: ', which was lost when it went down',
+  undone: ', which was lost when the member went down',
   pending: ', not durable yet when the run ends',
 } as const;
 
 const LOSSES: Readonly<Record<string, string>> = {
   dropped: 'lost on the way',
-  blocked: 'lost, the link was blocked',
-  evicted: 'lost, the queue was full',
-  refused: 'lost, damaged and refused',
-  damaged: 'lost, damaged on the way',
-  down: 'lost, the member was down',
+  blocked: 'lost because the link was blocked',
+  evicted: 'lost because the queue was full',
+  refused: 'damaged on the way, and refused',
+  damaged: 'lost because it was damaged on the way',
+  down: 'lost because the member was down',
 };
 
 function targetOf({ to, lost, deliveredAt, arrivesAt }: RecordedMessage): string {

@@ -163,7 +163,7 @@ export class RaftReasons extends EventReasons {
     const whom = votedFor === member ? 'itself' : votedFor;
     if (before !== undefined && before !== votedFor) {
       const first = before === member ? 'itself' : before;
-      const why = `${member} votes for ${whom} in term ${term}, a second time after its vote for ${first}`;
+      const why = `${member} votes for ${whom} in term ${term}, although it has already voted for ${first}`;
       return decisive(why);
     }
     // A candidacy implies the candidate's own vote.

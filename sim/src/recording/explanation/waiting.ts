@@ -32,7 +32,7 @@ export function whoWaits(recording: Recording): readonly Waiting[] {
   });
 
   const unanswered = waitingOperations(recording).map(({ id, client, f, member, events }) => {
-    const asked = member === '' ? '' : `, last asked of ${member}`;
+    const asked = member === '' ? '' : `, last sent to ${member}`;
     const what = `waits for operation ${id} (${f})${asked}`;
     return { who: client, what, event: events[0] ?? null };
   });

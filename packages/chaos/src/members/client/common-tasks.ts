@@ -36,7 +36,10 @@ export const refusedValue: DrawTask = ({ tooLarge }) => ({
     await connection.put('refused', textOf(tooLarge)).catch((error: unknown) => {
       if (!isClientError(error) || !/TOO_LARGE|LIMIT_EXCEEDED/.test(error.code)) throw error;
     });
-    check(typeof (await connection.get('refused')) !== 'string', 'it was stored');
+    check(
+      typeof (await connection.get('refused')) !== 'string',
+      'the value was stored instead of being refused',
+    );
   },
 });
 
@@ -71,7 +74,10 @@ export const reads: DrawTask = ({ concurrency }) => {
       const text = textOf(size);
       await connection.put('reads', text);
       await atOnce(count, async () =>
-        check((await connection.get('reads')) === text, 'a read has another value'),
+        check(
+          (await connection.get('reads')) === text,
+          'a read returned a value other than the one that was written',
+        ),
       );
     },
   };
@@ -85,6 +91,6 @@ export const backup: DrawTask = ({ port }, written) => ({
     const { chunks } = await openBackup({ endpoints: endpointsAt(port), timeout: CALL_TIMEOUT });
     let bytes = 0;
     for await (const chunk of chunks) bytes += chunk.length;
-    check(bytes > 0, 'it is empty');
+    check(bytes > 0, 'the backup is empty');
   },
 });

@@ -154,17 +154,19 @@ async function mirror(kv: Kv): Promise<void> {
       const { key, revision, value } = event.item;
       revisions.set(key, revision);
       if (key === COUNTER && Number(value) !== ++count) {
-        throw new Error(`a watch reported the count ${value} after ${count - 1}`);
+        throw new Error(
+          `a watch reported the count ${value} after ${count - 1}, so it has skipped or repeated a change`,
+        );
       }
     }
     expose('mirror', listed(revisions));
   }
-  throw new Error('a watch ended by itself');
+  throw new Error('a watch ended although nobody had cancelled it');
 }
 
 async function observe(client: Client): Promise<void> {
   for await (const holder of client.holders(ELECTION)) expose('is elected', holder !== null);
-  throw new Error('the watch of an election ended by itself');
+  throw new Error('the watch of an election ended although nobody had cancelled it');
 }
 
 /**

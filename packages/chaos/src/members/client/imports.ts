@@ -48,7 +48,10 @@ export function drawImport(): () => Promise<void> {
           writes.splice(place, 1);
           for (const earlier of writes.slice(0, place)) earlier.overtaken += 1;
           if (isJudged && write.overtaken > MAX_OVERTAKEN)
-            expose('starved', `${write.overtaken} later writes ended before one write (${title})`);
+            expose(
+              'starved',
+              `a write was overtaken by ${write.overtaken} writes that were sent after it (${title})`,
+            );
         }
       });
       expose('hasImported', true);

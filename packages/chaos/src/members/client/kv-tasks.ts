@@ -33,7 +33,10 @@ export const scans: DrawTask<KvConnection> = () => {
           found.push(...items.map(({ key }) => key));
           hasMore = more;
         }
-        check(found.join() === names.join(), `a scan has other keys, ${found.length} in all`);
+        check(
+          found.join() === names.join(),
+          `a scan returned ${found.length} keys, which differ from the keys that were written`,
+        );
       });
     },
   };
@@ -67,15 +70,19 @@ export const watches: DrawTask<KvConnection> = () => {
         let shown = 0;
         for await (const event of kv.watch('watched')) {
           begin();
-          if (event.type === 'delete') throw new Error('a watch reported a deletion');
+          if (event.type === 'delete')
+            throw new Error('a watch reported a deletion, although no key was deleted');
           const item = event.type === 'put' ? event.item : event.items[0];
           const next = Number.parseInt(`${item?.value ?? 0}`, 10);
           const isInOrder = event.type === 'put' ? next === shown + 1 : next >= shown;
-          check(isInOrder, `a watch reported change ${next} after ${shown}`);
+          check(
+            isInOrder,
+            `a watch reported change ${next} after change ${shown}, which is out of order`,
+          );
           if (next === changes) return;
           shown = next;
         }
-        throw new Error('a watch ended by itself');
+        throw new Error('a watch ended although nobody had cancelled it');
       });
       await Promise.all([writing, watching]);
     },
@@ -95,7 +102,10 @@ export const lock: DrawTask<KvConnection> = () => ({
     const ttl = Math.ceil(SHORTEST_TTL + 3 * writeDelay);
     const held = await client.lock(kv.namespace, { ttl });
     await ended;
-    check(held.isHeld || !isFaultless, `it was lost, with a ttl of ${ttl} ms`);
+    check(
+      held.isHeld || !isFaultless,
+      `a lock with a ttl of ${ttl} ms was lost, although there was no fault`,
+    );
     await held.release();
   },
 });
@@ -118,6 +128,9 @@ export const dataTypes: DrawTask<KvConnection> = () => ({
       kv.bloomHas('filter', ['a']),
     ]);
     const results = [...written, ...read, await kv.deleteMany(['count', 'text'])].join();
-    check(results === '2,3,true,true,done,abc,1,2,true,2', `the results are ${results}`);
+    check(
+      results === '2,3,true,true,done,abc,1,2,true,2',
+      `the commands returned wrong results: ${results}`,
+    );
   },
 });

@@ -31,9 +31,12 @@ export const liveQuery: DrawTask<TablesConnection> = () => {
 
       const next = async (): Promise<void> => {
         const { done, value } = await results.next();
-        check(done !== true, 'it ended by itself');
-        check(value[1] === textOf(size), 'a result lacks a row');
-        check(Number(value[0]) >= shown, `it showed change ${value[0]} after ${shown}`);
+        check(done !== true, 'the live query ended although nobody had cancelled it');
+        check(value[1] === textOf(size), 'a result of the live query lacks a row');
+        check(
+          Number(value[0]) >= shown,
+          `the live query showed change ${value[0]} after the newer change ${shown}`,
+        );
         shown = Number(value[0]);
       };
       const follow = async (): Promise<void> => {

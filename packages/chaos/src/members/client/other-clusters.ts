@@ -92,8 +92,12 @@ async function assertOutcomes(
     const isPresent = (await kv.get(`${prefix}-${at}`)) !== null;
     if (outcome === 'stored' && !isPresent)
       throw new Error('a write was acknowledged, but its key is absent');
-    if (isPresent && expected !== 'stored') throw new Error('a client has written to other data');
-    if (outcome !== expected) throw new Error(`a write failed with ${outcome}`);
+    if (isPresent && expected !== 'stored')
+      throw new Error(
+        "a write was stored although the cluster's data had been replaced, so the write should have failed",
+      );
+    if (outcome !== expected)
+      throw new Error(`a write ended with ${outcome} instead of ${expected}`);
   }
 }
 
@@ -118,7 +122,8 @@ async function meetStranger(): Promise<void> {
   await onEach(leader, 'startSpare', own);
   await outcomes;
   const { items } = await theirs!.kv().scan('later');
-  if (items.length > 0) throw new Error(`${items.length} of ${CLIENTS} clients wrote there`);
+  if (items.length > 0)
+    throw new Error(`${items.length} of ${CLIENTS} clients wrote to the other cluster`);
   await assertOutcomes(leader, 'later', await outcomes, 'stored');
 }
 
@@ -137,7 +142,8 @@ async function createAgain(): Promise<void> {
   await writersOf(hosts, 2);
   await assertOutcomes(hosts, 'later', await writeEach(clients, 'later'), 'WRONG_CLUSTER');
   const end = await watch.next().catch(({ code }: SeedraftError) => code);
-  if (end !== 'WRONG_CLUSTER') throw new Error('a watch does not fail with WRONG_CLUSTER');
+  if (end !== 'WRONG_CLUSTER')
+    throw new Error('a watch on the lost cluster does not fail with WRONG_CLUSTER');
   // The next renewal ends the lock, well before its ttl.
   await within(LOCK_TTL / 2, () => {
     if (!lock.signal.aborted) throw new Error('a lock of the lost cluster is still held');
@@ -205,7 +211,9 @@ export async function meetOtherClusters(): Promise<void> {
   const [title, finding, play] = pick(CASES);
   try {
     await within(TIMEOUT, () => stop(MEMBERS));
-    const late = wait(CASE_TIMEOUT).then(() => Promise.reject(new Error('a client still waits')));
+    const late = wait(CASE_TIMEOUT).then(() =>
+      Promise.reject(new Error('a client is still waiting for an answer at the time limit')),
+    );
     await Promise.race([play(), late]);
     expose('hasMetOtherCluster', title);
   } catch (error) {

@@ -95,7 +95,10 @@ async function withReadyClients(
   const conditions = `${title}; ${describeLinks(links)}`;
   const report: Report = (finding, what) => expose(finding, `${what} (${conditions})`);
   const limit = time + setupTime(links);
-  const timer = setTimeout(() => report('late', `the round is not over after ${limit} ms`), limit);
+  const timer = setTimeout(
+    () => report('late', `the clients have not finished their round of calls after ${limit} ms`),
+    limit,
+  );
   await withClients(target, conditions, true, (clients) =>
     clients.connection.put('small', '').then(() => act(clients, report)),
   );
@@ -122,12 +125,18 @@ function timeRound(round: Round, links: Links): Promise<void> {
     const sent = after.writtenBytes - before.writtenBytes;
     const allowed = bytes + OTHER_BYTES.once + OTHER_BYTES.perMs * (performance.now() - began);
     if (after.term > before.term && !isOverload)
-      report('election', `the term rose from ${before.term} to ${after.term}`);
+      report(
+        'election',
+        `an election took place: the term rose from ${before.term} to ${after.term}`,
+      );
     else if (after.slowClients > before.slowClients)
       report('cut', 'a member has disconnected the client as too slow');
     else if (sent > allowed)
-      report('flood', `${sent} bytes were sent, where ${Math.round(allowed)} are enough`);
-    else if (late !== '') report('late', `not done after ${time} ms: ${late}`);
+      report(
+        'flood',
+        `${sent} bytes were sent, although ${Math.round(allowed)} bytes would have been enough`,
+      );
+    else if (late !== '') report('late', `these calls have not finished after ${time} ms: ${late}`);
   });
 }
 

@@ -91,7 +91,7 @@ export class FailedConnections {
       .flatMap(({ programName, tcp }) => tcp.bindings.map((one) => `${programName}:${one.port}`));
     const matching = all.filter((one) => one.endsWith(`:${port}`));
     const shown = [...new Set(matching.length > 0 ? matching : all)].join(', ');
-    return `Use a name from programs as the host${shown && ` (${shown})`}.`;
+    return `Connect to the name that the other program has in the config${shown && ` (${shown})`}.`;
   }
 }
 

@@ -38,5 +38,8 @@ export function concurrentProblems(
 ): string[] {
   const problems = new Map(trials.flatMap((trial) => problemsIn(race, trial)));
   for (const trial of sequences) for (const [key] of problemsIn(race, trial)) problems.delete(key);
-  return Array.from(problems.values(), (text) => `only at once, ${text}`);
+  return Array.from(
+    problems.values(),
+    (text) => `only when the requests are sent at once, ${text}`,
+  );
 }

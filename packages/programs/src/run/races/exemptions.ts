@@ -50,7 +50,7 @@ export class Exemptions {
     return [
       ...this.allow
         .filter((entry) => !names.some((name) => entry === name || entry.startsWith(`${name}: `)))
-        .map((entry) => `races.allow names "${entry}", which is no step of the client`),
+        .map((entry) => `races.allow names "${entry}", which is not a step of the client`),
       ...this.#ignore
         .filter((entry) => !paths.some((path) => matches(entry, path)))
         .map((entry) => `races.ignore names "${entry}", which matches nothing that was compared`),

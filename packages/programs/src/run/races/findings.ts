@@ -57,7 +57,7 @@ function differenceLines(
   const isKey = inTurn.changes.some((one) => one.table === table && one.expires !== undefined);
   if (aspect === 'value' && isKey && found.length === 0)
     return [
-      `${path}: the key is stale: it lacks ${valuesText(expected, [], '')}, which it gets in turn`,
+      `${path}: the key is stale: it lacks ${valuesText(expected, [], '')}, which it gets when the requests are sent in turn`,
     ];
   if (aspect !== 'rows') {
     const [is, was] = [
@@ -134,7 +134,7 @@ function contextLines(
     const baseline = nearest.replies.length === 0 ? 'no request at all' : 'one request';
     return [
       ...(outcome === 'ok' ? [] : [`The retry fails: ${reason}`]),
-      `The connection broke before the answer ${lost}. Against ${baseline}:`,
+      `The connection broke before the answer ${lost}. Compared with sending ${baseline}:`,
     ];
   }
   if (cause === 'both succeed') {

@@ -45,7 +45,8 @@ export interface Iteration {
 export const stepKey = ({ name, occurrence }: ClientStep): string => `${occurrence} ${name}`;
 
 const MAX_ROUNDS = 200;
-const NOT_AWAITED = 'the client returned before it ended. Put await before operation(...)';
+const NOT_AWAITED =
+  "the client's function returned before this operation had ended. Put await before operation(...)";
 
 /**
  * Stands for the result of a step that was not sent. It can be taken apart, but throws when it is

@@ -102,7 +102,9 @@ export class RaceAttempt {
       yield* this.#runConcurrently(firstRuns);
       const failed = yield* this.#investigate(firstRuns);
       if (failed === null && new Masks(this.#sequences).hidesAll(firstRuns[0]!))
-        throw new Untestable('all that it writes is masked, since its rows or keys vary in turn');
+        throw new Untestable(
+          'nothing that the step writes can be compared, since its rows or keys differ even between sequential trials',
+        );
       return this.#result(failed);
     } catch (thrown) {
       if (!(thrown instanceof SequenceCrashes)) throw thrown;
@@ -163,7 +165,7 @@ export class RaceAttempt {
       // The second request may have undone the first, as with a toggle.
       if (first.statements.some(isWrite)) yield* this.#runSequences(singleRequests(race));
       if (sequences.every(({ facts }) => facts.size === 0))
-        throw new ChangesNothing('it changes nothing');
+        throw new ChangesNothing('the step changes no data');
     }
     if (backward.length > 0 && !mayConflict(first, race.kind !== 'pair'))
       throw new Independent('they share no data');
@@ -180,7 +182,7 @@ export class RaceAttempt {
       return replies[at]!.outcome === 'ok' || (race.steps[1]!.error !== null && writes);
     };
     if (race.kind === 'pair' && !firstRuns.some(secondActs))
-      throw new Independent('the second step needs the first');
+      throw new Independent('the second step needs the result of the first');
     return firstRuns;
   }
 
@@ -198,13 +200,13 @@ export class RaceAttempt {
     const missed = schedules.length - this.#concurrent.length;
     if (missed > 0)
       this.#notes.push(
-        `${missed} of ${schedules.length} orders did not come about, since its statements vary`,
+        `${missed} of ${schedules.length} orders of statements could not be tried, since the statements vary from trial to trial`,
       );
     if (this.#concurrent.length > 0) return;
     throw new Independent(
       this.#race.kind === 'retry'
-        ? 'no commit was seen, after which its connection could break'
-        : 'it has no two statements between which a request could come',
+        ? "no commit was seen, so there is no point at which to break the step's connection and retry"
+        : 'there are no two statements between which another request could run',
     );
   }
 
@@ -275,7 +277,7 @@ export class RaceAttempt {
 
     const subjects = new Set(suspects.flatMap(({ failure }) => subjectsIn(failure)));
     this.#notes.push(
-      `${[...subjects].join(', ')} differed once, and not when that order was repeated`,
+      `${[...subjects].join(', ')} differed in one trial, but not when that order of statements was repeated`,
     );
     return null;
   }
@@ -321,7 +323,9 @@ export class RaceAttempt {
   #remarks(trials: readonly Trial[]): string[] {
     if (this.#race.kind === 'retry') {
       const crash = trials.find((one) => one.crash !== null)?.crash;
-      return crash ? [`a retry met no service, since ${crash.split('\n')[0]}`] : [];
+      return crash
+        ? [`the service was down when the retry arrived, since ${crash.split('\n')[0]}`]
+        : [];
     }
     const deletesTwice = (trial: Trial): boolean =>
       trial.replies[0]!.isDeletion && succeedsTwice(trial, this.#sequences);
@@ -335,13 +339,17 @@ export class RaceAttempt {
       suspicion !== undefined && !allowedBy(this.#options.allow, this.#race)(suspicion);
     const isAllowed = trials.some((trial) => judge(trial, this.#sequences, () => false) !== null);
     return [
-      ...(isAllowed ? ['it still has a race, which races.allow accepts'] : []),
+      ...(isAllowed ? ['the step still has a race, which races.allow accepts'] : []),
       ...(isAllowed ? [] : concurrentProblems(this.#race, trials, this.#sequences)),
-      ...(isOpen ? [`"${suspicion}" occurred on restored data, but not with new users`] : []),
+      ...(isOpen
+        ? [
+            `"${suspicion}" occurred in trials on a restored database, but could not be confirmed with new users`,
+          ]
+        : []),
       ...(trials.some(deletesTwice) ? ['two deletions of the same thing both succeed'] : []),
       ...(tables === ''
         ? []
-        : [`a refused request wrote to ${tables}, which was taken for a counter or a log`]),
+        : [`a refused request wrote to ${tables}, which races accepted as a counter or a log`]),
     ];
   }
 }
@@ -357,16 +365,21 @@ function isAlike(one: Failure, other: Failure): boolean {
 }
 
 const crashesInSequence = (crash: string): Untestable =>
-  new Untestable(`even in turn, ${crash.split('\n')[0]}`);
+  new Untestable(`even when the requests are sent in turn, ${crash.split('\n')[0]}`);
 
 /** Checks that the trial shows what the requests do sequentially, or throws Untestable. */
 function assertUsable({ kind, steps }: Race, { schedule: { order }, replies, crash }: Trial): void {
   if (crash !== null) throw crashesInSequence(crash);
   const lost = replies.find(({ outcome }) => outcome === 'unknown' || outcome === 'hung');
-  if (lost !== undefined) throw new Untestable(`even in turn, it gets no answer: ${lost.reason}`);
+  if (lost !== undefined)
+    throw new Untestable(
+      `even when the requests are sent in turn, a request gets no answer: ${lost.reason}`,
+    );
 
   const { outcome, isServerError, reason } = replies[0]!;
   const isRefusedByDesign = steps[0]!.error !== null && !isServerError;
   if (outcome === 'ok' || isRefusedByDesign || (kind === 'pair' && order[0] === 1)) return;
-  throw new Untestable(`${order[0] === 1 ? 'for a second user, ' : ''}it is refused: ${reason}`);
+  throw new Untestable(
+    `${order[0] === 1 ? 'for a second user, ' : ''}the step is refused: ${reason}`,
+  );
 }

@@ -120,7 +120,7 @@ export class Report {
       untested:
         gap?.reason ??
         (refusal !== null && this.#isOnlyCounted(name)
-          ? `it is refused in every iteration: ${refusal}`
+          ? `the step is refused in every iteration: ${refusal}`
           : null),
     };
   }
@@ -145,7 +145,7 @@ export class Report {
     const notes = [...this.notes];
     if (this.withNewUsers.size > 0) {
       notes.push(
-        `restoring the databases did not undo a trial of ${[...this.withNewUsers].join(', ')}, as with a crash or state in memory. Each trial got a new user, so values that differ between users were masked`,
+        `restoring the databases did not undo a trial of ${[...this.withNewUsers].join(', ')}, perhaps because a service crashed or keeps state in memory. So each trial used a new user, and values that differ between users were not compared`,
       );
     }
     return {

@@ -45,7 +45,7 @@ const DEFAULT_PAIRS = 20;
 const ATTEMPTS_PER_PAIR = 3;
 const MAX_REFILLS = 2;
 const SAME_USER =
-  'it changes nothing after the first iteration, since all send the same request. Build its names from client and iteration';
+  'the step changes nothing after the first iteration, since all iterations send the same request. Build the names in the request from client and iteration';
 /** The client's file may take this many µs to load. */
 const MAX_LOADING = 300_000_000;
 
@@ -150,7 +150,7 @@ export class RaceSearch {
     const reasons = notTried.map(({ name, reason }) => `"${name}": ${reason}`);
     const advice =
       this.#reads.size > 0 && !this.#steps.some((one) => one.repeatsWrite)
-        ? '. If every iteration is the same user, build its names from client and iteration'
+        ? ". If every iteration is the same user, build the user's names from client and iteration"
         : '';
     return inconclusive(`no race could be tried. ${[...new Set(reasons)].join('; ')}${advice}`);
   }
@@ -160,15 +160,17 @@ export class RaceSearch {
     const { clients } = this.#parts;
     if (!machines.some(({ server }) => server !== undefined)) {
       throw new UserMistake(
-        'races compares what changes in databases, and programs has none. Add one: db: postgres(), or cache: redis()',
+        'races compares what changes in databases, but the config has no database. Add one to programs: db: postgres(), or cache: redis()',
       );
     }
     if (clients.length === 0)
-      throw new UserMistake("races needs a client, whose steps it sends: client: './client.js'");
+      throw new UserMistake(
+        "races sends the steps of a client, but the config has no client. Add client: './client.js'",
+      );
     const haveLoaded = (): boolean => clients.every((host) => this.flows.has(host));
     if (!(yield { until: world.now + MAX_LOADING, isMet: haveLoaded })) {
       throw new UserMistake(
-        `the client's file has not loaded after ${MAX_LOADING / 1e6} s. Let its top level end, and send requests in its default export`,
+        `the client's file has not loaded after ${MAX_LOADING / 1e6} s. Let the file's top-level code finish, and send requests only in its default export`,
       );
     }
   }
@@ -179,7 +181,7 @@ export class RaceSearch {
     const assertKnown = (option: string, name: string | undefined): void => {
       if (name === undefined || names.includes(name)) return;
       throw new UserMistake(
-        `${option} names "${name}", which is no step of the client. Use one of: ${names.join(', ')}`,
+        `${option} names "${name}", which is not a step of the client. Use one of: ${names.join(', ')}`,
       );
     };
     for (const name of this.#given.options.retry ?? []) assertKnown('races.retry', name);
@@ -214,7 +216,9 @@ export class RaceSearch {
         kind === wanted.kind && step === wanted.step && partner === wanted.partner,
     );
     if (at < 0)
-      throw new UserMistake(`the client has no race "${wanted.kind}" at its step ${wanted.step}`);
+      throw new UserMistake(
+        `the plan asks for the race "${wanted.kind}" at step ${wanted.step} of the client, but the client has no such race. Run seedraft races to search again`,
+      );
     return [...(wanted.afterOthers ? all.slice(0, at) : []), wanted];
   }
 
@@ -252,7 +256,7 @@ export class RaceSearch {
     const step = steps[0]!;
     if (kind !== 'retry' && this.#exemptions.allow.includes(raceName(race))) {
       if (kind === 'twice' || kind === 'pair')
-        this.#report.skip(race, 'races.allow names it', false);
+        this.#report.skip(race, 'listed in races.allow', false);
       return false;
     }
 
@@ -265,7 +269,7 @@ export class RaceSearch {
       if (!steps.some((one) => this.#changesNothing(one)))
         this.#report.skip(
           race,
-          `over the limit; races: { pairs: ${pairs + 100} } tries more`,
+          `over the limit on pairs; set races: { pairs: ${pairs + 100} } in the config to try more`,
           false,
         );
       return false;
@@ -314,7 +318,7 @@ export class RaceSearch {
     if (isUntestable && kind !== 'job')
       this.#obstacles.set(plan, `"${raceName(race)}": ${why.message}`);
 
-    if (isRefused) report.skip(race, `it is refused in every iteration: ${step.error}`, true);
+    if (isRefused) report.skip(race, `the step is refused in every iteration: ${step.error}`, true);
     else if (isRead) report.skip(race, repeatsWrite ? SAME_USER : why.message, repeatsWrite);
     else if (kind === 'users' || kind === 'last') report.skip(race, why.message, isUntestable);
     else report.skip(race, why.message, kind === 'twice' || kind === 'retry');
@@ -327,7 +331,9 @@ export class RaceSearch {
     if (!isExhausted() && !this.#shared.has(stepKey(step))) return null;
     if (!isExhausted()) yield* supplies.probe(race);
     if (!isExhausted())
-      throw new NotTried(`nothing ran out within ${this.#parts.services.iterations} users`);
+      throw new NotTried(
+        `no supply of items ran out within ${this.#parts.services.iterations} users`,
+      );
     const earlierUsers = yield* supplies.usersBeforeLast(race);
     return earlierUsers === 0 ? null : { ...race, earlierUsers };
   }
@@ -363,7 +369,8 @@ export class RaceSearch {
         { ...race, needsNewUsers: true, startsLate: true },
         { order: [at, at], isConcurrent: false },
       );
-      if (maySendMore && replies[0]?.outcome === 'refused') throw new NotTried('it is refused');
+      if (maySendMore && replies[0]?.outcome === 'refused')
+        throw new NotTried('the step is refused');
       const sentBy = (request: number): Executed[] =>
         statements.filter((one) => one.request === request);
       return [sentBy(0), sentBy(1)];

@@ -17,7 +17,7 @@ const HUNG: Reply = {
   outcome: 'hung',
   isServerError: false,
   gist: '',
-  reason: `it has not ended after ${MAX_REQUEST / 1e6} s`,
+  reason: `the request has not ended after ${MAX_REQUEST / 1e6} s`,
   isDeletion: false,
   micros: MAX_REQUEST,
 };
@@ -151,7 +151,9 @@ export class Sending {
     const next = first.resume(this.#outputs[0], this.#race.steps[1]!);
     yield* this.#traffic.settle(() => next() !== undefined);
     if (next() !== undefined) return next()!;
-    throw new NotTried('the client does not get to the second step while the job runs');
+    throw new NotTried(
+      "the client does not reach the second step while the first step's background job runs",
+    );
   }
 
   #hasEnded(request: number): boolean {

@@ -83,7 +83,7 @@ export class Services {
     const world = this.#world;
     const hosts = world.members.slice(0, this.#machines.length);
     world.defer(0, EventKind.Later, 0, () => {
-      world.reportFault('restart', 'the services start anew, on the data of their setup');
+      world.reportFault('restart', 'the services restart with the data from their setup');
       for (const host of hosts) {
         world.crash(host, 'kept');
         host.server?.reset();

@@ -135,6 +135,8 @@ function commonStart(one: Performed[], other: readonly Performed[]): Performed[]
 function thrownBy({ performed, end }: Flow): UserMistake {
   const failed = performed.find(({ error }) => error !== null);
   if (failed !== undefined)
-    return new UserMistake(`the client's step "${failed.name}" fails even alone: ${failed.error}`);
+    return new UserMistake(
+      `the client's step "${failed.name}" fails even when no other request runs: ${failed.error}`,
+    );
   return new UserMistake('the client threw outside of an operation:', end!.error);
 }

@@ -76,6 +76,8 @@ export class Supplies {
       calls += Math.max(1, performed.length);
       if (performed.some(isRefused)) return Math.max(0, users - 1);
     }
-    throw new Untestable('it takes too long to get to the last item. Let the setup create fewer');
+    throw new Untestable(
+      "using up all but the last item takes too many requests. Let the database's setup create fewer items",
+    );
   }
 }

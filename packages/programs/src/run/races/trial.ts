@@ -128,7 +128,11 @@ export class NeedsChange extends NotTried {
   readonly suspicion: Race['suspicion'];
 
   constructor(setting: NeedsChange['setting'], suspicion?: string) {
-    super(setting === 'startsLate' ? 'its two requests cannot be sent in turn' : setting);
+    super(
+      setting === 'startsLate'
+        ? 'the two requests of this race cannot be sent one after the other'
+        : setting,
+    );
     this.setting = setting;
     this.suspicion = suspicion;
   }

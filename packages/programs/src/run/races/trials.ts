@@ -152,7 +152,7 @@ export class Trials {
       throw thrown;
     }
     if ((yield* services.end()).crash === null) return held;
-    throw new NotTried('a step between them needs the first');
+    throw new NotTried('a step between the two steps needs the result of the first');
   }
 
   *#arrive({ kind, steps: all, choices, isApart, between }: Race): Phase<readonly HeldStep[]> {
@@ -179,9 +179,9 @@ export class Trials {
 }
 
 function whyNotArrived({ held, performed, end }: Flow, who: string): string {
-  if (held.length > 0) return 'the second step needs the first';
+  if (held.length > 0) return 'the second step needs the result of the first';
   const refused = performed.find(({ error }) => error !== null);
   if (refused !== undefined)
-    return `for ${who}, "${refused.name}" fails before it: ${refused.error}`;
-  return `${who} does not get to it${end?.error === undefined ? '' : `: ${errorText(end.error)}`}`;
+    return `for ${who}, the earlier step "${refused.name}" fails: ${refused.error}`;
+  return `${who} does not reach the step${end?.error === undefined ? '' : `: ${errorText(end.error)}`}`;
 }

@@ -10,11 +10,11 @@ const MAX_OF_HOST = 3;
 
 const LOSSES = {
   dropped: 'it is lost on the way',
-  blocked: 'it is lost, the link was blocked',
-  evicted: 'it is lost, the queue was full',
-  damaged: 'it is lost, damaged on the way',
+  blocked: 'it is lost because the link was blocked',
+  evicted: 'it is lost because the queue was full',
+  damaged: 'it is lost because it was damaged on the way',
   refused: 'no socket is there to read it',
-  down: 'it is lost, the program was down',
+  down: 'it is lost because the program was down',
 } as const;
 
 /** The first datagrams that a host sent or was sent during one of its operations. */
@@ -38,7 +38,7 @@ export function mishapsOf({ messages }: Journal, host: string): Message[] {
 
 /** Describes why a datagram was never read. */
 export const fateOf = ({ lost }: DatagramFacts): string =>
-  lost === null ? 'it is not read by the end' : LOSSES[lost.reason];
+  lost === null ? 'it is still unread when the run ends' : LOSSES[lost.reason];
 
 export function datagramLine(message: Message, content: string): string {
   const { from, to, sent, read } = message;

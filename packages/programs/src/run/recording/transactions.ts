@@ -194,7 +194,9 @@ export class Transactions {
     if (answer === undefined) return [{ ...read, line: `${subject}: ${text} gets no answer` }];
 
     const unheard =
-      answer.read === null && statement.statement!.commits ? `; ${from} never learns it` : '';
+      answer.read === null && statement.statement!.commits
+        ? `; ${from} never learns this result`
+        : '';
     const outcome = `${resultOf(statement)}${unheard}`;
     const blocker = this.#blockerOf(statement);
     if (blocker === undefined && (statement.statement!.commits || !hasWaited(statement))) {

@@ -50,7 +50,7 @@ export class Driver implements ServerLink {
     const { status, stdout, stderr, error } = spawnSync(native.driver, words, { encoding: 'utf8' });
     if (status !== 0) {
       throw new ServerError(
-        `${native.driver} cannot start: ${error?.message ?? stderr}. Remove ${path.dirname(native.driver)}, or name a cache in which programs may run: export XDG_CACHE_HOME=$PWD/.cache`,
+        `${native.driver} cannot start: ${error?.message ?? stderr}. Remove ${path.dirname(native.driver)}, or choose a cache folder on a file system that allows executables: export XDG_CACHE_HOME=$PWD/.cache`,
       );
     }
 
@@ -73,7 +73,9 @@ export class Driver implements ServerLink {
     } catch (error) {
       this.close();
       if (error instanceof ServerError) throw error;
-      throw new ServerError(`the driver of ${this.#executable} was killed. Run the command again`);
+      throw new ServerError(
+        `the helper process that runs ${this.#executable} was killed. Run the command again`,
+      );
     }
   }
 
@@ -110,7 +112,7 @@ export class Driver implements ServerLink {
     if (id === NOT_STARTED) {
       const asNobody =
         process.getuid?.() === 0
-          ? '. Under root it runs as the user nobody: install it in a folder that everyone can read, such as /opt'
+          ? '. When seedraft runs as root, the server runs as the user nobody: install the server in a folder that everyone can read, such as /opt'
           : '';
       return `${executable} cannot be started: ${bytes}${asNobody}`;
     }
@@ -120,7 +122,7 @@ export class Driver implements ServerLink {
     if (id === STUCK) {
       return `${executable} ran for a minute of real time without waiting. Statements take no virtual time, so no timeout ends them: look for an endless query or script`;
     }
-    return `the driver of ${executable} failed: ${bytes}`;
+    return `the helper process that runs ${executable} failed: ${bytes}`;
   }
 }
 

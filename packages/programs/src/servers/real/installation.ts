@@ -39,7 +39,7 @@ export function findInstallation(kind: ServerKind, bin: string | undefined): Ins
   const { product, version } = kind.versionPattern.exec(stdout ?? '')?.groups ?? {};
   if (version === undefined) {
     throw new ServerError(
-      `\`${executable} --version\` names no version of ${kind.name}. ${remedy(kind)}`,
+      `\`${executable} --version\` did not print a version of ${kind.name}. ${remedy(kind)}`,
     );
   }
   const major = Number.parseInt(version, 10);

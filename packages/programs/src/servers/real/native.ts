@@ -34,11 +34,13 @@ function assertPlatform(): void {
   const { platform, arch } = process;
   if (platform !== 'linux' || (arch !== 'x64' && arch !== 'arm64')) {
     throw new ServerError(
-      `real servers need 64-bit Linux, and this is ${platform} on ${arch}. ${CONTAINER}`,
+      `postgres() and redis() need 64-bit Linux, and this is ${platform} on ${arch}. ${CONTAINER}`,
     );
   }
   if (readFileSync('/proc/self/maps', 'latin1').includes('/ld-musl-')) {
-    throw new ServerError(`real servers need glibc, and this system has musl. ${CONTAINER}`);
+    throw new ServerError(
+      `postgres() and redis() need glibc, and this system has musl. ${CONTAINER}`,
+    );
   }
 }
 
@@ -71,7 +73,7 @@ export function buildNative(): Native {
   const { status, stdout: version } = spawnSync(compiler(), ['--version'], { encoding: 'utf8' });
   if (status !== 0) {
     throw new ServerError(
-      `real servers need a C compiler, and \`${compiler()} --version\` fails. Install one (apt-get install gcc libc6-dev), or name it in the variable CC`,
+      `postgres() and redis() need a C compiler, and \`${compiler()} --version\` fails. Install one (apt-get install gcc libc6-dev), or name it in the variable CC`,
     );
   }
 
