@@ -86,12 +86,14 @@ const efficiency = (definition: string) => ({ kind: 'efficiency', definition }) 
 
 const DEFINITIONS = {
   'S16.round': efficiency(
-    'A leader starts an extra heartbeat round exactly when a read waits, and serves it once a quorum has answered.',
+    'A leader starts an extra heartbeat round exactly when a read waits, and serves that read once a quorum has answered.',
   ),
 
   'S22.error': safety('No error escapes from a member or from its state machine.'),
   'S22.contract': safety("A member of a user's protocol keeps the contract of `defineProtocol`."),
-  'S22.livelock': safety('No instant has more events than the plan allows.'),
+  'S22.livelock': safety(
+    'Simulated time keeps advancing: no instant has more events than the plan allows.',
+  ),
   'S22.frame': safety(
     'An intact frame arrives as it was sent, and a damaged or malformed one is refused.',
   ),
@@ -108,9 +110,11 @@ const DEFINITIONS = {
   ),
   'S22.answer-size': safety("An answer with several items stays within the store's size limit."),
   'S22.client-limit': safety(
-    'A client stays within its credits, its session window and its batch size.',
+    'A client stays within the number of open requests that a member allows, the number of open commands that its session allows, and its batch size.',
   ),
-  'S22.client-close': safety('A closed client ends when its last operation does.'),
+  'S22.client-close': safety(
+    'A client that was closed shuts down when its last operation has ended.',
+  ),
   'S22.store': safety(
     'The store writes readable tail markers, and compacts only ranges that it has deleted.',
   ),
@@ -119,7 +123,7 @@ const DEFINITIONS = {
   ),
   'S22.cache': safety("Every cache, index and total of a member's state agrees with its data."),
   'S22.memory': efficiency(
-    `Held-back messages are bounded by the writes and forwarded proposals in progress, and no list of the core ends a run with more than ${BOUNDS.listItems} items.`,
+    `The number of messages that the core holds back is bounded by the writes and forwarded proposals in progress, and no list of the core ends a run with more than ${BOUNDS.listItems} items.`,
   ),
   'S22.log-growth': efficiency(
     'A member asks for a snapshot before its log grows by `maxLogBytes`.',
@@ -155,7 +159,7 @@ const DEFINITIONS = {
   ),
 
   'S23.forward': safety(
-    'A forwarded command is appended at most once, and never if it was rejected. It gets its own outcome, not that of an earlier one.',
+    'A forwarded command is appended at most once, and never if it was rejected. It gets its own outcome, not the outcome of an earlier command.',
   ),
   'S23.change': safety(
     'Exactly the invalid membership changes are refused as invalid. A change does what was asked and nothing else, and is answered once fully committed.',
@@ -163,7 +167,9 @@ const DEFINITIONS = {
   'S23.transfer': safety(
     'A leadership transfer succeeds only if its target leads, and is refused only for a true reason.',
   ),
-  'S23.level': safety('Raising the feature level fails while a member holds it back.'),
+  'S23.level': safety(
+    'Raising the feature level fails while a member does not support the higher level.',
+  ),
   'S23.malformed': safety('A malformed request is refused.'),
   'S23.outcome': safety(
     'A client is served only by its own cluster, no read ends with an unknown outcome, and no small command is refused as too large.',
@@ -200,10 +206,10 @@ const DEFINITIONS = {
     `In a drill, members send entries and chunks, and take snapshots, at most ${BOUNDS.workFactor} times as often as needed.`,
   ),
   'S25.rest': efficiency(
-    'After a drill the disks come to rest, and members send little but heartbeats.',
+    'After a drill the disks become idle, and members send little besides heartbeats.',
   ),
   'S25.reply': efficiency(
-    'A follower answers before entries are durable only to confirm a new round.',
+    'A follower answers its leader before the entries are durable only to confirm a new heartbeat round.',
   ),
   'S25.rewrite': efficiency('A member does not repeat a write that is durable.'),
   'S25.full-disk': efficiency(
@@ -213,7 +219,7 @@ const DEFINITIONS = {
     'The store syncs no empty batch, and syncs its tail marker only for a new term or vote, or on request.',
   ),
   'S25.collect': efficiency(
-    'A state on disk moves values only if they take more than the configured spare space.',
+    'A member with its state on disk moves values to free space only if they take more than the configured spare space.',
   ),
   'S25.scan': efficiency('A member reads its whole state on disk only for a follower or a backup.'),
   'S25.link-wait': efficiency(
@@ -252,20 +258,20 @@ const DEFINITIONS = {
     'On links that have low bandwidth or high latency but no faults, no election begins, unless several writes at once overload the leader.',
   ),
   'S26.unfit': efficiency(
-    'A member declines the lead while it loads a snapshot, or knows that its state is wrong.',
+    'A member declines to become leader while it loads a snapshot, or knows that its state is wrong.',
   ),
   'S26.overload': efficiency(
     `After a member has given up leadership because its links were overloaded, it waits at least ${BOUNDS.backoffTimeouts} maximum election timeouts. Until then, it neither gives up leadership for that reason again, nor uses its priority to become leader.`,
   ),
 
   'S30.commit': safety(
-    'A member runs only effects that wait in the rows that it has applied, each with the key and input of its commit.',
+    'A member runs an effect only if the effect is pending in the rows that it has applied, and runs it with the key and input of its commit.',
   ),
   'S30.concurrency': safety(
-    "A member's runs stay within the effect's `concurrency`, and no two of them have one key.",
+    "A member runs no more effects at once than the effect's `concurrency`, and never two with the same key.",
   ),
   'S30.turn': safety(
-    'No owner gets a second slot for its effects while another owner has none, and has an effect that is due.',
+    'No owner gets a second slot for running its effects while another owner has an effect that is due and no slot.',
   ),
   'S30.paused': safety(
     'No effect, command or timer begins to run while it is paused, and no command is refused outside a pause.',
@@ -283,7 +289,7 @@ const DEFINITIONS = {
 
   'S31.once': safety('A command with an idempotency key runs once, even if it is rejected.'),
   'S31.answer': safety(
-    "A repeat gets the first answer, and another command or input gets `KEY_REUSED`. One caller's keys never affect another caller.",
+    "A repeated command with the same idempotency key gets the first answer, and a different command or input with that key gets `KEY_REUSED`. One caller's keys never affect another caller.",
   ),
 
   'S32.result': safety("A live result is the query's result for that caller at its index."),
@@ -307,10 +313,12 @@ const DEFINITIONS = {
     'Once the faults of the cluster and the archive store have ended, the archive reaches the last log entry. It may skip entries only if it marks the gap, and no healed member could have uploaded them.',
   ),
   'S34.restorable': safety(
-    'Whenever a leader says that the archive is up to date, and the store has lost nothing since its last check, a restore reaches its state. Once cluster and store are healed, the present can be restored.',
+    'Whenever a leader says that the archive is up to date, and the store has lost nothing since its last check, a restore reaches its state. Once cluster and store are healed, the current state can be restored.',
   ),
   'S34.retention': safety('Retention deletes nothing that a restore within its period needs.'),
-  'S34.fork': safety('A cluster that nobody has copied keeps the id of its history.'),
+  'S34.fork': safety(
+    'A cluster that nobody has restored or copied keeps the id of its history in the archive.',
+  ),
   'S34.history': safety(
     'No restore succeeds with entries of another history, or of a clone that has written beside the cluster.',
   ),

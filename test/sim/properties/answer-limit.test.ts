@@ -18,5 +18,7 @@ function answer(...sizes: number[]): void {
 it('an answer may hold one item of any size, and several only within the limit', () => {
   answer(2 * ANSWER_BYTES);
   answer(ANSWER_BYTES / 4, ANSWER_BYTES / 4);
-  expect(() => answer(ANSWER_BYTES / 2, ANSWER_BYTES / 2)).toThrow(`above ${ANSWER_BYTES}`);
+  expect(() => answer(ANSWER_BYTES / 2, ANSWER_BYTES / 2)).toThrow(
+    `above the limit of ${ANSWER_BYTES}`,
+  );
 });
