@@ -102,8 +102,14 @@ test('a half-open connection is named, and no clients are if there are none', as
 
 test('a failure that needs a split write shows one', async () => {
   const { recording, story } = (await workers('reads'))();
-  expect(recording.header.diagnosis.details[0]).toContain('needs split writes');
+  expect(recording.header.diagnosis.details[0]).toMatch(/needs split writes.* buffer them/);
   expect(story).toMatch(/a write is split: worker-\d has read only \d of the 5 bytes/);
+});
+
+test('a split write of HTTP gets no advice to buffer the bytes of a socket', async () => {
+  const [advice] = (await workers('chunks'))().recording.header.diagnosis.details;
+  expect(advice).toMatch(/needs split writes.* Only HTTP.* first chunk/);
+  expect(advice).not.toContain('buffer');
 });
 
 test('a compressed body is no text, and errors that differ are not counted as one', async () => {

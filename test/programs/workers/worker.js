@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import http from 'node:http';
 import net from 'node:net';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -36,6 +37,13 @@ const MODES = {
       if (reply.length < 5) throw new Error('half a reply');
     });
   },
+  chunks: () =>
+    repeat(2, async () => {
+      const [response] = await once(http.get('http://server/'), 'response');
+      const [chunk] = await once(response, 'data');
+      if (chunk.length < Number(response.headers['content-length']))
+        throw new Error('half a reply');
+    }),
   fetches: () =>
     repeat(700, async (count) => {
       await (await fetch('http://server/')).text();

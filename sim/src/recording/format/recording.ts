@@ -93,6 +93,8 @@ export interface RecordingHeader {
   readonly drivers?: readonly string[];
   /** @internal Of programs: the steps to add to the diagnosis if the failure needs split writes. */
   readonly splitReads?: Diagnosis['steps'];
+  /** @internal Of programs: writes were split, but only those of HTTP, WebSocket or a database. */
+  readonly splitsOnlyKnownProtocols?: boolean;
   /** @internal Of a run without a cluster: each step, with the rows that it has changed. */
   readonly calls?: readonly StateComparison[];
   /** What was cut, or null if this is the whole run. */

@@ -151,6 +151,15 @@ export class Journal {
     return [...this.#connections.values()];
   }
 
+  /**
+   * Whether writes were split, and all of them were in a protocol that Node or a library parses:
+   * HTTP, WebSocket, or that of a database.
+   */
+  get splitsOnlyKnownProtocols(): boolean {
+    const split = [...this.#connections.values()].filter(({ splits }) => splits.length > 0);
+    return split.length > 0 && split.every(({ decoder, session }) => (decoder ?? session) !== null);
+  }
+
   add(kind: Entry['kind'], host: string, line: string, cause?: Entry): Entry {
     const entry = { ...this.now(), kind, host, line, ...(cause && { cause }) };
     this.entries.push(entry);

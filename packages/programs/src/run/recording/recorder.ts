@@ -381,7 +381,9 @@ export class ProgramRecorder {
       states: [],
       history: [],
     };
-    return { ...recording, header: { ...header, diagnosis, splitReads: trace.splitReads() } };
+    const { splitsOnlyKnownProtocols } = this.#journal;
+    const splits = { splitReads: trace.splitReads(), splitsOnlyKnownProtocols };
+    return { ...recording, header: { ...header, diagnosis, ...splits } };
   }
 
   /** Returns the ends of a host's operations that have failed in a row like this one, up to it. */
