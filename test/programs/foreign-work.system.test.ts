@@ -3,7 +3,7 @@ import { createHook } from 'node:async_hooks';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { Worker } from 'node:worker_threads';
+import { receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { expect, onTestFinished, test } from 'vitest';
 import { running } from '../../packages/programs/src/kernel/context.ts';
 import { watchRealWork } from '../../packages/programs/src/loader/real-work.ts';
@@ -26,6 +26,17 @@ test('a port that a real thread sends during a run is not blamed on the program'
     require('node:worker_threads').parentPort.postMessage(port1, [port1]);`;
   const [port, found] = await duringRun(once(new Worker(code, { eval: true }), 'message'));
   port.close();
+  expect(found).toEqual([]);
+});
+
+test('nor is a port that Node reads in a callback, as it does after a thread has ended', async () => {
+  const [carrier, sent] = [new MessageChannel(), new MessageChannel()];
+  onTestFinished(() => carrier.port1.close());
+  carrier.port1.postMessage(sent.port1, [sent.port1]);
+  sent.port2.close();
+  setImmediate(receiveMessageOnPort, carrier.port2);
+  const [, found] = await duringRun(new Promise((resolve) => setImmediate(resolve, [])));
+  expect(receiveMessageOnPort(carrier.port2)).toBeUndefined();
   expect(found).toEqual([]);
 });
 

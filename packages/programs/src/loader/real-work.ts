@@ -44,9 +44,18 @@ export function watchRealWork(
   void [process.stdout, process.stderr];
   // Work of the code around the run, which may continue in Node's code alone.
   const foreign = new Set<number>();
-  // Used to recognise resources created before the run. A real server among them may accept a
-  // connection during the run, which is not the program's doing.
+  // Resources with smaller ids were created before the run.
   const firstId = new AsyncResource('WATCH').asyncId();
+  /**
+   * Whether Node creates the resource for something that arrives from outside the run: a connection
+   * to a real server, or a port from a real thread. Such a port has no trigger, unless its thread
+   * has already ended.
+   */
+  const hasArrived = (type: string, trigger: number): boolean => {
+    if (trigger === 0) return type === 'MESSAGEPORT';
+    const isFromOutside = trigger < firstId || foreign.has(trigger);
+    return isFromOutside && (type === 'TCPWRAP' || type === 'MESSAGEPORT');
+  };
   const watch = {
     init: (id: number, type: string, trigger: number, resource: object): void => {
       // Simulated timers and sockets have the types of the real ones.
@@ -56,12 +65,10 @@ export function watchRealWork(
       const location = running.scope === null ? '' : callerLocation();
       const isForeign =
         running.scope === null ||
-        // Node creates a port like this when a real thread, which no program has, sends one.
-        (type === 'MESSAGEPORT' && location === '' && trigger === 0) ||
-        (type === 'TCPWRAP' &&
-          location === '' &&
-          (foreign.has(trigger) || (trigger > 0 && trigger < firstId))) ||
-        (location === '' && (foreign.has(executionAsyncId()) || isCalledByForeignCode()));
+        (location === '' &&
+          (hasArrived(type, trigger) ||
+            foreign.has(executionAsyncId()) ||
+            isCalledByForeignCode()));
       if (isForeign) foreign.add(id);
       else onFound(`starts real work that no seed can repeat: ${type}${location}`);
     },
