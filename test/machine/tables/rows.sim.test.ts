@@ -26,6 +26,34 @@ test('encoded keys sort like keys, and come back as they were', async () => {
   await fc.assert(property, { numRuns: 3000 });
 });
 
+test('a scan sees the rows that are set, changed or deleted between its steps', async () => {
+  const step = fc.tuple(fc.constantFrom('next', 'previous', 'get', 'set', 'delete'), fc.nat(4));
+  const property = fc.property(fc.array(step, { minLength: 200, maxLength: 300 }), (steps) => {
+    const tree = new Tree(new Disk(), null, (name) => new Error(`damaged: ${name}`));
+    const model = new Map();
+    let position = 't20';
+    for (const [at, [action, distance]] of steps.entries()) {
+      const near = `t${10 + ((Number(position.slice(1)) + 28 + distance) % 40)}`;
+      const names = [...model.keys()].sort();
+      if (action === 'get') expect(tree.get(position)).toEqual(model.get(position));
+      else if (action === 'set' || action === 'delete') {
+        const value = action === 'set' ? new Uint8Array(100 + at).fill(at) : null;
+        tree.put(near, value);
+        if (value === null) model.delete(near);
+        else model.set(near, value);
+      } else {
+        const isNext = action === 'next';
+        const found = isNext ? tree.first(`${position}\0`) : tree.last(position);
+        expect(found).toBe(
+          isNext ? names.find((one) => one > position) : names.findLast((one) => one < position),
+        );
+        position = found ?? position;
+      }
+    }
+  });
+  await fc.assert(property, { numRuns: 20 });
+});
+
 test('the tree agrees with a sorted list while it grows to three levels, and frees its pages', () => {
   const disk = new Disk();
   const open = (root) => new Tree(disk, root, (name) => new Error(`damaged: ${name}`));

@@ -37,6 +37,11 @@ export class Leaf {
   /** The offset that `#find` last returned, where a scan resumes, and whether the name matched. */
   #lastFound = 0;
   #isFound = false;
+  /**
+   * The name at `#lastFound`, if `first` or `last` has just returned it. A scan then reads that row
+   * and seeks the next one, and needs no search for either.
+   */
+  #visited: string | null = null;
   #wasAppended = false;
 
   constructor(low: string, bytes: Uint8Array = EMPTY) {
@@ -55,22 +60,40 @@ export class Leaf {
   }
 
   get(name: string): Held | undefined {
+    if (name === this.#visited) return this.#heldAt(this.#lastFound);
     const at = this.#find(name, this.#sharedBy(name));
     return this.#isFound ? this.#heldAt(at) : undefined;
   }
 
   /** The first name that is not less than `from`. */
   first(from: string): string | undefined {
-    const at = from <= this.low ? 0 : this.#find(from, this.#sharedBy(from));
-    return at < this.length ? this.#nameAt(at) : undefined;
+    if (this.#visited !== null && from === `${this.#visited}\0`)
+      return this.#visit(this.#next(this.#lastFound));
+    return this.#visit(from <= this.low ? 0 : this.#find(from, this.#sharedBy(from)));
   }
 
   /** The last name that is less than `before`. */
   last(before: string): string | undefined {
-    const end = before <= this.low ? 0 : this.#find(before, this.#sharedBy(before));
+    if (before <= this.low) return undefined;
+    const end =
+      before === this.#visited ? this.#lastFound : this.#find(before, this.#sharedBy(before));
     let at = 0;
     while (at < end && this.#next(at) < end) at = this.#next(at);
-    return end === 0 ? undefined : this.#nameAt(at);
+    return end === 0 ? undefined : this.#visit(at);
+  }
+
+  /** Returns the name of the cell at this offset, or undefined at the end of the leaf. */
+  #visit(at: number): string | undefined {
+    if (at >= this.length) return undefined;
+    this.#moveTo(at);
+    this.#visited = this.#nameAt(at);
+    return this.#visited;
+  }
+
+  /** A hard stop may strike between any two statements, so the name is forgotten first. */
+  #moveTo(at: number): void {
+    this.#visited = null;
+    this.#lastFound = at;
   }
 
   /** Counts the rows in a range, up to `wanted`. `before` must be greater than `this.low`. */
@@ -114,7 +137,7 @@ export class Leaf {
     while (at < kept && this.#next(at) < this.length) at = this.#next(at);
     const right = this.#copyFrom(at);
     this.length = at;
-    this.#lastFound = 0;
+    this.#moveTo(0);
     return right;
   }
 
@@ -174,7 +197,7 @@ export class Leaf {
       if (order >= 0) break;
     }
     this.#isFound = order === 0;
-    this.#lastFound = at;
+    this.#moveTo(at);
     return at;
   }
 

@@ -126,10 +126,11 @@ export class TableRows {
     if (this.#table.indexes.length > 0) this.#movable.add(cell);
   }
 
-  cellAt(id: string): Cell {
+  /** A caller that has the row's name passes it, since joining it anew takes as long as the read. */
+  cellAt(id: string, name = this.#table.layout.rows + id): Cell {
     const known = this.#cells.get(id);
     if (known !== undefined) return known;
-    const cell = this.#newCell(id, this.#transaction.read(this.#table.layout.rows + id));
+    const cell = this.#newCell(id, this.#transaction.read(name));
     this.#cells.set(id, cell);
     return cell;
   }
@@ -203,7 +204,7 @@ export class TableRows {
   /** Like the iterator of a Map, a scan sees rows that are set or deleted while it runs. */
   scan(range?: Range): Generator<Cell, undefined> {
     const { rows } = this.#table.layout;
-    return this.#cellsIn(scanOf(rows, range), (name) => name.slice(rows.length));
+    return this.#cellsIn(scanOf(rows, range), (name) => this.cellAt(name.slice(rows.length), name));
   }
 
   /**
@@ -218,8 +219,9 @@ export class TableRows {
       if (entries === undefined) visited.set(cell, cell.entries);
       return entries?.includes(name.slice(start, -cell.id.length)) === false;
     };
-    const idOf = (name: string): string => name.slice(endOfKey(name, start + index.prefix.length));
-    return this.#cellsIn(this.#openIndex(index, range), idOf, hasMoved);
+    const cellOf = (name: string): Cell =>
+      this.cellAt(name.slice(endOfKey(name, start + index.prefix.length)));
+    return this.#cellsIn(this.#openIndex(index, range), cellOf, hasMoved);
   }
 
   /** The distinct keys of an index. Each costs one read, however many rows have it. */
@@ -277,7 +279,7 @@ export class TableRows {
 
   *#cellsIn(
     { from, before, isReverse, limit }: Scan,
-    idOf: (name: string) => string,
+    cellOf: (name: string) => Cell,
     isSkipped?: (cell: Cell, name: string) => boolean,
   ): Generator<Cell, undefined> {
     let [low, high] = [from, before];
@@ -286,7 +288,7 @@ export class TableRows {
       if (name === undefined) return;
       if (isReverse) high = name;
       else low = `${name}\0`;
-      const cell = this.cellAt(idOf(name));
+      const cell = cellOf(name);
       if (!cell.isThere || isSkipped?.(cell, name)) continue;
       left -= 1;
       yield cell;
