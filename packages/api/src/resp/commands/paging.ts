@@ -143,8 +143,9 @@ function planKeys([, pattern]: Arguments, session: RedisSession): Plan {
 }
 
 function filterKeys(keys: readonly string[], pattern: Buffer | null): Buffer[] {
-  const all = keys.map(bytesOf);
-  if (pattern === null) return all;
+  if (pattern === null) return keys.map(bytesOf);
+  const prefix = literalPrefixOf(pattern);
+  const all = keys.filter((key) => key.startsWith(prefix)).map(bytesOf);
   const work = pattern.length * all.reduce((sum, { length }) => sum + length, 0);
   if (work > MAX_MATCHING)
     throw failure(
