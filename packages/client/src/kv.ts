@@ -4,6 +4,7 @@
  * an effect. Commands for different keys that are called in the same turn share a request.
  */
 
+import { firstFrom } from '#codec';
 import type {
   BloomOptions,
   KvBloomFacts,
@@ -415,7 +416,8 @@ export class Kv {
       const page = await this.scan(prefix, { timeout: Infinity, ...(after !== null && { after }) });
       for (const item of page.items) items.push(item);
       if (!page.more) {
-        const indexOf = (key: string) => pages.find(({ last }) => key <= last)?.index ?? page.index;
+        const indexOf = (key: string) =>
+          pages[firstFrom(pages.length, (at) => pages[at]!.last < key)]?.index ?? page.index;
         const covers = (key: string, index: number) => index <= indexOf(key);
         const since = (index: number) => items.filter(({ key }) => index <= indexOf(key));
         const release = (): void => {
