@@ -343,6 +343,8 @@ function checkSchedule({ schedule, faults, swarm, cluster, workload }: Scenario)
   });
 }
 
+const RULE_OR_SUB_ID = /^([SL][0-9]+|LIN|MACHINE|DRIVER)(\.[A-Za-z-]+)?$/;
+
 /**
  * Checks the names of rules and messages. Those of a user's protocol or programs are known only to
  * them.
@@ -350,11 +352,11 @@ function checkSchedule({ schedule, faults, swarm, cluster, workload }: Scenario)
 function checkRuleAndMessageNames({ workload, expect, faults }: Scenario): Problem[] {
   if (workload.kind === 'protocol' || workload.kind === 'programs') return [];
   const problems: Problem[] = [];
-  if (expect !== 'pass' && !/^([SL][0-9]+|MACHINE)$/.test(expect.violation)) {
+  if (expect !== 'pass' && !RULE_OR_SUB_ID.test(expect.violation)) {
     problems.push(
       problem(
         ['expect'],
-        'expected pass, or a whole rule, such as violation S16 or violation MACHINE. To set one finding aside, add it to known in the config',
+        'expected pass, or violation with a rule or a sub-id, such as violation S16 or violation S22.limit. To set one finding aside, add it to known in the config',
       ),
     );
   }

@@ -51,9 +51,12 @@ describe('a printed plan', () => {
     expect(again(plan)).toEqual(plan);
   });
 
-  test('says what it expects', () => {
-    const plan: Plan = { ...scenarioToPlan(SWARM, '1'), swarm: [], expect: { violation: 'S16' } };
-    expect(planToScenario(plan).expect).toBe('violation S16');
-    expect(again(plan)).toEqual(plan);
-  });
+  test.each(['S16', 'LIN', 'S22.limit', 'MACHINE.module-state'])(
+    'says that it expects %s',
+    (violation) => {
+      const plan: Plan = { ...scenarioToPlan(SWARM, '1'), swarm: [], expect: { violation } };
+      expect(planToScenario(plan).expect).toBe(`violation ${violation}`);
+      expect(again(plan)).toEqual(plan);
+    },
+  );
 });
