@@ -108,10 +108,22 @@ test('replies are encoded correctly in RESP2 and RESP3', () => {
   const written = ([2, 3] as const).map((version) => {
     const writer = new ReplyWriter();
     writer.write(reply, version);
-    return writer.take().toString();
+    return Buffer.concat(writer.take()).toString();
   });
   expect(written).toEqual([
     '*2\r\n$1\r\nk\r\n*6\r\n:1\r\n$2\r\né\r\n$-1\r\n:1\r\n*-1\r\n$1\r\n\0\r\n',
     '%1\r\n$1\r\nk\r\n*6\r\n:1\r\n$2\r\né\r\n_\r\n#t\r\n_\r\n$1\r\n\0\r\n',
   ]);
+});
+
+test('a large value is sent uncopied, in its place among the replies', () => {
+  const large = Buffer.alloc(20_000, 'x');
+  const writer = new ReplyWriter();
+  for (const reply of [1, [large, 'a', large]]) writer.write(reply, 2);
+  const expected = `:1\r\n*3\r\n$20000\r\n${large}\r\n$1\r\na\r\n$20000\r\n${large}\r\n`;
+  expect(writer.length).toBe(expected.length);
+  const parts = writer.take();
+  expect(Buffer.concat(parts).toString()).toBe(expected);
+  expect(parts.filter((part) => part === large)).toHaveLength(2);
+  expect(writer.length).toBe(0);
 });

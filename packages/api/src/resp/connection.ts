@@ -167,8 +167,10 @@ export class RedisConnection implements ReplySink {
   }
 
   #send(): void {
-    if (this.#replies.length > 0 && !this.#socket.destroyed)
-      this.#socket.write(this.#replies.take());
+    if (this.#replies.length === 0 || this.#socket.destroyed) return;
+    this.#socket.cork();
+    for (const part of this.#replies.take()) this.#socket.write(part);
+    this.#socket.uncork();
   }
 
   #armTimeout(): void {

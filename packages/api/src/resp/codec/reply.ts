@@ -81,23 +81,37 @@ function sumOf(replies: readonly Reply[]): number {
 
 const EMPTY = Buffer.alloc(0);
 const MIN_BUFFER_BYTES = 256;
+/** A value of this size is sent as it is, since a copy would cost more than a part of its own. */
+const MIN_UNCOPIED_BYTES = 16 * 1024;
 const CR = 0x0d;
 const LF = 0x0a;
 
 /** Collects replies until they are sent. */
 export class ReplyWriter {
+  /** The finished parts, and their total length. The buffer follows them. */
+  #parts: Uint8Array[] = [];
+  #lengthOfParts = 0;
   #buffer: Buffer = EMPTY;
   #length = 0;
 
   get length(): number {
-    return this.#length;
+    return this.#lengthOfParts + this.#length;
   }
 
-  take(): Buffer {
-    const all = this.#buffer.subarray(0, this.#length);
+  /** Returns the bytes of all replies since the last call, in one or more parts. */
+  take(): Uint8Array[] {
+    const parts = this.#parts;
+    parts.push(this.#takeBuffer());
+    this.#parts = [];
+    this.#lengthOfParts = 0;
+    return parts;
+  }
+
+  #takeBuffer(): Buffer {
+    const filled = this.#buffer.subarray(0, this.#length);
     this.#buffer = EMPTY;
     this.#length = 0;
-    return all;
+    return filled;
   }
 
   write(reply: Reply, version: RespVersion): void {
@@ -150,8 +164,13 @@ export class ReplyWriter {
 
   #bulk(mark: string, bytes: Uint8Array): void {
     this.#line(`${mark}${bytes.length}`);
-    this.#reserve(bytes.length + 2).set(bytes, this.#length);
-    this.#length += bytes.length;
+    if (bytes.length >= MIN_UNCOPIED_BYTES) {
+      this.#lengthOfParts += this.#length + bytes.length;
+      this.#parts.push(this.#takeBuffer(), bytes);
+    } else {
+      this.#reserve(bytes.length + 2).set(bytes, this.#length);
+      this.#length += bytes.length;
+    }
     this.#line('');
   }
 
