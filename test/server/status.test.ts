@@ -7,15 +7,11 @@ import type { Member } from 'seedraft/core';
 import type { MemberStatus } from 'seedraft/wire';
 import { expect, test } from 'vitest';
 import { statusText } from '../../packages/seedraft/src/cli/commands/debug-node.ts';
-import {
-  type Answer,
-  advice,
-  ask,
-  combineAnswers,
-  isWell,
-  levelLine,
-  title,
-} from '../../packages/server/src/cluster-view.ts';
+import { advice } from '../../packages/server/src/status/advice.ts';
+import { type Answer, ask } from '../../packages/server/src/status/ask.ts';
+import { combineAnswers } from '../../packages/server/src/status/cluster-view.ts';
+import { isWell } from '../../packages/server/src/status/health.ts';
+import { levelLine, title } from '../../packages/server/src/status/summary.ts';
 import { reportRows } from '../../packages/server/src/tables-view.ts';
 
 function member(id: number, more: Partial<Member> = {}): Member {

@@ -4,8 +4,8 @@ import type { BuiltInStatus, TableStatus } from '#replica';
 import { commandLine } from '#support/shell';
 import type { ReportedRows } from '#viewer';
 import type { HandlerStatus, MemberStatus } from '#wire';
-import { type ClusterView, nameOf } from './cluster-view.ts';
 import { describeLag } from './lag.ts';
+import { type ClusterView, nameOf } from './status/cluster-view.ts';
 
 type Rows = NonNullable<MemberStatus['rows']>;
 

@@ -1,7 +1,7 @@
 /** The lines of `status` about the history, the scheduled backups and the archive. */
 import { type ArchiveStatus, type BackupScheduleStatus, isUpToDate } from '#replica';
 import type { MemberStatus } from '#wire';
-import type { ClusterView } from '../cluster-view.ts';
+import type { ClusterView } from '../status/cluster-view.ts';
 
 /** How many restorable ranges `status` shows. `backup --check` lists them all. */
 const SHOWN_RANGES = 3;

@@ -7,19 +7,17 @@ import { type Client, connect } from '#client';
 import type { Credentials, RunningNode } from '#node';
 import { formatAddress, isLoopback, isWildcard, parseAddress } from '#node/address';
 import type { ClusterReport, ReportedMember } from '#viewer';
+import { withoutRowKeys } from '../problems-of.ts';
+import { advice } from '../status/advice.ts';
+import { ask, STATUS_TIMEOUT_MS } from '../status/ask.ts';
 import {
-  advice,
-  ask,
   type ClusterView,
   combineAnswers,
-  isWell,
   type MemberRow,
-  machineLabel,
   nameOf,
-  STATUS_TIMEOUT_MS,
-  title,
-} from '../cluster-view.ts';
-import { withoutRowKeys } from '../problems-of.ts';
+} from '../status/cluster-view.ts';
+import { isWell } from '../status/health.ts';
+import { machineLabel, title } from '../status/summary.ts';
 import { reportRows } from '../tables-view.ts';
 import { asClient } from './ask-leader.ts';
 
