@@ -217,7 +217,7 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
     replace: 'if ((isCutOff && now < 0) || ',
     also: [
       {
-        file: 'packages/client/src/engine/engine.ts',
+        file: 'packages/client/src/engine/replies.ts',
         find: "if (unit.kind === 'probe' && knowsNoLeader(",
         replace: "if (unit.kind === 'probe' && at < 0 && knowsNoLeader(",
       },

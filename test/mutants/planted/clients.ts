@@ -22,7 +22,7 @@ export const clients: readonly Mutant[] = [
     replace: '    if (isUnbound && unit.doubt && at < 0) {',
     also: [
       {
-        file: 'packages/client/src/engine/engine.ts',
+        file: 'packages/client/src/engine/replies.ts',
         find: "    if (unit.kind === 'write' && unit.doubt) this.#outbox.fail",
         replace: "    if (unit.kind === 'write' && unit.doubt && at < 0) this.#outbox.fail",
       },
@@ -54,7 +54,7 @@ export const clients: readonly Mutant[] = [
   {
     id: 'REDIRECT-ENDS-DOUBT',
     title: 'a write is no longer in doubt once a follower has redirected its retry',
-    file: 'packages/client/src/engine/engine.ts',
+    file: 'packages/client/src/engine/replies.ts',
     find: '    const verdict = verdictOn(code);',
     replace:
       "    const verdict = verdictOn(code);\n    if (verdict === 'elsewhere') unit.doubt = false;",

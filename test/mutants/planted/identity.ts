@@ -28,7 +28,7 @@ export const IDENTITY: readonly ProgramMutant[] = [
   {
     id: 'ROLLBACK-FOLLOWED',
     title: 'a client goes on with older data after it has proved a rollback',
-    file: 'packages/client/src/engine/engine.ts',
+    file: 'packages/client/src/engine/cluster-guard.ts',
     find: "'rolled back') this.#onRolledBack();",
     replace: "'rolled back') at < 0 ? this.#onRolledBack() : this.#startAfresh(at, status);",
     rule: STAYS,

@@ -64,7 +64,7 @@ export const JOINS: readonly ProgramMutant[] = [
   {
     id: 'STAYS-BEHIND-BALANCER',
     title: 'a client behind a balancer stays with a member that is cut off',
-    file: 'packages/client/src/engine/engine.ts',
+    file: 'packages/client/src/engine/cluster-guard.ts',
     find: '!isOwnAddress(address, status);',
     replace: '!isOwnAddress(address, status) && false;',
     rule: routine,

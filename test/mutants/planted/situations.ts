@@ -26,12 +26,12 @@ export const situations: readonly Mutant[] = [
   {
     id: 'LATE-ANSWER',
     title: 'a client ignores a slow answer once it has asked another member too',
-    file: 'packages/client/src/engine/engine.ts',
+    file: 'packages/client/src/engine/replies.ts',
     find: "    else if (reply.type === 'Ok') {",
     replace: "    else if (reply.type === 'Ok' && (isLatest || unit.kind === 'probe')) {",
     also: [
       {
-        file: 'packages/client/src/engine/engine.ts',
+        file: 'packages/client/src/engine/replies.ts',
         find: '    else if (!isLatest) return;',
         replace: "    else if (!isLatest || reply.type === 'Ok') return;",
       },
