@@ -1,6 +1,11 @@
 /** The TCP segments that simulated hosts exchange, and the numbering of connections. */
 import type { Endpoint } from './ports.ts';
 
+/** The TCP payload of one Ethernet packet. */
+export const PACKET_BYTES = 1460;
+/** The most bytes in one segment, and in one read of a program. */
+export const SEGMENT_BYTES = 64 * 1024;
+
 /**
  * A segment on the network. `connection` is the number of the receiving end. The two ends of a
  * connection have adjacent numbers, and that of the dialing side is even.
