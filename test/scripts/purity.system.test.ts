@@ -24,7 +24,9 @@ const LINES = [
   'export default async function () {}',
 ];
 const PURE = [
-  ...'core codec replica kv check wire store'.split(' ').map((name) => `packages/${name}/src`),
+  ...'basics core codec replica kv check wire store'
+    .split(' ')
+    .map((name) => `packages/${name}/src`),
   'packages/client/src/engine',
   'sim/src',
 ];

@@ -1,6 +1,6 @@
 /** Proves that only the root of the installation makes a frame ours, and never a folder's name. */
 import { expect, test } from 'vitest';
-import { parseFrame, whose } from '../../packages/codec/src/frames.ts';
+import { parseFrame, whose } from '../../packages/basics/src/frames.ts';
 import { describeError } from '../../packages/node/src/runtime/user-code.ts';
 import { logExcerpt } from '../../packages/programs/src/run/causes/excerpts.ts';
 import { withoutOwnFrames } from '../../packages/seedraft/src/dev/log.ts';

@@ -6,7 +6,7 @@
 
 import { createWriteStream, mkdirSync, readFileSync, type WriteStream } from 'node:fs';
 import path from 'node:path';
-import { timerDelay } from '#codec';
+import { timerDelay } from '#basics';
 import {
   type Exit,
   LocalCluster,

@@ -4,7 +4,7 @@
  * joining member gets its id from the cluster, so the operator makes all membership changes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { timerDelay } from '#codec';
+import { timerDelay } from '#basics';
 import {
   type Draw,
   type FaultPlan,

@@ -7,8 +7,8 @@
  * A loss counts as repaired once the configuration without the lost member is committed.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { timerDelay } from '#basics';
 import { type Client, SeedraftError } from '#client';
-import { timerDelay } from '#codec';
 import type { Configuration } from '#core';
 import { tryConnect } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';

@@ -10,7 +10,7 @@
  * Bytes are never reordered, and nothing follows a lost byte: the connection ends instead.
  */
 import { connect, type Socket } from 'node:net';
-import { timerDelay } from '#codec';
+import { timerDelay } from '#basics';
 import { sliceBytes, transmissionTime } from '#simulator';
 import type { LinkState } from './link-rules.ts';
 

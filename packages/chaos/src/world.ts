@@ -4,8 +4,9 @@
  * support are refused before a run (scenario.ts); if one is still called here, it throws, since
  * that is a bug.
  */
+
+import { timerDelay } from '#basics';
 import { openBackup } from '#client';
-import { timerDelay } from '#codec';
 import type { MemberId } from '#core';
 import type { ClientRequest } from '#replica';
 import {

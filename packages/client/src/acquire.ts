@@ -1,7 +1,7 @@
 /** Waits for a lock in its queue, through outages, and takes it. */
 
 import { randomUUID } from 'node:crypto';
-import { timerDelay } from '#codec';
+import { timerDelay } from '#basics';
 import type { KvValue } from '#kv';
 import { keepLock, type LockClaim, releaseLock, takeLock, tokenOf, whileHeld } from '#kv/lock';
 import { assertOptions, type OptionNames } from '#nearest';

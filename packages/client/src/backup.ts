@@ -6,7 +6,8 @@
  */
 
 import type { Socket } from 'node:net';
-import { crc32c, timerDelay } from '#codec';
+import { timerDelay } from '#basics';
+import { crc32c } from '#codec';
 import { assertOptions, type OptionNames } from '#nearest';
 import type { BackupHeader, ReadMode } from '#replica';
 import {

@@ -4,7 +4,7 @@
  * make after the replies of that turn.
  */
 
-import { timerDelay } from '#codec';
+import { timerDelay } from '#basics';
 import { assertOptions, type OptionNames } from '#nearest';
 import type { ReadMode } from '#replica';
 import type { ClientFrame } from '#wire';

@@ -4,7 +4,7 @@
  * an effect. Commands for different keys that are called in the same turn share a request.
  */
 
-import { firstFrom } from '#codec';
+import { firstFrom } from '#basics';
 import type {
   BloomOptions,
   KvBloomFacts,

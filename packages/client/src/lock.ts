@@ -5,7 +5,7 @@
  * it writes to can refuse the lower `token`.
  */
 
-import { timerDelay } from '#codec';
+import { timerDelay } from '#basics';
 import type { KvResult } from '#kv';
 import { heldGuard, keepLock, type LockClaim, releaseLock } from '#kv/lock';
 import { assertOptions } from '#nearest';

@@ -1,8 +1,4 @@
 export { allocate, allocateOffHeap, copyBytes, copyInto, offHeap, sameBytes } from './bytes.ts';
-export { Heap } from './collections/heap.ts';
-export { PackedMap } from './collections/packed-map.ts';
-export { firstFrom } from './collections/sorted.ts';
-export { Recent, SizedMap } from './collections/two-generation-cache.ts';
 export { crc32c, crc32cChange } from './crc32c.ts';
 export { type Decoded, decode, decodeOrThrow, decodeShared } from './decode.ts';
 export {
@@ -44,4 +40,3 @@ export {
   type Schema,
 } from './schema.ts';
 export { asciiDecode, isWellFormed, unitAt, utf8Decode, utf8Encode, utf8Length } from './text.ts';
-export { MICROS, microsOf, TIME_FORM, timerDelay } from './time.ts';

@@ -6,6 +6,7 @@
  */
 
 import { type GatewayRequest, isTransient, livePortOf, MemberGateway } from '#api';
+import { timerDelay } from '#basics';
 import {
   assertReadMode,
   CALL_OPTIONS,
@@ -22,7 +23,6 @@ import {
   type Ticket,
   type TicketDesk,
 } from '#client';
-import { timerDelay } from '#codec';
 import type { Member, MemberChange, MemberId } from '#core';
 import { callsOf, DefinedMachine, TableMachine, type Transport } from '#machine';
 import { assertOptions } from '#nearest';

@@ -19,6 +19,7 @@ export interface BuildIdentity {
 
 /** The packages whose code determines the result of a seed. */
 const PACKAGES = [
+  'basics',
   'core',
   'codec',
   'replica',

@@ -7,7 +7,7 @@
  */
 
 import { z } from 'zod';
-import { microsOf, TIME_FORM } from '#codec';
+import { microsOf, TIME_FORM } from '#basics';
 
 const RATIO = /^([+-]?\d+(?:\.\d+)?)(%|ppm)$/;
 const EXPECTED_DURATION = 'expected a duration with its unit, such as 900ms, 2s or 250us';

@@ -5,6 +5,7 @@
  */
 export const TEST_MAP: Readonly<Record<string, string>> = {
   'api/': 'api/ server/machines/ server/compat',
+  'basics/': 'basics/ support/frames seedraft/cli/arguments',
   'chaos/': 'chaos/',
   'check/': 'check/',
   'client/': 'client/ wire/client node/clients',

@@ -3,7 +3,7 @@
  * that the next one is known at once and keys expire without reading from disk; a page of further
  * ones is read when these are used up.
  */
-import { firstFrom } from '#codec';
+import { firstFrom } from '#basics';
 import type { RowRange, Rows } from '#replica';
 import { endOfNumber, numberAt, numberPart, textAt, textPart } from './row-keys.ts';
 import { NEVER } from './table.ts';

@@ -18,7 +18,8 @@
  * namespace can be dropped at once. The totals and the recently used namespaces are in memory;
  * `save` writes them.
  */
-import { type Digest, decodeOrThrow, encode, Recent, SizedMap, sameBytes } from '#codec';
+import { Recent, SizedMap } from '#basics';
+import { type Digest, decodeOrThrow, encode, sameBytes } from '#codec';
 import type { Row, RowRange, Rows } from '#replica';
 import type { KvType } from '../contract/command.ts';
 import { type Deadline, Deadlines } from './deadlines.ts';

@@ -2,7 +2,7 @@
  * The applied entries that a member has not seen in the archive, in ascending order. Those that a
  * received snapshot has replaced are missing between them.
  */
-import { firstFrom } from '#codec';
+import { firstFrom } from '#basics';
 import { type Entry, entrySize, type Index } from '#core';
 
 export class PendingEntries {

@@ -1,5 +1,5 @@
 /** The kinds of values that settings can have, each with its parser. */
-import { MICROS, microsOf } from '#codec';
+import { MICROS, microsOf } from '#basics';
 import { type Address, parseAddress } from '#node/address';
 import { ENCRYPTION_FORM, parseEncryption } from '../s3/encryption.ts';
 import { readLocation } from '../s3/location.ts';

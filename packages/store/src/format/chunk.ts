@@ -2,7 +2,8 @@
  * Snapshot bytes, in records of at most 256 KiB, whose keys contain snapshot and offset. A snapshot
  * exists only if the chain holds a seal or an install for it; other chunks are garbage.
  */
-import { crc32c, firstFrom } from '#codec';
+import { firstFrom } from '#basics';
+import { crc32c } from '#codec';
 import type { SnapshotMetadata } from '#core';
 import { field } from '#wire';
 import { isIntact } from './integrity.ts';

@@ -4,7 +4,7 @@
  * terminated wherever it is when the search has to end.
  */
 import { Worker } from 'node:worker_threads';
-import { timerDelay } from '#codec';
+import { timerDelay } from '#basics';
 import { failureOf, type RunResult, type ShrinkProgress, startOf } from '#simulator';
 import type { Smallest } from './shrink-run.ts';
 import type { ShrinkMessage, ShrinkWork } from './work.ts';

@@ -1,5 +1,5 @@
 /** Parses durations in flags. */
-import { microsOf } from '#codec';
+import { microsOf } from '#basics';
 import { UsageError } from '#support/exit-codes';
 
 /** The least default duration of a campaign when neither --seeds nor --for is given. */

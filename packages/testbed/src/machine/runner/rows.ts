@@ -1,5 +1,5 @@
 /** The rows of a runner, in a sorted map that is quick to copy. */
-import { firstFrom } from '#codec';
+import { firstFrom } from '#basics';
 import { CATALOG, type RowView, type Write } from '#machine';
 import type { ListedRows } from '../tables/rows.ts';
 

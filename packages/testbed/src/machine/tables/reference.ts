@@ -6,7 +6,7 @@
  * Its judge reports to the checks. A failure that no definition could cause is a bug in seedraft,
  * and is thrown as a plain MachineError, which violates rule S22.
  */
-import { firstFrom } from '#codec';
+import { firstFrom } from '#basics';
 import {
   type Answer,
   answerOf,

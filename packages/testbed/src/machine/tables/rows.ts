@@ -2,7 +2,7 @@
  * A multi-version store of the committed rows of a run. It deliberately shares no code with a
  * member's tree and overlay. A position is the number of transactions that have written so far.
  */
-import { firstFrom } from '#codec';
+import { firstFrom } from '#basics';
 import {
   decodeKey,
   decodeStored,

@@ -41,7 +41,7 @@ function normalised(file: string): string {
 /** Bundles for simulated machines replace this exact expression. A CommonJS bundle has no URL. */
 const url = (import.meta as { readonly url?: string }).url ?? '';
 /** Undefined if this module has been bundled. */
-const ROOT = /^(.*\/)packages\/codec\/(?:dist|src)\/frames\.[jt]s(?:\?.*)?$/.exec(url)?.[1];
+const ROOT = /^(.*\/)packages\/basics\/(?:dist|src)\/frames\.[jt]s(?:\?.*)?$/.exec(url)?.[1];
 
 /** Returns the path of one of seedraft's files within its installation, and null for any other. */
 export function ownPath(file: string, root = ROOT): string | null {
