@@ -19,6 +19,13 @@ export const EXAMPLES = readdirSync(path.join(TOP, 'examples'), { withFileTypes:
   .filter((entry) => entry.isDirectory())
   .map(({ name }) => `examples/${name}/README.md`);
 
+/** Each of these pages continues in the folder that the page before it has left. */
+export const SHORT_PATH = [
+  'docs/getting-started.md',
+  'docs/applications/state-machines.md',
+  'docs/applications/first-deployment.md',
+];
+
 /** These pages need several hosts and certificates, so recipes.system.test.ts runs them. */
 export const RECIPES = [
   'docs/operating/deployment.md',

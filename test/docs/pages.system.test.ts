@@ -18,15 +18,30 @@ import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { EXAMPLES, MANUAL, README, RUNNABLE, read, SOAKED } from './manual.ts';
-import { OUTPUT_BLOCK, runPage, TOP } from './run-page.ts';
+import { EXAMPLES, MANUAL, README, RUNNABLE, read, SHORT_PATH, SOAKED } from './manual.ts';
+import { OUTPUT_BLOCK, runBlocks, runPage, TOP } from './run-page.ts';
 
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-pages-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-const folderOf = (page) => path.join(root, page.replaceAll('/', '-'));
+const folderOf = (page) =>
+  path.join(root, SHORT_PATH.includes(page) ? 'short-path' : page.replaceAll('/', '-'));
 
-test.each(RUNNABLE)('%s', async (page) => {
+test(`the short path: ${SHORT_PATH.join(', ')}`, async () => {
+  for (const page of SHORT_PATH) {
+    const run = page === SHORT_PATH[0] ? runPage : runBlocks;
+    const { code, output, updated } = await run(read(page), folderOf(page));
+    expect(code, `${page}\n${output}`).toBe(0);
+    await expect(updated).toMatchFileSnapshot(path.join(TOP, page));
+  }
+});
+
+test('the short path, with the README, has at most 8,000 words', () => {
+  const words = [README, ...SHORT_PATH].flatMap((page) => read(page).split(/\s+/));
+  expect(words.length).toBeLessThanOrEqual(8000);
+});
+
+test.each(RUNNABLE.filter((page) => !SHORT_PATH.includes(page)))('%s', async (page) => {
   if (EXAMPLES.includes(page)) {
     cpSync(path.join(TOP, path.dirname(page)), folderOf(page), { recursive: true });
   }
@@ -51,7 +66,7 @@ test('getting-started.md has the same install commands as the README, where they
 test('the TypeScript samples compile under strict settings', () => {
   // A page that runs tsc itself has its own settings.
   const pages = RUNNABLE.filter((page) => MANUAL.includes(page) && !/^npx tsc$/m.test(read(page)));
-  const files = pages.map(folderOf).flatMap((folder) =>
+  const files = [...new Set(pages.map(folderOf))].flatMap((folder) =>
     readdirSync(folder)
       .filter((name) => name.endsWith('.ts'))
       .map((name) => path.join(folder, name)),

@@ -40,9 +40,11 @@ apply() {
 clone() { :; }
 
 # terminal <COMMANDS: runs them in the background, and returns at their first output on stdout.
+# `seedraft serve` only logs to stderr, so for it the first line there counts.
 terminal() {
-  local out; out="$(mktemp "$TMPDIR/terminal.XXXX")"
-  bash -c "$(cat)" terminal >"$out" 2>"$out.log" &
-  until [ -s "$out" ]; do kill -0 $! || { cat "$out.log" >&2; return 1; }; sleep 0.05; done
+  local commands out first; commands="$(cat)" out="$(mktemp "$TMPDIR/terminal.XXXX")"
+  case "$commands" in *'seedraft serve '*) first="$out.log" ;; *) first="$out" ;; esac
+  bash -c "$commands" terminal >"$out" 2>"$out.log" &
+  until [ -s "$first" ]; do kill -0 $! || { cat "$out.log" >&2; return 1; }; sleep 0.05; done
 }
 export -f npx npm
