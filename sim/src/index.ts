@@ -199,7 +199,6 @@ export {
 } from './raft/liveness.ts';
 export { USE_TIME } from './recording/diagnosis/clock-skew.ts';
 export { causalPast } from './recording/explanation/causal-past.ts';
-export { cutRecording, type Range } from './recording/explanation/cut.ts';
 export { type RelevantPast, relevantPast } from './recording/explanation/relevant-past.ts';
 export { type Waiting, waitingOperations, whoWaits } from './recording/explanation/waiting.ts';
 export type {
@@ -209,9 +208,9 @@ export type {
   EventNumber,
   FaultBar,
   HistoryBar,
-  LeftOut,
   LogRun,
   MemberState,
+  Outsider,
   RecordedEvent,
   RecordedMessage,
   RecordedOperation,

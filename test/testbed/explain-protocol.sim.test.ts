@@ -6,7 +6,6 @@
 
 import { describe, expect, test } from 'vitest';
 import {
-  cutRecording,
   defineProtocol,
   type Protocol,
   packRecording,
@@ -80,14 +79,10 @@ describe('a recording of a protocol', () => {
     expect(thing).toMatch(/^seat \d$/);
   });
 
-  test('is unchanged by packing, unpacking and cutting', () => {
+  test('is unchanged by packing and unpacking', () => {
     expect(unpackRecording(JSON.parse(JSON.stringify(packRecording(recording))))).toEqual(
       JSON.parse(JSON.stringify(recording)),
     );
-    const cut = cutRecording(recording, { last: 12 });
-    for (const { number } of cut.events) {
-      expect(stateAt(cut, number)).toEqual(stateAt(recording, number));
-    }
   });
 });
 

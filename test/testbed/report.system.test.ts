@@ -48,7 +48,7 @@ test('a failing run leaves a page in its folder, and report draws it again', asy
   const drawn = await seedraft('report', 'runs/never-seed-1', '--json');
   expect(drawn.code).toBe(0);
   const reported = JSON.parse(drawn.stdout);
-  expect(reported).toMatchObject({ file, runs: [{ name: 'raw', seed: '1', leftOut: 0 }] });
+  expect(reported).toMatchObject({ file, runs: [{ name: 'raw', seed: '1' }] });
   expect(reported.bytes).toBeLessThan(1_000_000);
   expect(reportIn(file).runs[0]?.recording.events.length).toBe(reported.runs[0].events);
 });

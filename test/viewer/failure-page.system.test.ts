@@ -25,7 +25,7 @@ describe.skipIf(executablePath === null)('the page of a mistake', () => {
     const { plan, own } = planOf(config, scenario);
     const { run } = recordRun({ name: 'raw', plan, replay: 'replay it' }, own);
     const file = path.join(place, 'page.html');
-    writeFileSync(file, pageOf({ format: 1, version: '0.0.0', runs: [run] }, readTemplate()!).html);
+    writeFileSync(file, pageOf({ format: 1, version: '0.0.0', runs: [run] }, readTemplate()!));
     const page = current();
     await page.setViewportSize({ width, height: 900 });
     await page.goto(pathToFileURL(file).href);

@@ -6,12 +6,10 @@
 import { describe, expect, test } from 'vitest';
 import { readScenario, record, relevantPast, scenarioToPlan, stateAt } from '#simulator';
 import { splitAtCode } from '../../packages/viewer/src/model/code-spans.ts';
-import { barColumns } from '../../packages/viewer/src/model/faults.ts';
-import { layoutOf, nextAmong, rowFrom } from '../../packages/viewer/src/model/layout.ts';
+import { layoutOf, rowFrom } from '../../packages/viewer/src/model/layout.ts';
 import { lastIndex, logGrid } from '../../packages/viewer/src/model/log-grid.ts';
-import { milestonesOf } from '../../packages/viewer/src/model/milestones.ts';
-import { placedOperations } from '../../packages/viewer/src/model/operations.ts';
 import { modelOf } from '../../packages/viewer/src/model/run-model.ts';
+import { nextAmong, shownEvents } from '../../packages/viewer/src/model/shown-events.ts';
 import { StateTimeline } from '../../packages/viewer/src/model/state-timeline.ts';
 
 const read = readScenario({
@@ -36,6 +34,7 @@ const broken = {
 };
 const { steps } = relevantPast(broken);
 const model = modelOf({ name: 'raw', recording: broken, rule: null, steps, replay: '' });
+const layoutFor = (filter) => layoutOf(model, filter, shownEvents(model, filter));
 
 describe('moments', () => {
   test('have the states that the recording has', () => {
@@ -47,16 +46,16 @@ describe('moments', () => {
   });
 
   test('of interest are visited in order, forwards and backwards', () => {
-    const layout = layoutOf(model, 'all');
+    const shown = shownEvents(model, 'all');
     const wanted = [...model.interesting].sort((a, b) => a - b).filter((at) => at > 0);
     const there: number[] = [];
     for (let at = 0, next = -1; ; at = next) {
-      next = nextAmong(layout, model.interesting, at, 1);
+      next = nextAmong(shown, model.interesting, at, 1);
       if (next === at) break;
       there.push(next);
     }
     expect(there).toEqual(wanted);
-    expect(nextAmong(layout, model.interesting, there.at(-1)!, -1)).toBe(there.at(-2));
+    expect(nextAmong(shown, model.interesting, there.at(-1)!, -1)).toBe(there.at(-2));
   });
 });
 
@@ -84,7 +83,7 @@ describe('lanes', () => {
   });
 
   test('show faults from injection to end, side by side where they overlap', () => {
-    const bars = barColumns(model);
+    const bars = model.faults;
     expect(bars.map(({ fault }) => fault.name)).toEqual(recording.faults.map(({ name }) => name));
     const partition = bars.find(({ fault }) => fault.name === 'partition')!;
     expect(model.events[partition.to]!.time - model.events[partition.from]!.time).toBe(200_000);
@@ -97,7 +96,7 @@ describe('lanes', () => {
   });
 
   test('show operations from request to response', () => {
-    const placed = placedOperations(model);
+    const placed = model.operations;
     expect(placed.length).toBeGreaterThan(10);
     for (const { operation, from, to } of placed) {
       expect(model.events[from]!.time).toBe(operation.invokedAt);
@@ -109,7 +108,7 @@ describe('lanes', () => {
 });
 
 describe('messages', () => {
-  const layout = layoutOf(model, 'all');
+  const layout = layoutFor('all');
   const all = layout.arrowsIn(0, end);
 
   test('are all drawn from the event that sent them to the one that received them', () => {
@@ -139,8 +138,8 @@ describe('messages', () => {
 
 describe('filters', () => {
   test('keep the causal past of the violation, or its relevant part, in order', () => {
-    const past = layoutOf(model, 'past');
-    const mattered = layoutOf(model, 'steps');
+    const past = layoutFor('past');
+    const mattered = layoutFor('steps');
     expect(past.rows).toEqual([...model.past].sort((a, b) => a - b));
     expect(mattered.rows.length).toBe(steps.length);
     for (const position of mattered.rows) expect(model.past.has(position)).toBe(true);
@@ -148,7 +147,7 @@ describe('filters', () => {
   });
 
   test('find the row of a moment, or the nearest one before it', () => {
-    const layout = layoutOf(model, 'steps');
+    const layout = layoutFor('steps');
     layout.rows.forEach((position, row) => {
       expect(layout.rowOf(position)).toBe(row);
       expect(rowFrom(layout, position)).toBe(row);
@@ -179,9 +178,7 @@ test('the grid of logs shows every entry with its term, and how far it is commit
 });
 
 test('the milestones are faults, leaders, and members that started and stopped', () => {
-  const lines = milestonesOf(model)
-    .map(({ text }) => text)
-    .join('\n');
+  const lines = model.milestones.map(({ text }) => text).join('\n');
   expect(lines).toMatch(/becomes leader in term 1/);
   expect(lines).toMatch(/goes down and loses its memory/);
   expect(lines).toMatch(/starts from its disk in term/);

@@ -11,7 +11,8 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import { type Protocol, planOptionsOf, readScenario, scenarioToPlan, violation } from '#simulator';
 import type { ReportedRun } from '#viewer';
-import { MAX_PAGE_BYTES, pageOf, readTemplate } from '../../packages/testbed/src/report/page.ts';
+import paxos from '../../examples/multi-paxos/seedraft.config.ts';
+import { pageOf, readTemplate } from '../../packages/testbed/src/report/page.ts';
 import { recordRun } from '../../packages/testbed/src/report/record-run.ts';
 import { hastyPlan, hastyProtocol } from '../testbed/hasty.ts';
 import { findChromium, silentPages } from './browser.ts';
@@ -72,10 +73,9 @@ test('a page escapes all HTML that comes from a protocol', () => {
   const shown = evilRun();
   expect(shown.recording.header).toMatchObject({ rule: EVIL, sentence: EVIL });
   expect(shown.rule).toMatchObject({ id: EVIL, definition: EVIL });
-  const { html } = pageFor(shown);
+  const html = pageFor(shown);
   expect(html).not.toContain('onerror=');
   expect(html.match(/<script/g)?.length).toBe(2);
-  expect(html.length).toBeLessThan(MAX_PAGE_BYTES);
 });
 
 describe.skipIf(executablePath === null)('the page of a protocol', () => {
@@ -87,7 +87,7 @@ describe.skipIf(executablePath === null)('the page of a protocol', () => {
 
   async function open(shown: ReportedRun, hash = ''): Promise<void> {
     const file = path.join(place, 'page.html');
-    writeFileSync(file, pageFor(shown).html);
+    writeFileSync(file, pageFor(shown));
     await page.goto(`${pathToFileURL(file).href}${hash}`);
     await page.waitForSelector('.page');
   }
@@ -130,6 +130,40 @@ describe.skipIf(executablePath === null)('the page of a protocol', () => {
       await row.locator('.question').boundingBox(),
     ];
     expect(question.width).toBeGreaterThanOrEqual(line.width / 2);
+  });
+
+  test('lists every leader and every restart once, also while states are too large to follow', async () => {
+    const leaders = [];
+    const ballast = Array.from({ length: 20_000 }, (_, n) => n);
+    const heavy: Protocol = {
+      ...paxos.protocol,
+      member(ports) {
+        const member = paxos.protocol.member(ports);
+        return {
+          step: (input) => member.step(input),
+          state: () => ({ ...member.state(), ballast }),
+        };
+      },
+    };
+    const { scenario } = readScenario({
+      name: 'leaders',
+      workload: { for: '3s', rate: 10 },
+      faults: ['1s', '2s'].map((at) => ({ at, crash: 'leader', restart: '500ms' })),
+      liveness: false,
+    });
+    const plan = scenarioToPlan(scenario, '1', planOptionsOf(heavy));
+    const [light, shown] = [paxos.protocol, heavy].map(
+      (own) => recordRun({ name: 'raw', plan, replay: '' }, own).run,
+    );
+    for (const { event, member, set } of light.recording.states)
+      if (set.role === 'leader') leaders.push(`#${event}${member} becomes leader`);
+    expect(leaders.length).toBeGreaterThan(1);
+    expect(JSON.stringify(shown.recording.states)).toContain('(as of event)');
+
+    await open(shown);
+    const lines = await page.locator('.moments').last().locator('li').allTextContents();
+    expect.soft(lines.filter((line) => line.includes('becomes leader'))).toEqual(leaders);
+    expect(lines.filter((line) => line.includes('starts from its disk'))).toHaveLength(2);
   });
 
   test('has nothing of Raft: no terms, no logs', async () => {

@@ -12,7 +12,7 @@ import { parseScenario } from 'seedraft';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { RecordedOperation } from '#simulator';
 import type { ReportedRun } from '#viewer';
-import { MAX_PAGE_BYTES, pageOf, readTemplate } from '../../packages/testbed/src/report/page.ts';
+import { pageOf, readTemplate } from '../../packages/testbed/src/report/page.ts';
 import { ROOT } from '../mutants/root.ts';
 import { importWithBug } from '../tools/planted.ts';
 import { findChromium, silentPages } from './browser.ts';
@@ -52,7 +52,7 @@ async function failingRuns(): Promise<readonly ReportedRun[]> {
 }
 
 async function open(shown: readonly ReportedRun[], hash = ''): Promise<void> {
-  const { html } = pageOf({ format: 1, version: '0.0.0', runs: shown }, readTemplate()!);
+  const html = pageOf({ format: 1, version: '0.0.0', runs: shown }, readTemplate()!);
   const file = path.join(place, `page-${html.length}.html`);
   writeFileSync(file, html);
   await page.goto(`${pathToFileURL(file).href}${hash}`);
@@ -154,12 +154,27 @@ describe.skipIf(executablePath === null)('the page', () => {
   });
 
   test('can be filtered to the causal past, or to the relevant events', async () => {
-    await open(runs, '#raw/0');
     const [, raw] = runs;
+    await open(runs, `#raw/${raw!.steps[0]!.event}`);
+    await page.getByLabel('all events').check();
     await press('f', 'f');
     const rows = page.getByRole('option');
     await expect.poll(() => rows.count()).toBe(raw!.steps.length);
     expect(await rows.last().textContent()).toContain(raw!.steps.at(-1)!.why);
+  });
+
+  test('the diagram highlights the selected event, even if the filter hides it', async () => {
+    const [, raw] = runs;
+    const steps = raw!.steps.map(({ event }) => event);
+    const hidden = steps.find((event) => !steps.includes(event + 1))! + 1;
+    await open(runs, '#raw/0');
+    await page.getByLabel('what mattered').check();
+    await page.getByRole('slider', { name: 'Moment' }).fill(String(hidden));
+    await expect.poll(moment).toBe(hidden);
+    expect(await page.textContent('.row.now .number')).toBe(String(hidden));
+    await press('ArrowUp');
+    await expect.poll(moment).toBe(hidden - 1);
+    expect(await page.getByRole('option').count()).toBe(steps.length);
   });
 
   test('renders nothing from a run as HTML', async () => {
@@ -228,21 +243,8 @@ describe('a page', () => {
   test('escapes all HTML that comes from a run', async () => {
     const [shrunk] = await failing();
     const template = readTemplate()!;
-    const { html } = pageOf({ format: 1, version: '0.0.0', runs: [poisoned(shrunk!)] }, template);
+    const html = pageOf({ format: 1, version: '0.0.0', runs: [poisoned(shrunk!)] }, template);
     expect(html).not.toContain('onerror=');
     expect(html.match(/<script/g)?.length).toBe(2);
-    expect(html.length).toBeLessThan(MAX_PAGE_BYTES);
-  });
-
-  test('that is too large is truncated, and says so', async () => {
-    const [, raw] = await failing();
-    const template = readTemplate()!;
-    const whole = { format: 1, version: '0.0.0', runs: [raw!] } as const;
-    const maxLength = pageOf(whole, template).html.length - 1_000;
-    const { html, report } = pageOf(whole, template, maxLength);
-    expect(html.length).toBeLessThanOrEqual(maxLength);
-    const { header, events } = report.runs[0]!.recording;
-    expect(header.leftOut?.events).toBe(header.eventCount - events.length);
-    expect(events.at(-1)?.number).toBe(header.violation);
   });
 });

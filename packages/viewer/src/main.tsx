@@ -18,7 +18,7 @@ async function readReport(): Promise<Report> {
   const inflated = new Blob([bytes]).stream().pipeThrough(new DecompressionStream('deflate-raw'));
   const packed = JSON.parse(await new Response(inflated).text()) as PackedReport;
   if (packed.format !== REPORT_FORMAT)
-    throw new Error(`Unsupported report format ${packed.format}.`);
+    throw new Error(`Its data has format ${packed.format}, which this page cannot read.`);
   const runs = packed.runs.map((run) => ({ ...run, recording: unpackRecording(run.recording) }));
   return { ...packed, runs };
 }

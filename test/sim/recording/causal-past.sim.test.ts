@@ -1,21 +1,17 @@
 /**
  * Proves that `causalPast` returns all direct and indirect causes of an event, and no later event.
- * Removing events with `thinned` preserves the causal order of the remaining ones. A recording that
- * is cut to a range of events shows the same states as the full recording, and reports what it
- * omits.
+ * Removing events with `thinned` preserves the causal order of the remaining ones.
  */
 
 import { describe, expect, test } from 'vitest';
 import {
   causalPast,
-  cutRecording,
   type Plan,
   type Recording,
   readScenario,
   record,
   relevantPast,
   scenarioToPlan,
-  stateAt,
   thinned,
 } from '#simulator';
 
@@ -68,34 +64,6 @@ describe('the causal past', () => {
       const expected = [...whole.get(event)!].filter(isKept);
       expect([...mine].sort((a, b) => a - b)).toEqual(expected.sort((a, b) => a - b));
     }
-  });
-});
-
-describe('a cut recording', () => {
-  test('holds its range, reports what it omitted, and has the same states', () => {
-    const cut = cutRecording(recording, { last: 100 });
-    expect(cut.events).toHaveLength(100);
-    expect(cut.header.leftOut).toMatchObject({ from: end - 99, to: end + 1, kept: 0 });
-    expect(cut.header.leftOut?.events).toBe(recording.events.length - 100);
-    for (const event of [end - 99, end - 50, end]) {
-      expect([...stateAt(cut, event)].sort()).toEqual([...stateAt(recording, event)].sort());
-    }
-    const numbers = new Set(cut.events.map(({ number }) => number));
-    for (const { causes } of cut.events) for (const one of causes) expect(numbers).toContain(one);
-    expect(cutRecording(recording, { from: 0, to: Infinity })).toBe(recording);
-  });
-
-  test('keeps the causes of a violation, even outside its range', () => {
-    const isLeading = ({ did }: Recording['events'][number]) =>
-      did.some((deed) => deed.type === 'role' && deed.role === 'leader');
-    const elected = recording.events.find(isLeading)?.number ?? -1;
-    const { header } = recording;
-    const about = { members: ['n1'], terms: [1], indexes: [], operations: [] };
-    const broken = { ...header, verdict: 'violation', rule: 'S1', violation: end, about } as const;
-    const cut = cutRecording({ ...recording, header: broken }, { last: 50 });
-    expect(cut.events.map(({ number }) => number)).toContain(elected);
-    expect(cut.header.leftOut?.kept).toBeGreaterThan(0);
-    expect([...stateAt(cut, elected)]).toEqual([...stateAt(recording, elected)]);
   });
 });
 

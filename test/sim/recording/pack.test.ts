@@ -1,10 +1,9 @@
 /**
- * Proves that a packed recording is shorter and has the same content, also when cut and as JSON.
+ * Proves that a packed recording is shorter and has the same content, also as JSON.
  */
 
 import { expect, test } from 'vitest';
 import {
-  cutRecording,
   packRecording,
   type Recording,
   readScenario,
@@ -27,7 +26,6 @@ const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
 
 test.each([
   ['a whole one', recording],
-  ['a cut one', cutRecording(recording, { last: 100 })],
   ['an empty one', { ...recording, events: [], messages: [], states: [] }],
 ] as const)('%s survives a round trip', (_, given: Recording) => {
   const packed = plain(packRecording(given)) as ReturnType<typeof packRecording>;

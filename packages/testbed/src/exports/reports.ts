@@ -6,7 +6,7 @@ export { verdictExit } from '../campaign/verdict.ts';
 export { failing } from '../campaign/waivers.ts';
 export { historyEvents } from '../history-file.ts';
 export { recordFailure, recordRun } from '../report/record-run.ts';
-export { drawFailure, type Written, writeReport } from '../report/write.ts';
+export { drawFailure, writeReport } from '../report/write.ts';
 export {
   type Explanation,
   explain,

@@ -7,7 +7,7 @@ import { UsageError } from '#support/exit-codes';
 import { replaceFile } from '#support/replace-file';
 import { commandLine, shownPath } from '#support/shell';
 import { writeProblem } from '#support/write-problem';
-import type { Report, ReportedRun } from '#viewer';
+import type { ReportedRun } from '#viewer';
 import { REPORT_FILE } from '../run-folder/record.ts';
 import { pageOf, readTemplate } from './page.ts';
 import { recordRun, reportedRun, type ShownRun } from './record-run.ts';
@@ -18,25 +18,19 @@ import { recordRun, reportedRun, type ShownRun } from './record-run.ts';
  */
 const MAX_AUTO_REPORT_EVENTS = 8_000;
 
-export interface Written {
-  readonly bytes: number;
-  /** The report in the file, which may have been shortened. */
-  readonly report: Report;
-}
-
-/** Writes the page, replacing an existing file. Throws UsageError. */
-export function writeReport(file: string, runs: readonly ReportedRun[]): Written {
+/** Writes the page, replacing an existing file, and returns its size in bytes. Throws UsageError. */
+export function writeReport(file: string, runs: readonly ReportedRun[]): number {
   const template = readTemplate();
   if (template === null) {
     throw new UsageError('the report page has not been built yet: npm run build.');
   }
-  const { html, report } = pageOf({ format: 1, version: buildIdentity().version, runs }, template);
+  const html = pageOf({ format: 1, version: buildIdentity().version, runs }, template);
   try {
     replaceFile(file, html);
   } catch (error) {
     throw new UsageError(`${file} ${writeProblem(error)}.`);
   }
-  return { bytes: Buffer.byteLength(html), report };
+  return Buffer.byteLength(html);
 }
 
 /**

@@ -1,12 +1,12 @@
 /** Places faults as bars beside the lanes, in columns where they overlap. */
-import type { FaultBar } from '#simulator';
-import type { Position, RunModel } from './run-model.ts';
+import type { EventNumber, FaultBar, Recording } from '#simulator';
+import { outsiderText } from './liveness.ts';
 
 export interface PlacedFault {
-  readonly fault: FaultBar;
-  readonly from: Position;
+  readonly fault: Pick<FaultBar, 'name' | 'sentence'>;
+  readonly from: EventNumber;
   /** The same as `from` if the fault has no duration. */
-  readonly to: Position;
+  readonly to: EventNumber;
   /** From 0. */
   readonly column: number;
 }
@@ -14,21 +14,37 @@ export interface PlacedFault {
 /** Maximum number of columns. Further overlapping bars share the last one. */
 const COLUMNS = 4;
 
-export function barColumns(model: RunModel): readonly PlacedFault[] {
-  const { events, run, positionOf, positionAt } = model;
-  const freeFrom: Position[] = [];
-  return run.recording.faults.map((fault) => {
-    const from = positionOf(fault.event) ?? Math.min(positionAt(fault.from), events.length - 1);
-    const healed = fault.healedBy === null ? null : positionOf(fault.healedBy);
-    const open = fault.isLasting ? events.length - 1 : from;
-    const to = Math.max(
-      from,
-      healed ?? (fault.to === null ? open : Math.min(positionAt(fault.to), events.length - 1)),
-    );
+/** `eventAt` returns the first event at or after a time. */
+export function placedFaults(
+  { header: { liveness }, events, faults }: Recording,
+  eventAt: (micros: number) => EventNumber,
+): readonly PlacedFault[] {
+  const last = events.length - 1;
+  const endOf = ({ event, to, healedBy, isLasting, members }: FaultBar): EventNumber => {
+    const planned = healedBy ?? (to !== null ? eventAt(to) : isLasting ? last : event);
+    // The liveness phase ends the faults of the healed majority without an event.
+    const isHealed =
+      liveness !== null &&
+      event < liveness.event &&
+      members.every((name) => liveness.core.includes(name));
+    return isHealed ? Math.min(planned, liveness.event) : planned;
+  };
+  const bars = [
+    ...faults.map((fault) => ({ fault, from: fault.event, to: endOf(fault) })),
+    ...(liveness?.outsiders ?? []).map((outsider) => ({
+      fault: { name: 'liveness phase', sentence: outsiderText(outsider) },
+      from: liveness!.event,
+      to: outsider.healedBy ?? last,
+    })),
+  ].sort((one, other) => one.from - other.from);
 
+  const within = (event: EventNumber): EventNumber => Math.max(0, Math.min(event, last));
+  const freeFrom: EventNumber[] = [];
+  return bars.map((bar) => {
+    const [from, to] = [within(bar.from), within(Math.max(bar.from, bar.to))];
     const free = freeFrom.findIndex((next) => next < from);
     const column = Math.min(free < 0 ? freeFrom.length : free, COLUMNS - 1);
     freeFrom[column] = Math.max(freeFrom[column] ?? 0, to);
-    return { fault, from, to, column };
+    return { fault: bar.fault, from, to, column };
   });
 }

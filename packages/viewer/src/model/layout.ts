@@ -7,11 +7,9 @@ import type { RecordedMessage } from '#simulator';
 import { endsOf } from './connections.ts';
 import { countWhile } from './count-while.ts';
 import type { Lane, Position, RunModel } from './run-model.ts';
+import type { Filter } from './shown-events.ts';
 
 export type Row = number;
-
-/** All events, the causal past of the violation, or only its relevant steps. */
-export type Filter = 'all' | 'past' | 'steps';
 
 export interface PlacedArrow {
   readonly message: RecordedMessage;
@@ -44,8 +42,7 @@ const BUCKET = 32;
 const isReceived = ({ delivery, hidden }: PlacedArrow): boolean =>
   delivery === 'delivered' && hidden !== 'delivery';
 
-export function layoutOf(model: RunModel, filter: Filter): Layout {
-  const rows = rowsOf(model, filter);
+export function layoutOf(model: RunModel, filter: Filter, rows: readonly Position[]): Layout {
   const exact = new Map(rows.map((position, row) => [position, row]));
   const rowOf = (position: Position): Row =>
     exact.get(position) ?? Math.max(0, countWhile(rows, (row) => row <= position) - 1);
@@ -56,11 +53,13 @@ export function layoutOf(model: RunModel, filter: Filter): Layout {
     for (const name of model.connections.lanesAt.get(number) ?? []) busy.add(name);
     for (const name of [where, ...did.map(({ member }) => member ?? where)]) busy.add(name);
   }
+  const [firstEvent = 0, lastEvent = 0] = [rows[0], rows.at(-1)];
+  const isInPart = (event: Position): boolean => event >= firstEvent && event <= lastEvent;
+  const arrows = model.run.recording.messages
+    .filter(({ sentBy, deliveredAt }) => isInPart(sentBy) || isInPart(deliveredAt ?? -1))
+    .flatMap((one) => placed(one, model, exact, rowOf, filter) ?? []);
   // A message to an idle member is still drawn, if all events are.
-  if (filter === 'all') for (const one of model.run.recording.messages) busy.add(endsOf(one)[1]);
-  const arrows = model.run.recording.messages.flatMap(
-    (one) => placed(one, model, exact, rowOf, filter) ?? [],
-  );
+  if (filter === 'all') for (const { message } of arrows) busy.add(endsOf(message)[1]);
   for (const arrow of arrows) if (isReceived(arrow)) busy.add(endsOf(arrow.message)[0]);
   const lanes = model.lanes.filter(({ name }) => busy.has(name));
 
@@ -96,17 +95,10 @@ export function layoutOf(model: RunModel, filter: Filter): Layout {
   return { filter, rows, lanes, rowOf, arrowsIn };
 }
 
-function rowsOf({ events, past, sent, steps }: RunModel, filter: Filter): readonly Position[] {
-  // A slow message arrives in hundreds of parts, most of which have no effect.
-  const all = [...events.keys()].filter((position) => {
-    const { kind, did, number } = events[position]!;
-    return kind !== 'Arriving' || did.length > 0 || sent.has(number) || steps.has(position);
-  });
-  if (filter === 'all') return all;
-  return all.filter((position) => (filter === 'past' ? past : steps).has(position));
-}
-
-/** Places a message between two rows. Among the relevant steps, one end that is shown suffices. */
+/**
+ * Places a message between two rows. One end that is shown suffices among the relevant steps, and
+ * among all events, where the other end lies in another part of the run.
+ */
 function placed(
   message: RecordedMessage,
   model: RunModel,
@@ -114,12 +106,9 @@ function placed(
   rowOf: Layout['rowOf'],
   filter: Filter,
 ): PlacedArrow | null {
-  const { sentBy, deliveredAt, lost } = message;
-  const start = model.positionOf(sentBy);
-  const from = start === null ? undefined : exact.get(start);
-  if (deliveredAt !== null) {
-    const end = model.positionOf(deliveredAt);
-    if (start === null || end === null) return null;
+  const { sentBy: start, deliveredAt: end, lost } = message;
+  const from = exact.get(start);
+  if (end !== null) {
     const to = exact.get(end);
     const arrow = {
       message,
@@ -128,7 +117,8 @@ function placed(
     } as const;
     if (from !== undefined && to !== undefined) return { ...arrow, from, to };
     // How an entry travelled says nothing about a mistake in the machine.
-    if (filter !== 'steps' || model.run.recording.header.diagnosis?.isComplete) return null;
+    if (filter === 'steps' && model.run.recording.header.diagnosis?.isComplete) return null;
+    if (filter === 'past') return null;
     if (to !== undefined)
       return { ...arrow, from: Math.min(rowOf(start), to - 1), to, hidden: 'sending' };
     return from === undefined ? null : { ...arrow, from, to: rowOf(end), hidden: 'delivery' };
@@ -146,25 +136,4 @@ function placed(
 export function rowFrom({ rows, rowOf }: Layout, position: Position): Row {
   const row = rowOf(position);
   return (rows[row] ?? Infinity) < position ? row + 1 : row;
-}
-
-/**
- * Returns the next visible position in `wanted`, going from `from` in `direction`, or `from` itself
- * if there is none.
- */
-export function nextAmong(
-  layout: Layout,
-  wanted: ReadonlySet<Position>,
-  from: Position,
-  direction: 1 | -1,
-): Position {
-  const { rows } = layout;
-  const start = layout.rowOf(from);
-  // If `from` is hidden, `start` is the row before it, and a backward search must include that row.
-  const isOn = rows[start] === from;
-  for (let row = isOn || direction > 0 ? start + direction : start; ; row += direction) {
-    const position = rows[row];
-    if (position === undefined) return from;
-    if (wanted.has(position)) return position;
-  }
 }

@@ -1,24 +1,50 @@
 /** The milestones of a run: one line for each fault, restart and election. */
-import type { Action } from '#simulator';
-import type { Position, RunModel } from './run-model.ts';
+import type { Action, EventNumber, RecordedEvent, Recording } from '#simulator';
+import { livenessLines } from './liveness.ts';
 
 export interface Milestone {
-  readonly position: Position;
+  readonly position: EventNumber;
   readonly text: string;
 }
 
-export function milestonesOf({ events }: RunModel): readonly Milestone[] {
-  return events.flatMap(({ did, time }, position) =>
-    did.flatMap((action) => {
-      const text = describeAction(action, time === 0);
-      return text === null ? [] : [{ position, text }];
-    }),
-  );
+type Line = readonly [EventNumber, string];
+
+export function milestonesOf(recording: Recording): readonly Milestone[] {
+  const { header, events } = recording;
+  const lines = [
+    ...livenessLines(header),
+    ...events.flatMap(actionLines),
+    ...(header.protocol === undefined ? [] : leaderLines(recording)),
+  ];
+  return lines
+    .map(([event, text]) => ({ position: Math.min(event, events.length - 1), text }))
+    .sort((one, other) => one.position - other.position);
+}
+
+function actionLines({ number, did, time }: RecordedEvent): Line[] {
+  const texts = did.flatMap((action) => describeAction(action, time === 0) ?? []);
+  return texts.map((text) => [number, text]);
+}
+
+/** Protocols and programs record no action for an election, so their states tell who leads. */
+function leaderLines({ states }: Recording): Line[] {
+  const terms = new Map<string, number>();
+  const leaders = new Set<string>();
+  return states.flatMap(({ event, member, set: { role, term } }): Line[] => {
+    if (term !== undefined) terms.set(member, term);
+    if (role !== undefined && role !== 'leader') leaders.delete(member);
+    if (role !== 'leader' || leaders.has(member)) return [];
+    leaders.add(member);
+    const inTerm = terms.get(member) ? ` in term ${terms.get(member)}` : '';
+    return [[event, `${member} becomes leader${inTerm}`]];
+  });
 }
 
 function describeAction(action: Action, isStart: boolean): string | null {
   switch (action.type) {
     case 'fault':
+      // The member's own action `start` reports the same restart.
+      if (action.fault === 'start') return null;
       return action.phase === 'heal' ? `over: ${action.line}` : action.line;
     case 'down':
       return `${action.member} goes down and loses its memory`;

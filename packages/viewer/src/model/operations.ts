@@ -1,23 +1,28 @@
 /** Client operations as bars in the clients' lanes, from invocation to completion. */
-import type { RecordedOperation } from '#simulator';
-import type { Position, RunModel } from './run-model.ts';
+import type { EventNumber, RecordedOperation, Recording } from '#simulator';
 
 export interface PlacedOperation {
   readonly operation: RecordedOperation;
-  readonly from: Position;
-  /** The last event of the run if it never ended. */
-  readonly to: Position;
+  readonly from: EventNumber;
+  /** The event that ended the operation, or the last event of the run if it never ended. */
+  readonly to: EventNumber;
+  /** Its events, ascending: the invocation, every request and reply, and the end. */
+  readonly trail: readonly EventNumber[];
 }
 
-export function placedOperations(model: RunModel): readonly PlacedOperation[] {
-  const { run, events, positionAt, positionOf } = model;
+export function placedOperations({ events, messages, operations }: Recording): PlacedOperation[] {
   const last = events.length - 1;
-  return run.recording.operations.map((operation) => {
-    const { events: own, invokedAt, completedAt } = operation;
-    const from = positionOf(own[0] ?? -1) ?? Math.min(positionAt(invokedAt), last);
-    const end =
-      completedAt === null ? last : (positionOf(own.at(-1) ?? -1) ?? positionAt(completedAt));
-    return { operation, from, to: Math.max(from, Math.min(end, last)) };
+  const trails = new Map(operations.map((one) => [one.id, new Set(one.events)]));
+  const ends = new Map<number, EventNumber>();
+  for (const { facts, sentBy } of messages) trails.get(facts.operation ?? 0)?.add(sentBy);
+  for (const { number, did } of events) {
+    for (const action of did) if (action.type === 'complete') ends.set(action.operation, number);
+  }
+  return operations.map((operation) => {
+    const trail = [...trails.get(operation.id)!].filter((event) => event in events);
+    trail.sort((one, other) => one - other);
+    const from = trail[0] ?? last;
+    return { operation, from, to: Math.max(from, ends.get(operation.id) ?? last), trail };
   });
 }
 

@@ -1,7 +1,6 @@
 /**
  * The drawn run, without a layout: lanes, bands of role and term, interesting events, and the
- * violation's causal past. Events are identified by their position in the recording, which differs
- * from their number in a cut recording.
+ * violation's causal past.
  */
 import {
   type Action,
@@ -14,10 +13,13 @@ import {
 import type { ReportedRun } from '../report.ts';
 import { type Connections, connectionsOf } from './connections.ts';
 import { countWhile } from './count-while.ts';
+import { type PlacedFault, placedFaults } from './faults.ts';
+import { type Milestone, milestonesOf } from './milestones.ts';
+import { type PlacedOperation, placedOperations } from './operations.ts';
 import { StateTimeline } from './state-timeline.ts';
 
-/** A position in `RunModel.events`. */
-export type Position = number;
+/** A position in `RunModel.events`, which is also the number of the event there. */
+export type Position = EventNumber;
 
 export interface Lane {
   readonly name: string;
@@ -40,6 +42,9 @@ export interface RunModel {
   readonly connections: Connections;
   readonly bands: ReadonlyMap<string, readonly Band[]>;
   readonly timeline: StateTimeline;
+  readonly faults: readonly PlacedFault[];
+  readonly operations: readonly PlacedOperation[];
+  readonly milestones: readonly Milestone[];
   /** Messages, by the event that sent them. */
   readonly sent: ReadonlyMap<EventNumber, readonly RecordedMessage[]>;
   /**
@@ -53,8 +58,6 @@ export interface RunModel {
   readonly steps: ReadonlyMap<Position, string>;
   /** Changes of roles, terms, members and faults, and removed log entries. */
   readonly interesting: ReadonlySet<Position>;
-  /** Returns the position of an event number, or null if the event was left out. */
-  positionOf(event: EventNumber): Position | null;
   /**
    * Returns the position of the first event at or after this time, or else the number of events.
    */
@@ -63,39 +66,36 @@ export interface RunModel {
 
 export function modelOf(run: ReportedRun): RunModel {
   const { header, events, messages } = run.recording;
-  const positions = new Map(events.map(({ number }, position) => [number, position]));
-  const positionOf = (event: EventNumber): Position | null => positions.get(event) ?? null;
   const positionAt = (micros: number): Position => countWhile(events, ({ time }) => time < micros);
 
-  const steps = new Map<Position, string>();
-  for (const { event, why } of run.steps) {
-    const position = positionOf(event);
-    if (position !== null) steps.set(position, why);
-  }
-
+  const steps = new Map(run.steps.map(({ event, why }) => [event, why]));
   const failing = header.diagnosis?.event ?? header.violation;
-  const violation = failing === null ? null : positionOf(failing);
+  const violation = failing !== null && failing in events ? failing : null;
   const starts = run.steps.map(({ event }) => event);
   if (header.violation !== null && !header.isJudgedAtEnd) starts.push(header.violation);
-  const past = new Set(
-    causalPast(run.recording, ...starts).flatMap((event) => positionOf(event) ?? []),
-  );
+  const past = new Set(causalPast(run.recording, ...starts));
 
-  const interesting = events.flatMap(({ did }, n) => (did.some(isInteresting) ? [n] : []));
+  const milestones = milestonesOf(run.recording);
+  const interesting = [
+    ...events.flatMap(({ did }, n) => (did.some(isInteresting) ? [n] : [])),
+    ...milestones.map(({ position }) => position),
+  ];
   const connections = connectionsOf(messages);
   return {
     run,
     events,
     lanes: lanesOf(run, connections),
     connections,
-    bands: bandsOf(run, positionOf),
+    bands: bandsOf(run),
+    faults: placedFaults(run.recording, positionAt),
+    operations: placedOperations(run.recording),
+    milestones,
     timeline: new StateTimeline(run.recording),
     sent: bySender(messages),
     violation,
     past,
     steps,
     interesting: new Set(violation === null ? interesting : [...interesting, violation]),
-    positionOf,
     positionAt,
   };
 }
@@ -140,21 +140,16 @@ function lanesOf({ recording }: ReportedRun, { servers }: Connections): Lane[] {
   ];
 }
 
-function bandsOf(
-  { recording }: ReportedRun,
-  positionOf: RunModel['positionOf'],
-): ReadonlyMap<string, readonly Band[]> {
+function bandsOf({ recording }: ReportedRun): ReadonlyMap<string, readonly Band[]> {
   const bands = new Map<string, Band[]>();
   const now = new Map<string, Pick<MemberState, 'term' | 'role' | 'status'>>();
-  for (const { event, member, set } of recording.states) {
+  for (const { event: from, member, set } of recording.states) {
     const before = now.get(member);
     const { term = before?.term ?? 0, role = before?.role ?? 'follower' } = set;
     const { status = before?.status ?? 'down' } = set;
     const isSame = before?.term === term && before.role === role && before.status === status;
     now.set(member, { term, role, status });
 
-    // A cut recording begins with the states at its first event.
-    const from = positionOf(event) ?? 0;
     const own = bands.get(member) ?? [];
     bands.set(member, own);
     const last = own.at(-1);

@@ -3,8 +3,8 @@
  * everything else is drawn.
  */
 import { useCallback, useEffect, useMemo, useState } from 'preact/hooks';
-import { type Filter, layoutOf, nextAmong } from '../model/layout.ts';
 import { modelOf, type Position, type RunModel } from '../model/run-model.ts';
+import { type Filter, filtersOf, movedBy, nextAmong, shownEvents } from '../model/shown-events.ts';
 import type { Report } from '../report.ts';
 import { readAddress, writeAddress } from './address.ts';
 import { Diagram } from './diagram.tsx';
@@ -15,8 +15,6 @@ import { type Actions, useKeys } from './keys.ts';
 import { Panel } from './panel.tsx';
 import { Scrubber } from './scrubber.tsx';
 import { Tooltip, type TooltipContent } from './tooltip.tsx';
-
-const FILTERS: readonly Filter[] = ['all', 'past', 'steps'];
 
 export function App({ report }: { readonly report: Report }) {
   const [address, setAddress] = useState(() => readAddress(location.hash, report));
@@ -29,16 +27,15 @@ export function App({ report }: { readonly report: Report }) {
   const model = useMemo(() => modelOf(run), [run]);
   const position = positionIn(model, address.event);
   // Until the user chooses, what mattered is shown, unless the selected event is not part of it.
-  const filter = chosen ?? (model.steps.has(position) ? 'steps' : 'all');
-  const layout = useMemo(() => layoutOf(model, filter), [model, filter]);
+  const filters = filtersOf(model);
+  const filter =
+    filters.find((one) => one === chosen) ?? (model.steps.has(position) ? 'steps' : 'all');
+  const shown = useMemo(() => shownEvents(model, filter), [model, filter]);
 
   // Moves relative to the latest state, since key presses can arrive faster than renders.
   const go = useCallback(
     (next: (from: Position) => Position) =>
-      setAddress((now) => {
-        const to = next(positionIn(model, now.event));
-        return { run: now.run, event: model.events[to]?.number ?? null };
-      }),
+      setAddress((now) => ({ run: now.run, event: next(positionIn(model, now.event)) })),
     [model],
   );
   const select = useCallback((to: Position) => go(() => to), [go]);
@@ -52,40 +49,41 @@ export function App({ report }: { readonly report: Report }) {
     return () => removeEventListener('hashchange', onHash);
   }, [report]);
   useEffect(() => {
-    const event = model.events[position];
-    if (event !== undefined) history.replaceState(null, '', writeAddress(run.name, event.number));
+    if (address.problem === undefined)
+      history.replaceState(null, '', writeAddress(run.name, position));
     document.title = `${run.rule?.id ?? run.recording.header.verdict} · ${run.recording.header.scenario}, seed ${run.recording.header.seed}`;
-  }, [model, position]);
+  }, [model, address]);
 
-  const move = (rows: number) =>
-    go((from) => {
-      const { rows: all } = layout;
-      const row = Math.min(Math.max(layout.rowOf(from) + rows, 0), all.length - 1);
-      return all[row] ?? from;
-    });
   const showRun = (next: number) => setAddress({ run: next, event: null });
   const actions: Actions = {
-    move,
-    jump: (direction) => go((from) => nextAmong(layout, model.interesting, from, direction)),
+    move: (rows) => go((from) => movedBy(shown, from, rows)),
+    jump: (direction) => go((from) => nextAmong(shown, model.interesting, from, direction)),
     violation: () => model.violation !== null && select(model.violation),
-    goToEnd: (end) => go((from) => layout.rows.at(end === 'first' ? 0 : -1) ?? from),
-    filter: () => setFilter((was) => nextFilter(was ?? filter)),
+    goToEnd: (end) => go((from) => shown.at(end === 'first' ? 0 : -1) ?? from),
+    filter: () =>
+      setFilter((was) => filters[(filters.indexOf(was ?? filter) + 1) % filters.length]!),
+    search: () => document.querySelector<HTMLInputElement>('.search input')?.select(),
     toggleHighlight: () => setHighlighted((was) => !was),
     run: () => showRun((address.run + 1) % report.runs.length),
     help: () => setHelpOpen((was) => !was),
-    close: () => setHelpOpen(false),
   };
-  useKeys(actions);
+  useKeys(actions, isHelpOpen);
 
   return (
     <div class="page">
-      <Headline report={report} chosen={address.run} onChoose={showRun} onHelp={actions.help} />
+      <Headline
+        report={report}
+        chosen={address.run}
+        onChoose={showRun}
+        onHelp={actions.help}
+        problem={address.problem}
+      />
       <Scrubber model={model} position={position} actions={actions} onSelect={select} />
       <main class="main">
         <div class="drawings">
           <History model={model} onSelect={select} />
           <Diagram
-            {...{ model, layout, position, isHighlighted, filter }}
+            {...{ model, shown, position, isHighlighted, filter }}
             onSelect={select}
             onTooltip={setTooltip}
             onFilter={setFilter}
@@ -95,23 +93,11 @@ export function App({ report }: { readonly report: Report }) {
         <Panel model={model} position={position} onSelect={select} />
       </main>
       {tooltip !== null && <Tooltip content={tooltip} />}
-      {isHelpOpen && <Help header={run.recording.header} onClose={actions.close} />}
+      {isHelpOpen && <Help header={run.recording.header} onClose={() => setHelpOpen(false)} />}
     </div>
   );
 }
 
-function nextFilter(filter: Filter): Filter {
-  return FILTERS[(FILTERS.indexOf(filter) + 1) % FILTERS.length]!;
-}
-
-/**
- * The position of the event in the address, or of the nearest one before it. Default: the
- * violation, or the first event.
- */
-function positionIn({ events, violation, positionOf }: RunModel, event: number | null): Position {
-  if (event === null) return violation ?? 0;
-  const exact = positionOf(event);
-  if (exact !== null) return exact;
-  const after = events.findIndex(({ number }) => number > event);
-  return Math.max(0, (after < 0 ? events.length : after) - 1);
+function positionIn({ violation }: RunModel, event: number | null): Position {
+  return event ?? violation ?? 0;
 }

@@ -2,10 +2,11 @@
  * The space-time diagram: a row for each event, a lane for each member and client. Only visible
  * rows are rendered.
  */
-import type { TargetedEvent } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import type { Filter, Layout } from '../model/layout.ts';
+import { type Layout, layoutOf } from '../model/layout.ts';
 import type { Position, RunModel } from '../model/run-model.ts';
+import { type Filter, partAround, rowsOf } from '../model/shown-events.ts';
+import { Filters } from './filters.tsx';
 import { eventLabel, onTerm, px, statusLabel, timeText } from './format.ts';
 import { type Geometry, geometryOf } from './geometry.ts';
 import { Lanes } from './lanes.tsx';
@@ -15,7 +16,8 @@ import type { SetTooltip } from './tooltip.tsx';
 
 interface Props {
   readonly model: RunModel;
-  readonly layout: Layout;
+  /** The events that pass the filter. */
+  readonly shown: readonly Position[];
   readonly position: Position;
   readonly isHighlighted: boolean;
   readonly filter: Filter;
@@ -36,7 +38,12 @@ interface Viewport {
 }
 
 export function Diagram(props: Props) {
-  const { model, layout, position, isHighlighted, onSelect, onTooltip } = props;
+  const { model, shown, position, filter, isHighlighted, onSelect, onTooltip } = props;
+  const part = partAround(shown, position);
+  const layout = useMemo(
+    () => layoutOf(model, filter, model.events.length === 0 ? [] : rowsOf(shown, part)),
+    [model, shown, part.from, part.to, part.extra],
+  );
   const scroller = useRef<HTMLDivElement>(null);
   const [viewport, setViewport] = useState<Viewport>({ top: 0, height: 600, width: 900 });
   const measure = () => {
@@ -78,7 +85,10 @@ export function Diagram(props: Props) {
         role="listbox"
         aria-label="Events"
       >
-        <LaneNames {...{ model, layout, geometry, position }} />
+        <LaneNames {...{ model, geometry, position }} />
+        {part.from > 0 && (
+          <OtherPart label="Show earlier events" onClick={() => onSelect(shown[part.from - 1]!)} />
+        )}
         <div
           class="canvas"
           style={{ height: px(geometry.top(layout.rows.length)), minWidth: px(geometry.width) }}
@@ -97,8 +107,19 @@ export function Diagram(props: Props) {
             setTooltip={onTooltip}
           />
         </div>
+        {part.to < shown.length && (
+          <OtherPart label="Show later events" onClick={() => onSelect(shown[part.to]!)} />
+        )}
       </div>
     </section>
+  );
+}
+
+function OtherPart({ label, onClick }: { readonly label: string; readonly onClick: () => void }) {
+  return (
+    <button type="button" class="other-part" onClick={onClick}>
+      {label}
+    </button>
   );
 }
 
@@ -108,7 +129,10 @@ function range(first: number, last: number): number[] {
 
 /** Keeps the selected event visible, away from the edges. */
 function follow(scroller: HTMLDivElement, top: number, bottom: number): void {
-  const { scrollTop, clientHeight } = scroller;
+  // The names of the lanes cover the top of the scroller, and move the rows down.
+  const { scrollTop } = scroller;
+  const clientHeight =
+    scroller.clientHeight - scroller.querySelector<HTMLElement>('.canvas')!.offsetTop;
   const margin = clientHeight / 5;
   const isHigh = top < scrollTop + margin;
   const isLow = bottom > scrollTop + clientHeight - margin;
@@ -172,22 +196,29 @@ function EventRow({ model, layout, geometry, row, isNow, onSelect }: RowProps) {
 /** The names above the lanes, with role and term at the selected event. */
 function LaneNames(props: {
   readonly model: RunModel;
-  readonly layout: Layout;
   readonly geometry: Geometry;
   readonly position: Position;
 }) {
-  const { model, layout, geometry, position } = props;
+  const { model, geometry, position } = props;
   const { header } = model.run.recording;
   const states = model.timeline.at(model.events[position]?.number ?? -1);
   return (
-    <div class="lane-names" style={{ minWidth: px(geometry.width) }}>
+    <div
+      class={geometry.uprightNames > 0 ? 'lane-names upright' : 'lane-names'}
+      style={{ minWidth: px(geometry.width), minHeight: px(geometry.uprightNames) }}
+    >
       <span class="number">event</span>
       <span class="time">{header.isSchedule && !header.protocol ? '' : 'time'}</span>
-      {layout.lanes.map(({ name }) => {
+      {geometry.columns.map(({ name, x, width }) => {
         const state = states.get(name);
         const label = state === undefined ? '' : statusLabel(state, geometry.isNarrow, header);
         return (
-          <span key={name} class="lane-name" style={{ left: px(geometry.x(name)) }}>
+          <span
+            key={name}
+            class="lane-name"
+            title={`${name} ${label}`}
+            style={{ left: px(x), '--lane': px(width) }}
+          >
             <b>{name}</b>
             {state !== undefined && label !== '' && (
               <small style={onTerm(state.term, header)}>{label}</small>
@@ -196,47 +227,5 @@ function LaneNames(props: {
         );
       })}
     </div>
-  );
-}
-
-const FILTER_LABELS: Readonly<Record<Filter, string>> = {
-  all: 'all events',
-  past: 'what the violation follows from',
-  steps: 'what mattered',
-};
-
-function Filters({ model, layout, filter, isHighlighted, onFilter, onHighlight }: Props) {
-  const { events, past, steps } = model;
-  const counts: Record<Filter, number> = { all: events.length, past: past.size, steps: steps.size };
-  const choose = ({ currentTarget }: TargetedEvent<HTMLInputElement>) =>
-    onFilter(currentTarget.value as Filter);
-  return (
-    <form class="filters" aria-label="Which events are shown">
-      {(Object.keys(FILTER_LABELS) as Filter[])
-        .filter((one) => one === 'all' || counts[one] > 0)
-        .map((one) => (
-          <label key={one}>
-            <input
-              type="radio"
-              name="filter"
-              value={one}
-              checked={one === filter}
-              onChange={choose}
-            />
-            {FILTER_LABELS[one]} <span class="count">{counts[one]}</span>
-          </label>
-        ))}
-      {past.size > 0 && (
-        <label class="light">
-          <input
-            type="checkbox"
-            checked={isHighlighted}
-            onChange={({ currentTarget }) => onHighlight(currentTarget.checked)}
-          />
-          highlight the causal past
-        </label>
-      )}
-      {layout.rows.length === 0 && <span>Nothing to show here.</span>}
-    </form>
   );
 }

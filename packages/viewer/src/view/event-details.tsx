@@ -2,7 +2,9 @@
 
 import type { JSX } from 'preact';
 import { type EventNumber, linkWaitText, type RecordedMessage } from '#simulator';
+import { livenessAt } from '../model/liveness.ts';
 import { outline } from '../model/outline.ts';
+import { EventLink } from './event-link.tsx';
 import { fateText, messageTitle, timeText } from './format.ts';
 import type { PanelProps } from './panel.tsx';
 import { Prose } from './prose.tsx';
@@ -16,16 +18,7 @@ export function EventDetails({ model, position, onSelect }: PanelProps) {
   const why = model.steps.get(position);
   const isViolation = position === model.violation;
   const whole = (text: string): string => (header.protocol ? outline(text, Infinity) : text);
-  const link = (number: EventNumber) => {
-    const to = model.positionOf(number);
-    return to === null ? (
-      <span key={number}>#{number} (left out) </span>
-    ) : (
-      <button key={number} type="button" class="moment-link" onClick={() => onSelect(to)}>
-        #{number}
-      </button>
-    );
-  };
+  const link = (to: EventNumber) => <EventLink key={to} to={to} onSelect={onSelect} />;
 
   return (
     <section class={isViolation ? 'moment violation' : 'moment'} aria-live="polite">
@@ -35,6 +28,11 @@ export function EventDetails({ model, position, onSelect }: PanelProps) {
           {event.where} {header.drivers === undefined && event.kind}
         </span>
       </h2>
+      {livenessAt(header, position).map((line) => (
+        <p key={line} class="why">
+          {line}
+        </p>
+      ))}
       <p class="came">{whole(event.what)}</p>
       {event.did.length > 0 && (
         <ul class="did">

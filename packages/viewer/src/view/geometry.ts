@@ -1,9 +1,8 @@
 /** Sizes and positions in the diagram, in pixels. */
 import { countWhile } from '../model/count-while.ts';
-import { barColumns, type PlacedFault } from '../model/faults.ts';
 import type { Layout, Row } from '../model/layout.ts';
-import { type PlacedOperation, placedOperations } from '../model/operations.ts';
-import type { Lane, RunModel } from '../model/run-model.ts';
+import type { RunModel } from '../model/run-model.ts';
+import { type Column, columnsOf } from './columns.ts';
 import { linesOf, rowText } from './row-text.ts';
 
 /** The height of a row with one line, and of each further line. */
@@ -21,17 +20,21 @@ const FAULT_WIDTH = 9;
 /** Below this width the times are hidden (styles.css). */
 const PHONE = 600;
 const PHONE_GUTTER = 56;
-const MIN_TEXT = 460;
-/** The width of a client's lane, as a share of a member's. */
-const CLIENT_SHARE = 0.6;
 /** Room for the label to the right of a band or an operation. */
 const LABEL = 30;
 const NARROW = 92;
-const LANE = { min: 40, max: 104 } as const;
+/** The width of a character in a lane's name, rounded up, and the longest name that is not cut. */
+const NAME_CHARACTER = 8;
+const LONGEST_NAME = 12;
+/** Room for a role and a term after an upright name. */
+const UPRIGHT_LABEL = 66;
 
 export interface Geometry {
-  readonly faults: readonly PlacedFault[];
-  readonly operations: readonly PlacedOperation[];
+  readonly columns: readonly Column[];
+  /** The column in which a lane is drawn, if the lane is shown. */
+  columnOf(lane: string): Column | undefined;
+  /** The height that the names of the lanes need if they must stand upright, and otherwise 0. */
+  readonly uprightNames: number;
   /** The lanes are too close for text between them. */
   readonly isNarrow: boolean;
   /** Where the text of a row begins. */
@@ -51,24 +54,17 @@ export interface Geometry {
 /** Computes the geometry. The lanes share the width that the text leaves. */
 export function geometryOf(model: RunModel, layout: Layout, width: number): Geometry {
   const { lanes, rows } = layout;
-  const faults = barColumns(model);
-  const columns = 1 + Math.max(0, ...faults.map(({ column }) => column));
+  const faultColumns = 1 + model.faults.reduce((most, { column }) => Math.max(most, column), 0);
   const gutter = width < PHONE ? PHONE_GUTTER : GUTTER;
-  const lanesFrom = gutter + columns * FAULT_WIDTH + 10;
-
-  const sizeOf = ({ kind }: Lane): number => (kind === 'member' ? 1 : CLIENT_SHARE);
-  const sizes = lanes.reduce((sum, lane) => sum + sizeOf(lane), 0);
-  const share = (width - lanesFrom - MIN_TEXT) / Math.max(1, sizes);
-  const laneWidth = Math.max(LANE.min, Math.min(LANE.max, share));
-  const middle = new Map<string, number>();
-  let left = lanesFrom;
-  for (const lane of lanes) {
-    middle.set(lane.name, left + (laneWidth * sizeOf(lane)) / 2);
-    left += laneWidth * sizeOf(lane);
-  }
+  const lanesFrom = gutter + faultColumns * FAULT_WIDTH + 10;
+  const columns = columnsOf(lanes, lanesFrom, width);
+  const byLane = new Map(columns.flatMap((one) => one.lanes.map((lane) => [lane, one] as const)));
+  const isNarrow = (columns.find(({ kind }) => kind === 'member')?.width ?? 0) < NARROW;
 
   const faultX = (column: number) => gutter + column * FAULT_WIDTH;
-  const textFrom = left + (lanes.at(-1)?.kind === 'member' || laneWidth >= NARROW ? LABEL : 8);
+  const last = columns.at(-1);
+  const lanesTo = last === undefined ? lanesFrom : last.x + last.width / 2;
+  const textFrom = lanesTo + (last?.kind === 'member' || !isNarrow ? LABEL : 8);
   const textColumns = Math.floor((Math.max(NARROW_TEXT, width - textFrom) - 6) / CHARACTER);
   const tops = [0];
   for (const position of rows)
@@ -81,11 +77,20 @@ export function geometryOf(model: RunModel, layout: Layout, width: number): Geom
     top,
     middle: (row) => top(row) + ROW / 2,
     rowAt: (y) => countWhile(tops, (one) => one <= y) - 1,
-    faults,
-    operations: placedOperations(model).filter(({ operation }) => middle.has(operation.client)),
-    isNarrow: laneWidth < NARROW,
+    columns,
+    columnOf: (lane) => byLane.get(lane),
+    uprightNames: uprightNames(columns),
+    isNarrow,
     textFrom,
-    x: (endpoint) => middle.get(endpoint) ?? gutter + 3,
+    x: (endpoint) => byLane.get(endpoint)?.x ?? gutter + 3,
     faultX,
   };
+}
+
+function uprightNames(columns: readonly Column[]): number {
+  const widthOf = ({ name }: Column): number => name.length * NAME_CHARACTER;
+  const collide = (one: Column, next: Column | undefined): boolean =>
+    next !== undefined && (widthOf(one) + widthOf(next)) / 2 + 4 > next.x - one.x;
+  if (!columns.some((one, n) => collide(one, columns[n + 1]))) return 0;
+  return UPRIGHT_LABEL + Math.min(LONGEST_NAME * NAME_CHARACTER, Math.max(...columns.map(widthOf)));
 }

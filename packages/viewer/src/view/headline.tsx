@@ -17,8 +17,10 @@ export function Headline(props: {
   readonly chosen: number;
   readonly onChoose: (run: number) => void;
   readonly onHelp?: () => void;
+  /** What is wrong with the link that has opened the page. */
+  readonly problem?: string | undefined;
 }) {
-  const { report, chosen, onChoose, onHelp } = props;
+  const { report, chosen, onChoose, onHelp, problem } = props;
   const run = report.runs[chosen]!;
   const { header } = run.recording;
   const isBroken = run.rule !== null;
@@ -53,7 +55,11 @@ export function Headline(props: {
           <b>{`${run.rule.id} ${run.rule.name}`.trimEnd()}</b>: <Prose text={run.rule.definition} />
         </p>
       )}
-      <LeftOut header={header} />
+      {problem !== undefined && (
+        <p class="bad-link" role="alert">
+          {problem}
+        </p>
+      )}
     </header>
   );
 }
@@ -79,17 +85,5 @@ function Tabs(props: {
         </button>
       ))}
     </div>
-  );
-}
-
-function LeftOut({ header: { leftOut, eventCount } }: { readonly header: RecordingHeader }) {
-  if (leftOut === null) return null;
-  const { from, to, kept, events, messages, operations } = leftOut;
-  const also = kept === 0 ? '' : `, and ${kept} earlier ones that the violation follows from`;
-  return (
-    <p class="left-out">
-      This run of {eventCount} events is too long for one page. Shown: events {from} to {to - 1}
-      {also}. Left out: {events} events, {messages} messages, {operations} operations.
-    </p>
   );
 }

@@ -1,6 +1,6 @@
 /** Keys and legend. */
 
-import { useEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { RecordingHeader } from '#simulator';
 import { hasTerms, termHue, userHue } from './format.ts';
 import { KEYS } from './keys.ts';
@@ -14,7 +14,7 @@ const LINES: Legends = [
   ['arrow vote', 'RequestVote, PreVote'],
   ['arrow snapshot', 'InstallSnapshot'],
   ['arrow client', 'a client’s request, and the answer'],
-  ['arrow other', 'anything else between members'],
+  ['arrow other', 'any other message between members'],
   ['arrow append lost', 'a message that was lost'],
 ];
 
@@ -22,7 +22,7 @@ const BANDS: Legends = [
   ['leader', 'leader'],
   ['candidate', 'candidate, pre-candidate'],
   ['follower', 'follower'],
-  ['down', 'down, or gone'],
+  ['down', 'down, or gone for good'],
   ['paused', 'paused'],
 ];
 
@@ -46,21 +46,15 @@ member's commit index; a striped entry is not yet known to be durable.`;
 
 export function Help(props: { readonly header: RecordingHeader; readonly onClose: () => void }) {
   const { header, onClose } = props;
-  const close = useRef<HTMLButtonElement>(null);
-  useEffect(() => close.current?.focus(), []);
+  const dialog = useRef<HTMLDialogElement>(null);
+  useLayoutEffect(() => dialog.current!.showModal(), []);
+  // Only a click on the backdrop has the dialog itself as its target.
+  const onClick = ({ target }: MouseEvent) => target === dialog.current && onClose();
   return (
-    // biome-ignore lint/a11y/noStaticElementInteractions: Escape does the same.
     // biome-ignore lint/a11y/useKeyWithClickEvents: Escape does the same.
-    <div class="backdrop" onClick={onClose}>
-      {/* biome-ignore lint/a11y/useKeyWithClickEvents: it only keeps clicks from the backdrop. */}
-      <div
-        class="help"
-        role="dialog"
-        aria-modal="true"
-        aria-label="Keys and legend"
-        onClick={(event) => event.stopPropagation()}
-      >
-        <button type="button" class="close" ref={close} aria-label="Close" onClick={onClose}>
+    <dialog ref={dialog} aria-label="Keys and legend" onClose={onClose} onClick={onClick}>
+      <div class="help">
+        <button type="button" class="close" aria-label="Close" onClick={onClose}>
           ×
         </button>
         <h2>Keys</h2>
@@ -78,10 +72,11 @@ export function Help(props: { readonly header: RecordingHeader; readonly onClose
         <Legend header={header} />
         <p>
           Time runs downwards, one row per event. Bars left of the lanes are faults; bars in the
-          clients’ lanes are operations. {header.protocol === undefined && RAFT}
+          clients’ lanes are operations. Click an operation to see all its attempts in the panel.{' '}
+          {header.protocol === undefined && RAFT}
         </p>
       </div>
-    </div>
+    </dialog>
   );
 }
 

@@ -12,12 +12,12 @@ export function History({ model, onSelect }: Omit<PanelProps, 'position'>) {
   const moments = bars.flatMap(({ invoked, returned }) => [invoked, returned ?? Infinity]);
   const ranks = [...new Set(moments)].sort((one, other) => one - other);
   const percent = (moment: number): number => (100 * ranks.indexOf(moment)) / (ranks.length - 1);
-  const select = ({ event }: HistoryBar): void => onSelect(model.positionOf(event) ?? 0);
+  const select = ({ event }: HistoryBar): void => onSelect(event);
   return (
     <section class="history" aria-label="The impossible history">
       <h2>
         What the clients saw{' '}
-        <span class="count">bars that overlap may take effect in any order</span>
+        <span class="count">Operations whose bars overlap may take effect in any order.</span>
       </h2>
       <ol>
         {bars.map((bar) => {

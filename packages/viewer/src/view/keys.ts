@@ -11,18 +11,22 @@ export interface Actions {
   readonly toggleHighlight: () => void;
   readonly run: () => void;
   readonly help: () => void;
-  readonly close: () => void;
+  readonly search: () => void;
 }
 
 /** The key bindings, as listed in the help. */
 export const KEYS: readonly (readonly [keys: string, what: string])[] = [
   ['↓ →', 'next event'],
   ['↑ ←', 'previous event'],
-  ['Page Down, Page Up', 'twenty events forward or back'],
+  [
+    'Page Down, Page Up',
+    'twenty events forward or back; after a click in the panel, scroll the panel',
+  ],
   ['n, p', 'next or previous event of interest, such as a fault or a crash'],
   ['v', 'the violation'],
   ['Home, End', 'first or last event'],
   ['f', 'show all events, those that the violation follows from, or only what mattered'],
+  ['/', 'search; Enter goes to the next match, and Shift+Enter to the previous match'],
   ['c', 'toggle the highlighting of the causal past'],
   ['t', 'switch between the raw and the shrunk run'],
   ['?', 'this help'],
@@ -49,18 +53,23 @@ function bindingsOf(actions: Actions): Readonly<Record<string, () => unknown>> {
     c: actions.toggleHighlight,
     t: actions.run,
     '?': actions.help,
-    Escape: actions.close,
+    '/': actions.search,
   };
 }
 
-/**
- * Handles the keys on the whole page. They do what a focused control would do with them anyway.
- */
-export function useKeys(actions: Actions): void {
+/** Whether the focused element needs the key: to type text, or to scroll the panel. */
+function isForTarget({ target, key }: KeyboardEvent): boolean {
+  if (!(target instanceof Element)) return false;
+  return target.matches('[type=search]') || (key.startsWith('Page') && !!target.closest('.panel'));
+}
+
+/** Handles the keys on the whole page. While the help is open, only its own key works. */
+export function useKeys(actions: Actions, isHelpOpen: boolean): void {
   useLayoutEffect(() => {
     const bindings = bindingsOf(actions);
     const onKey = (event: KeyboardEvent) => {
-      if (event.ctrlKey || event.metaKey || event.altKey) return;
+      if (event.ctrlKey || event.metaKey || event.altKey || isForTarget(event)) return;
+      if (isHelpOpen && event.key !== '?') return;
       const action = bindings[event.key];
       if (action === undefined) return;
       event.preventDefault();
@@ -68,5 +77,5 @@ export function useKeys(actions: Actions): void {
     };
     addEventListener('keydown', onKey);
     return () => removeEventListener('keydown', onKey);
-  }, [actions]);
+  }, [actions, isHelpOpen]);
 }

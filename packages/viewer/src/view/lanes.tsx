@@ -36,12 +36,12 @@ export function Lanes(props: Props) {
       style={{ top: px(geometry.top(first)) }}
     >
       <Patterns />
-      {layout.lanes.map(({ name, kind }) => (
+      {geometry.columns.map(({ kind, x }) => (
         <line
-          key={name}
+          key={x}
           class={`lane ${kind}`}
-          x1={geometry.x(name)}
-          x2={geometry.x(name)}
+          x1={x}
+          x2={x}
           y1={geometry.top(first)}
           y2={geometry.top(last + 1)}
         />
@@ -93,8 +93,9 @@ function spanOf(
   { from, to }: PositionRange,
   { layout, geometry, first, last }: Props,
 ): [y: number, h: number] | null {
+  if (to <= layout.rows[first]! || from > layout.rows[last]!) return null;
   const [start, end] = [rowFrom(layout, from), rowFrom(layout, to)];
-  if (start > last || end < first || end <= start) return null;
+  if (end <= start) return null;
   const top = geometry.top(Math.max(start, first - 1));
   return [top, geometry.top(Math.min(end, last + 2)) - top];
 }
@@ -148,16 +149,16 @@ function BandMark({
 }
 
 function Faults(props: Props) {
-  const { geometry, setTooltip } = props;
+  const { model, geometry, setTooltip } = props;
   return (
     <g class="faults">
-      {geometry.faults.map(({ fault, from, to, column }) => {
+      {model.faults.map(({ fault, from, to, column }) => {
         const span = spanOf({ from, to: to + 1 }, props);
         if (span === null) return null;
-        const end = fault.to === null ? '' : 'until the end of the bar';
+        const end = from === to ? '' : `The fault lasts from event ${from} to event ${to}.`;
         return (
           <rect
-            key={`${fault.event} ${fault.sentence}`}
+            key={`${from} ${fault.sentence}`}
             class={from === to ? 'fault moment' : 'fault'}
             x={geometry.faultX(column)}
             y={span[0] + 3}
@@ -172,18 +173,27 @@ function Faults(props: Props) {
   );
 }
 
+/** In a column that several lanes share, only the bars at the selected event would be readable. */
+function isDrawn(lane: string, { geometry }: Props, isAtSelected: () => boolean): boolean {
+  const column = geometry.columnOf(lane);
+  return column !== undefined && (column.lanes.length === 1 || isAtSelected());
+}
+
 function Operations(props: Props) {
-  const { geometry, setTooltip } = props;
+  const { model, layout, geometry, now, setTooltip, onSelect } = props;
   return (
     <g class="operations">
-      {geometry.operations.map(({ operation, from, to }) => {
+      {model.operations.map(({ operation, from, to, trail }) => {
         const span = spanOf({ from, to: to + 1 }, props);
         if (span === null) return null;
+        if (!isDrawn(operation.client, props, () => trail.includes(layout.rows[now]!))) return null;
         const x = geometry.x(operation.client);
         const lines = [invocationText(operation, 300), resultText(operation, 300)];
         return (
+          // biome-ignore lint/a11y/noStaticElementInteractions: the panel has equivalent buttons.
           <g
             key={operation.id}
+            onClick={() => onSelect(from)}
             {...tooltipHandlers(setTooltip, `operation ${operation.id}`, lines)}
           >
             <rect
@@ -209,14 +219,13 @@ function Operations(props: Props) {
 }
 
 function Transactions(props: Props) {
-  const { model, layout, geometry, setTooltip } = props;
-  const lanes = new Set(layout.lanes.map(({ name }) => name));
+  const { model, layout, geometry, now, setTooltip } = props;
+  const busy = model.connections.lanesAt.get(layout.rows[now]!) ?? [];
   return (
     <g class="transactions">
-      {model.connections.transactions.map(({ lane, number, first, last }) => {
-        const [from, to] = [model.positionOf(first), model.positionOf(last)];
-        const span = from === null || to === null ? null : spanOf({ from, to: to + 1 }, props);
-        if (span === null || !lanes.has(lane)) return null;
+      {model.connections.transactions.map(({ lane, number, first: from, last: to }) => {
+        const span = spanOf({ from, to: to + 1 }, props);
+        if (span === null || !isDrawn(lane, props, () => busy.includes(lane))) return null;
         const x = geometry.x(lane);
         return (
           <g
@@ -231,11 +240,7 @@ function Transactions(props: Props) {
               height={span[1] - 4}
               rx="4"
             />
-            <text
-              class="operation-label"
-              x={x + 10}
-              y={geometry.middle(rowFrom(layout, from!)) + 3}
-            >
+            <text class="operation-label" x={x + 10} y={geometry.middle(rowFrom(layout, from)) + 3}>
               {number}
             </text>
           </g>

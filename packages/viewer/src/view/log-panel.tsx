@@ -3,21 +3,25 @@
  * commit index; entries that are not durable are faint.
  */
 import { useEffect, useState } from 'preact/hooks';
-import { type GridRow, type LogGrid, logGrid } from '../model/log-grid.ts';
+import { type GridRow, type LogGrid, lastIndex, logGrid } from '../model/log-grid.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { States } from '../model/state-timeline.ts';
 import { namesWidth, onTerm, px, raftMembers } from './format.ts';
 
-const COLUMNS = 16;
+const MAX_COLUMNS = 16;
+/** The heads of all columns together have room for this many digits. */
+const MAX_DIGITS = 48;
 
 export function LogPanel({ model, states }: { readonly model: RunModel; readonly states: States }) {
   const [back, setBack] = useState(0);
   useEffect(() => setBack(0), [model]);
   const { about } = model.run.recording.header;
   const names = raftMembers(model.run.recording.header);
-  const grid = logGrid(states, names, COLUMNS, back);
+  const digits = String(Math.max(0, ...[...states.values()].map(lastIndex))).length;
+  const columns = Math.min(MAX_COLUMNS, Math.floor(MAX_DIGITS / digits));
+  const grid = logGrid(states, names, columns, back);
   if (grid.last === 0) return null;
-  const step = COLUMNS / 2;
+  const step = Math.ceil(columns / 2);
   return (
     <section>
       <h2>
@@ -88,7 +92,7 @@ function LogRow({ row: { member, state, cells }, first, named }: RowProps) {
             <td
               key={index}
               class={`snapshot ${edge} ${isNamed}`}
-              title={`${index}: in its snapshot`}
+              title={`Entry ${index} is in the snapshot of ${member}.`}
             >
               ▒
             </td>
@@ -106,7 +110,7 @@ function LogRow({ row: { member, state, cells }, first, named }: RowProps) {
             key={index}
             class={`${classes} ${edge} ${isNamed}`}
             style={onTerm(cell.term)}
-            title={`${member} ${index}@${cell.term}: ${facts.join(', ')}`}
+            title={`Entry ${index} of ${member} has term ${cell.term}, and is ${facts.join(', ')}.`}
           >
             {cell.term}
           </td>

@@ -12,14 +12,30 @@ type Column = readonly [
 ];
 
 const COLUMNS: readonly Column[] = [
-  ['role', 'its role, unless it is down, paused or gone', roleText],
-  ['term', 'currentTerm', ({ term }) => term],
-  ['vote', 'votedFor', ({ votedFor }) => votedFor ?? '·'],
-  ['leader', 'the leader that it knows', ({ leader }) => leader ?? '·'],
-  ['last', 'the index of its last entry', lastIndex],
-  ['durable', 'the last entry that it knows to be on its disk', ({ durableIndex }) => durableIndex],
-  ['commit', 'commitIndex', ({ commitIndex }) => commitIndex],
-  ['applied', 'lastApplied', ({ lastApplied }) => lastApplied],
+  ['role', 'The role of the member, unless it is down, paused or gone', roleText],
+  ['term', 'The current term of the member (currentTerm)', ({ term }) => term],
+  [
+    'vote',
+    'The candidate that the member voted for in this term (votedFor)',
+    ({ votedFor }) => votedFor ?? '·',
+  ],
+  ['leader', 'The leader that the member follows', ({ leader }) => leader ?? '·'],
+  ['last', 'The index of the last entry in the log', lastIndex],
+  [
+    'durable',
+    'The last entry that the member knows to be on its disk',
+    ({ durableIndex }) => durableIndex,
+  ],
+  [
+    'commit',
+    'The last entry that the member knows to be committed (commitIndex)',
+    ({ commitIndex }) => commitIndex,
+  ],
+  [
+    'applied',
+    'The last entry that the state machine has applied (lastApplied)',
+    ({ lastApplied }) => lastApplied,
+  ],
 ];
 
 export function Members(props: {

@@ -1,10 +1,11 @@
 /** The text of a row in the diagram, and the lines that it needs. */
 import type { Layout } from '../model/layout.ts';
+import { livenessAt } from '../model/liveness.ts';
 import { outline } from '../model/outline.ts';
 import type { Position, RunModel } from '../model/run-model.ts';
 
 export interface RowText {
-  /** Why the event mattered, or nothing. */
+  /** What the liveness phase does before the event, and why the event mattered. May be empty. */
   readonly why: string;
   readonly what: string;
   /** The details of the row's text. Each includes its leading separator. */
@@ -30,7 +31,7 @@ export function rowText(
     return protocol ? outline(line) : line;
   };
   return {
-    why: brief(why),
+    why: [...livenessAt(run.recording.header, position), brief(why)].join('\n').trimStart(),
     what: isTold ? '' : brief(what),
     details: details.map(({ line }) => (protocol ? '\n' : ' · ') + brief(line)),
   };

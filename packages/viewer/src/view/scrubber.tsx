@@ -4,7 +4,6 @@
  */
 import type { ComponentChildren, TargetedInputEvent } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { barColumns } from '../model/faults.ts';
 import type { Position, RunModel } from '../model/run-model.ts';
 import { eventLabel, namesWidth, px, roleText, termHue, timeText } from './format.ts';
 import type { Actions } from './keys.ts';
@@ -95,8 +94,7 @@ function Button(props: {
 
 /** Draws the whole run, one unit wide per event, stretched to the page. */
 function Overview({ model }: { readonly model: RunModel }) {
-  const { lanes, bands, events, run, violation } = model;
-  const faults = barColumns(model);
+  const { lanes, bands, events, faults, run, violation } = model;
   const members = lanes.filter(({ kind }) => kind === 'member');
   const top = faults.length === 0 ? 2 : 4 * FAULT + 4;
   const height = top + members.length * (BAND + 2);
@@ -118,7 +116,7 @@ function Overview({ model }: { readonly model: RunModel }) {
       >
         {faults.map(({ fault, from, to, column }) => (
           <rect
-            key={`${fault.event} ${fault.sentence}`}
+            key={`${from} ${fault.sentence}`}
             class="fault"
             x={from}
             y={1 + column * FAULT}

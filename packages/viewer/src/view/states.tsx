@@ -59,7 +59,7 @@ function Comparison({ title, labels, rows, leftOut }: StateComparison) {
           </tbody>
         </table>
       )}
-      {leftOut > 0 && <p class="count">{leftOut} more parts</p>}
+      {leftOut > 0 && <p class="count">{leftOut} more parts of the state are not shown.</p>}
       {rows.length === 0 && <p class="count">The step changed nothing.</p>}
     </section>
   );

@@ -80,13 +80,13 @@ function Values(props: {
       ))}
       {all.length > shown.length && (
         <div class="own-line">
-          <dt class="own-key">{all.length - shown.length} others</dt>
+          <dt class="own-key">{all.length - shown.length} more records</dt>
         </div>
       )}
       {gone.map((key) => (
         <div key={key} class="own-line">
           <dt class="own-key">{key}</dt>
-          <dd class="own-value gone">gone</dd>
+          <dd class="own-value gone">removed</dd>
         </div>
       ))}
     </dl>

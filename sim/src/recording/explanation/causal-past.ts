@@ -10,7 +10,7 @@ export function causalPast(
   recording: Pick<Recording, 'events'>,
   ...events: readonly EventNumber[]
 ): readonly EventNumber[] {
-  // In a cut recording, the number of an event is not its position.
+  // After `thinned`, the number of an event is not its index.
   const byNumber = new Map(recording.events.map((event) => [event.number, event]));
   const past = new Set(events.filter((event) => byNumber.has(event)));
   // The loop also visits the events that it adds.

@@ -23,9 +23,9 @@ export type EventNumber = number;
 
 export interface Recording {
   readonly header: RecordingHeader;
-  /** Ascending by number; all of the run, unless `header.leftOut` is set. */
+  /** All events of the run. An event's number is its index. */
   readonly events: readonly RecordedEvent[];
-  /** The messages, in the order of sending. In a cut recording, `id` is not the array index. */
+  /** The messages, in the order of sending. */
   readonly messages: readonly RecordedMessage[];
   /** Ascending by event; `stateAt` applies them. */
   readonly states: readonly StateChange[];
@@ -53,9 +53,7 @@ export interface RecordingHeader {
   readonly diagnosis?: Diagnosis;
   /** Why the run is inconclusive, or an error. */
   readonly reason: string | null;
-  /** The hash of the whole run, even in a cut recording. */
   readonly hash: string;
-  /** The number of events in the whole run. */
   readonly eventCount: number;
   readonly simulatedMicros: Micros;
   /** All members by id, including spares and replacements. */
@@ -79,7 +77,9 @@ export interface RecordingHeader {
     readonly at: Micros;
     /** The first event of the phase. */
     readonly event: EventNumber;
+    /** The healed majority. */
     readonly core: readonly string[];
+    readonly outsiders: readonly Outsider[];
   } | null;
   /** The user's protocol. Absent in a run of a Raft cluster. */
   readonly protocol?: {
@@ -97,8 +97,14 @@ export interface RecordingHeader {
   readonly splitsOnlyKnownProtocols?: boolean;
   /** @internal Of a run without a cluster: each step, with the rows that it has changed. */
   readonly calls?: readonly StateComparison[];
-  /** What was cut, or null if this is the whole run. */
-  readonly leftOut: LeftOut | null;
+}
+
+/** A member that the liveness phase leaves out of the healed majority. */
+export interface Outsider {
+  readonly member: string;
+  readonly failure: 'down' | 'cut off' | 'sends nothing' | 'receives nothing';
+  /** The first event after the drill has healed the member too, or null. */
+  readonly healedBy: EventNumber | null;
 }
 
 /** A failure in the user's terms. In its texts, code is between backticks. */
@@ -146,19 +152,6 @@ export interface HistoryBar extends Pick<RecordedOperation, 'client' | 'invoked'
   readonly event: EventNumber;
   /** True for the operation that cannot be placed. */
   readonly isFailing: boolean;
-}
-
-/** Describes a cut recording. */
-export interface LeftOut {
-  /** Every event in [from, to) is here. */
-  readonly from: EventNumber;
-  readonly to: EventNumber;
-  /** Events outside of that range that are kept because they are relevant to the violation. */
-  readonly kept: number;
-  /** Events that were left out. */
-  readonly events: number;
-  readonly messages: number;
-  readonly operations: number;
 }
 
 export interface RecordedEvent {

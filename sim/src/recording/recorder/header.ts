@@ -44,7 +44,6 @@ export function headerOf(
     isJudgedAtEnd: isBroken && (verdict === 'liveness' || isOver),
     about: { members: [], terms: [], indexes: [], operations: [] },
     liveness,
-    leftOut: null,
     ...(protocol && { protocol: { name: protocol.name, messages: protocol.messages, definition } }),
   };
 }

@@ -48,8 +48,12 @@ export class MemberStates {
       input.type === 'Start' ||
       (!this.#log.unread.has(member) && this.#log.isFollowed(member, event));
     if (isFollowed) this.#read();
-    else if (!(AS_OF in this.#fields))
-      this.#showFields({ ...this.#fields, [AS_OF]: `#${this.#readAt}` });
+    else {
+      // Only the copy of a large state is costly, and a report must list every election.
+      if (this.#leads !== undefined) this.#noteRole(stateOf(this.#member.instance!));
+      if (!(AS_OF in this.#fields))
+        this.#showFields({ ...this.#fields, [AS_OF]: `#${this.#readAt}` });
+    }
     this.noteStatus();
     return this.#log.note({ event, member, input, isFollowed });
   }
@@ -94,8 +98,7 @@ export class MemberStates {
     const isShown = Object.keys(this.#fields).length > 0 && !(AS_OF in this.#fields);
     if (before === copy && isShown) return;
 
-    const role = isLeading(this.#leads, state) ? 'leader' : 'follower';
-    if (role !== this.#states.known(name).role) this.#states.note(name, { role });
+    this.#noteRole(state);
     const [fields, copies] = isRecord(copy)
       ? [state as object, copy]
       : [{ state }, { state: copy }];
@@ -108,6 +111,12 @@ export class MemberStates {
         ]),
       ),
     );
+  }
+
+  #noteRole(state: unknown): void {
+    const { name } = this.#member;
+    const role = isLeading(this.#leads, state) ? 'leader' : 'follower';
+    if (role !== this.#states.known(name).role) this.#states.note(name, { role });
   }
 
   #textOf(field: string, value: unknown, copy: unknown): string {

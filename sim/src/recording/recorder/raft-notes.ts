@@ -5,6 +5,7 @@
 
 import type { Effects, Entry, MemberId, Message, Persist, SnapshotMetadata } from '#core';
 import type { ReadMode, RecoveredMember } from '#replica';
+import type { Link } from '../../engine/link.ts';
 import type { ClientOperation, MemberView, WorldView } from '../../plan/observer.ts';
 import {
   formatBoot,
@@ -20,6 +21,7 @@ import type { Action, EventNumber, LogRun, MemberState } from '../format/recordi
 import { BEFORE_BOOT } from '../format/state-at.ts';
 import { EventNotes } from './event-notes.ts';
 import type { Moment } from './message-log.ts';
+import { OutsiderLog } from './outsiders.ts';
 import { changeOf, named, wholeState } from './raft-state.ts';
 import type { StateLog } from './state-log.ts';
 
@@ -35,11 +37,14 @@ export class RaftNotes extends EventNotes {
   readonly #states: StateLog;
   readonly #world: WorldView;
   readonly #writes = new Map<MemberId, PendingWrite[]>();
+  readonly #links: () => Iterable<Link>;
+  readonly #outsiders = new OutsiderLog();
 
-  constructor(moment: Moment, states: StateLog, world: WorldView) {
+  constructor(moment: Moment, states: StateLog, world: WorldView, links: () => Iterable<Link>) {
     super(moment);
     this.#states = states;
     this.#world = world;
+    this.#links = links;
   }
 
   // --- life of members
@@ -68,6 +73,7 @@ export class RaftNotes extends EventNotes {
 
   onStep(member: MemberView, message: Message, effects: Effects): void {
     const { name, raft } = member;
+    this.#outsiders.noteHealed(this.moment.event);
     this.input(formatInput(name, message));
     if (message.type === 'Persisted') this.#answered(member.id, message.seq);
     if (raft === null) return;
@@ -180,7 +186,9 @@ export class RaftNotes extends EventNotes {
   onLiveness(core: readonly MemberId[]): void {
     this.recordStatuses();
     const { event, now } = this.moment;
-    this.liveness = { at: now, event: event + 1, core: core.map((id) => `n${id}`) };
+    this.#outsiders.begin(this.#world.members, core, [...this.#links()]);
+    const { outsiders } = this.#outsiders;
+    this.liveness = { at: now, event: event + 1, core: core.map((id) => `n${id}`), outsiders };
   }
 
   // --- writing

@@ -169,7 +169,10 @@ class RunRecorder implements Moment {
       const notes = new ProtocolNotes(this, this.#states, world, this.#faults, this.protocol);
       world.earlyObserver = notes.observer;
       this.#notes = notes;
-    } else this.#notes = new RaftNotes(this, this.#states, world);
+    } else {
+      const links = () => (world instanceof ScheduleWorld ? [] : world.network.links());
+      this.#notes = new RaftNotes(this, this.#states, world, links);
+    }
 
     if (world instanceof ScheduleWorld) world.mail = this.#messages;
     else world.network.trace = this.#messages;

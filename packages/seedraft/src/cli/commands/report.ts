@@ -4,7 +4,7 @@ import path from 'node:path';
 import { EXIT } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';
 import { type ActiveConfig, systemOf } from '#testbed/exports/config';
-import { REPORT_FILE, recordRun, type Written, writeReport } from '#testbed/exports/reports';
+import { REPORT_FILE, recordRun, writeReport } from '#testbed/exports/reports';
 import { RECORD_FILE, readRecordedRun, runFolderName, SHRUNK } from '#testbed/exports/runs';
 import type { ReportedRun } from '#viewer';
 import type { CliCommand } from '../command.ts';
@@ -26,7 +26,7 @@ export function addReport(program: CliCommand): void {
   program
     .command('report')
     .description(
-      'Reruns a run and writes an offline HTML page (under 1 MB) that shows messages, roles, ' +
+      'Reruns a run and writes an offline HTML page that shows messages, roles, ' +
         'terms, faults, logs and clients at any moment. After `shrink` it shows both runs.',
     )
     .use((command) => addRunArgument(command, 'the seed to run'))
@@ -47,8 +47,8 @@ async function report(name: string, flags: ReportFlags): Promise<number> {
     one.folder === null
       ? `${runFolderName(one.plan.scenario, one.plan.seed)}.html`
       : path.join(one.folder, REPORT_FILE);
-  const written = writeReport(flags.out ?? file, drawn);
-  printResult(shownPath(flags.out ?? file), written, flags.json === true);
+  const bytes = writeReport(flags.out ?? file, drawn);
+  printResult(shownPath(flags.out ?? file), bytes, drawn, flags.json === true);
   return EXIT.pass;
 }
 
@@ -98,25 +98,26 @@ function latestShrunkFolder(folder: string): string | null {
   return latest === undefined ? null : path.join(folder, latest.name);
 }
 
-function printResult(file: string, { bytes, report }: Written, json: boolean): void {
-  const runs = report.runs.map(({ name, recording: { header } }) => ({
+function printResult(
+  file: string,
+  bytes: number,
+  drawn: readonly ReportedRun[],
+  json: boolean,
+): void {
+  const runs = drawn.map(({ name, recording: { header } }) => ({
     name,
     scenario: header.scenario,
     seed: header.seed,
     verdict: header.verdict,
     rule: header.rule,
     events: header.eventCount,
-    leftOut: header.leftOut?.events ?? 0,
   }));
 
   if (json) {
     outObject({ file, bytes, runs });
     return;
   }
-  const parts = runs.map(({ name, events, leftOut }) => {
-    const less = leftOut === 0 ? '' : `, ${leftOut} of them left out to stay below 1 MB`;
-    return `${name} ${events} events${less}`;
-  });
+  const parts = runs.map(({ name, events }) => `${name} ${events} events`);
   out(`${file} (${Math.ceil(bytes / 1000)} kB): ${parts.join('; ')}`);
   out('Open it in a browser; ? on the page lists the keys.');
 }
