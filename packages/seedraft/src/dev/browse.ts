@@ -1,6 +1,7 @@
 /** Reads a page of rows as the running code sees them, and lays them out in columns. */
 import { errorOf, type Key, type Range, type Table, type TableMachine } from '#machine';
 import type { RowsPage, RowsRequest } from '#viewer';
+import { FilterError, rangeOf } from './key-filters.ts';
 import { showValue } from './show-value.ts';
 
 const PAGE_SIZE = 50;
@@ -26,6 +27,7 @@ export function browse(
     { kind: 'dry run', name: table ?? '', time: view.head.date, mode: 'read', run },
     { view, maxBytes: Infinity, changedIndexes: new Set(evaluation.indexes.check()?.edited) },
   );
+  if (failure?.thrown instanceof FilterError) throw failure.thrown;
   if (failure !== null) throw new Error(errorOf(failure.thrown).message);
   const entries = returned as Entry[];
   const shown = table === null ? entries : entries.slice(0, PAGE_SIZE);
@@ -36,32 +38,10 @@ export function browse(
 function readPage(table: State[string], { index, bounds, reverse, page }: RowsRequest): Entry[] {
   const ordered = index === '' ? table : table.by[index];
   if (ordered === undefined) throw new Error(`There is no index ${index}.`);
-  const range = {
-    from: parseKey(bounds.key || bounds.from),
-    to: parseKey(bounds.key || bounds.to),
-    reverse,
-    limit: (page + 1) * PAGE_SIZE + 1,
-  };
-  const found = prefixesOf(bounds.prefix).map((prefix) => [
-    ...ordered.keys({ ...range, prefix } as Range),
-  ]);
-  const keys = (found.find((one) => one.length > 0) ?? []).slice(page * PAGE_SIZE);
+  const hasKeys = (range: Range): boolean => [...ordered.keys({ ...range, limit: 1 })].length > 0;
+  const range = { ...rangeOf(bounds, hasKeys), reverse, limit: (page + 1) * PAGE_SIZE + 1 };
+  const keys = [...ordered.keys(range)].slice(page * PAGE_SIZE);
   return keys.map((key) => [JSON.stringify(key), table.get(key)]);
-}
-
-/** A word may begin a string, or be the first part of a tuple. */
-function prefixesOf(text: string): unknown[] {
-  const key = parseKey(text);
-  if (key === undefined || Array.isArray(key)) return [key];
-  return typeof key === 'string' ? [key, [key]] : [text, [key], [text]];
-}
-
-function parseKey(text: string): unknown {
-  try {
-    return /^[-\d["]/.test(text) ? JSON.parse(text) : text || undefined;
-  } catch {
-    return text;
-  }
 }
 
 function inColumns(entries: readonly Entry[]): Omit<RowsPage, 'hasMore'> {

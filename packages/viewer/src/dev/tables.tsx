@@ -93,7 +93,7 @@ function LiveRows(props: {
                 name={name}
                 value={text}
                 autocomplete="off"
-                placeholder={name === 'key' ? 'ada, 7, ["ada",7]' : ''}
+                placeholder={name === 'key' ? 'ada or ["ada",7]' : ''}
                 onInput={({ currentTarget }) =>
                   select({ bounds: { ...bounds, [name]: currentTarget.value } })
                 }
@@ -113,7 +113,7 @@ function LiveRows(props: {
       {reply?.error && <p class="failure">{reply.error}</p>}
       {found && (
         <div class="data">
-          {found.rows.length > 0 ? <Table {...found} /> : <p class="faint">No rows.</p>}
+          {found.rows.length > 0 ? <Table {...found} /> : <p class="faint">No rows were found.</p>}
         </div>
       )}
       {(page > 0 || found?.hasMore) && (
