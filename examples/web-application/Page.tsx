@@ -18,6 +18,7 @@ export function Page({ tag }: { tag: string }) {
   const [problem, setProblem] = useState('');
   const report = (call: Promise<unknown>) => call.then(() => '', explain).then(setProblem);
   const [url, setUrl] = useState('');
+  const [isLoggingIn, setLoggingIn] = useState(false);
   useEffect(() => {
     if (error && skipRefusedToken(error)) setProblem(explain(error));
   }, [error]);
@@ -37,7 +38,9 @@ export function Page({ tag }: { tag: string }) {
     event.preventDefault();
     setUrl('');
     const form = new FormData(event.currentTarget);
-    void report(logIn(`${form.get('id')}`, `${form.get('password')}`, form.has('new')));
+    setLoggingIn(true);
+    const login = logIn(`${form.get('id')}`, `${form.get('password')}`, form.has('new'));
+    void report(login).then(() => setLoggingIn(false));
   }
 
   return (
@@ -50,7 +53,10 @@ export function Page({ tag }: { tag: string }) {
             value={url}
             onChange={({ target }) => setUrl(target.value)}
           />
-          <button type="submit">Share</button>
+          {/* The first click of a double click empties the field, and so disables the button. */}
+          <button type="submit" disabled={url === ''}>
+            Share
+          </button>
           <button type="button" onClick={() => report(logOut())}>
             Log {me} out
           </button>
@@ -62,7 +68,9 @@ export function Page({ tag }: { tag: string }) {
           <label>
             <input name="new" type="checkbox" /> I am new
           </label>
-          <button type="submit">Log in</button>
+          <button type="submit" disabled={isLoggingIn}>
+            Log in
+          </button>
           {hasRefusedToken() && (
             <button type="button" onClick={() => report(logOut())}>
               Log out
