@@ -5,14 +5,16 @@
  */
 import { statSync } from 'node:fs';
 import path from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { pageOf } from '../../packages/server/src/serve/cluster-report.ts';
 import { eventWriter } from '../../packages/server/src/serve/event-log.ts';
 import { type HttpListener, openHttpListener } from '../../packages/server/src/serve/http.ts';
 import { MonitoredMember } from '../../packages/server/src/serve/monitored-member.ts';
+import { advice } from '../../packages/server/src/status/advice.ts';
+import { combineAnswers } from '../../packages/server/src/status/cluster-view.ts';
 import { ROOT } from '../mutants/root.ts';
 import { DEFAULT_TIMES, NodeCluster } from '../tools/members.ts';
-import { findChromium, silentPages } from './browser.ts';
+import { findChromium, launch, silentPages } from './browser.ts';
 
 const executablePath = findChromium();
 const ANY_PORT = { host: '127.0.0.1', port: 0 };
@@ -87,7 +89,7 @@ describe.skipIf(executablePath === null)('in a browser', () => {
     await expect.poll(title).toMatch(/^cluster test: n\d leads in term \d+$/);
     const those = async (what: string) => (await members()).filter((text) => text.includes(what));
     await expect.poll(members).toHaveLength(3);
-    await expect.poll(() => those('(this one)')).toHaveLength(1);
+    await expect.poll(() => those('(this member)')).toHaveLength(1);
     const width = await page().evaluate('document.documentElement.scrollWidth');
     expect(width).toBe(390);
     const light = () => page().getAttribute('.light', 'class');
@@ -106,8 +108,48 @@ describe.skipIf(executablePath === null)('in a browser', () => {
 
     for (const node of cluster.running()) if (node !== own) await node.stop();
     await expect.poll(title).toBe('cluster test: no leader');
-    const advice = () => page().textContent('.advice');
-    await expect.poll(advice).toMatch(/1 of 3 voters answers, no majority/);
+    const remedies = () => page().textContent('.advice');
+    await expect.poll(remedies).toMatch(/1 of 3 voters answers, no majority/);
     await expect.poll(() => those('no answer')).toHaveLength(2);
   });
 });
+
+test.skipIf(executablePath === null)(
+  'the page of a leader through an idle time, an election and its death',
+  async () => {
+    const cluster = await NodeCluster.start(1);
+    onTestFinished(() => cluster.stop());
+    const leader = await cluster.leader();
+    const member = new MonitoredMember();
+    member.begin(leader);
+    const status = { ...leader.status({ digest: false }), role: 'candidate', leaderId: 0 };
+    const election = advice(
+      combineAnswers([{ address: leader.clientAddress, status }]),
+      () => null,
+    );
+    const history = [0, 5000].map((at) => ({
+      at,
+      entries: 0,
+      requests: 0,
+      writeTime: 0,
+      memory: 1,
+    }));
+    // An idle history and an election would take long to get, so they are put into the report.
+    const report = member.report.bind(member);
+    member.report = async () => ({ ...(await report()), history, advice: election });
+    const port = await openHttpListener(ANY_PORT, member);
+    onTestFinished(() => port.close());
+    const browser = await launch(executablePath);
+    onTestFinished(() => browser.close());
+    const page = await browser.newPage();
+    await page.goto(`http://${port.address}/`);
+
+    await expect.poll(() => page.title()).toContain('n1 leads');
+    expect.soft(await page.textContent('figcaption')).toBe('entries committed 0/s max 0/s');
+    expect.soft(await page.textContent('.advice')).toMatch(/will be elected within seconds\.$/);
+    await port.close();
+    await page.waitForSelector('.lost');
+    expect(await page.textContent('h1')).toBe('n1 does not answer');
+    await expect.poll(() => page.title()).toBe('n1 does not answer');
+  },
+);

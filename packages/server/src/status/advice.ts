@@ -71,7 +71,7 @@ export function advice(
   if (blocked !== null) lines.push(blocked);
   else if (isElecting && !rows.some((row) => mayBlockElection(row, view))) {
     const answer = answering === voters ? 'All voters answer' : 'A majority of the voters answers';
-    lines.push(`${answer}: a leader will be elected within seconds; run this again.`);
+    lines.push(`${answer}: a leader will be elected within seconds.`);
   } else if (answering < voters && !isElecting) {
     lines.push(describeMajority(voters, answering, hasMajority, spare));
   }

@@ -55,15 +55,22 @@ async function pollUntil(
 
 export function App() {
   const { report, at, isLost } = useReport();
+  const name = report?.self?.name;
+  // The last report of a dead leader still says that it leads.
+  const title = isLost ? `${name ?? 'This member'} does not answer` : report?.title;
   useEffect(() => {
-    if (report !== null) document.title = `${report.self?.name ?? 'seedraft'}: ${report.title}`;
-  }, [report]);
+    if (title !== undefined) document.title = isLost ? title : `${name ?? 'seedraft'}: ${title}`;
+  }, [title, name]);
 
   if (report === null) {
-    return <p class="lost">{isLost ? 'This member gives no answer.' : 'Loading ...'}</p>;
+    return (
+      <p class="lost">
+        {isLost ? 'This member does not answer. Check its process and its log.' : 'Loading ...'}
+      </p>
+    );
   }
 
-  const { title, isWell, hasWarnings, advice, self, members, history, events } = report;
+  const { isWell, hasWarnings, advice, self, members, history, events } = report;
   const state =
     isLost || self === null ? 'unknown' : !isWell ? 'ill' : hasWarnings ? 'warning' : 'well';
   return (
@@ -75,8 +82,8 @@ export function App() {
         </h1>
         {isLost && (
           <p class="lost" role="alert">
-            This member has given no answer since {new Date(at).toLocaleTimeString()}. The data
-            below is from then. Check its process and its log.
+            The last answer came at {new Date(at).toLocaleTimeString()}. Everything below is from
+            that time, and another member may lead now. Check this member's process and its log.
           </p>
         )}
       </header>

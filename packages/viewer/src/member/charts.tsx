@@ -72,9 +72,9 @@ function Chart(props: {
   const { metric, history, shown, isPointed, onPoint } = props;
   const from = history[0]!.at;
   const span = Math.max(1, history.at(-1)!.at - from);
-  const max = Math.max(...history.map(metric.of)) || 1;
+  const max = Math.max(...history.map(metric.of));
   const x = ({ at }: Sample): number => ((at - from) / span) * WIDTH;
-  const y = (sample: Sample): number => HEIGHT - (metric.of(sample) / max) * (HEIGHT - 4);
+  const y = (sample: Sample): number => HEIGHT - (metric.of(sample) / (max || 1)) * (HEIGHT - 4);
   const line = history.map((sample) => `${x(sample).toFixed(1)},${y(sample).toFixed(1)}`).join(' ');
 
   const point = (event: PointerEvent): void => {

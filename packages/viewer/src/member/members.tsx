@@ -20,7 +20,7 @@ function Member(props: { readonly member: ReportedMember; readonly furthest: num
     <li class={appliedIndex === null ? 'silent' : role}>
       <h2>
         {page === '' || isSelf ? name : <a href={page}>{name}</a>}
-        {isSelf && <small> (this one)</small>}
+        {isSelf && <small> (this member)</small>}
       </h2>
       <span class="role">{role}</span>
       {appliedIndex !== null && (
