@@ -41,7 +41,8 @@ async function start(cwd) {
   const args = ['dev.mjs', '--port=0', '--no-fuzz', `--page-port=${await freePorts(1)}`];
   const dev = new MemberProcess({ file: process.execPath, args, cwd }).start();
   onTestFinished(async () => expect(await dev.end('SIGINT')).toBe(0));
-  const site = await dev.said(/(?<=Open )\S+/);
+  const greeting = await dev.said(/^[\s\S]*?Open \S+/);
+  const [site, devPage] = [/(?<=Open )\S+/, /http\S+#\S+/].map((one) => one.exec(greeting)?.[0]);
   const [{ apis }] = JSON.parse(readFileSync(`${cwd}/.seedraft/cluster.json`, 'utf8')).members;
   /** Resolves to the result, or to the status and the code of the error. */
   async function call(token, route, input?) {
@@ -62,7 +63,7 @@ async function start(cwd) {
     });
     return `${response.ok ? '' : `${response.status} `}${await response.text()}`;
   }
-  return { dev, site, call, post };
+  return { dev, site, devPage, call, post };
 }
 
 const edit = (file, old, text) =>
@@ -141,7 +142,7 @@ test.skipIf(chromium === null)(
   async () => {
     const { cwd } = await init('{}');
     writeFileSync(`${cwd}/.gitignore`, 'node_modules\n');
-    const { site } = await start(cwd);
+    const { site, devPage } = await start(cwd);
     expect(`${execSync('git init -q && git status -s', { cwd })}`).not.toMatch(/\.env|\.seedraft/);
     writeFileSync(`${cwd}/key.pem`, '');
     for (const file of ['.seedraft/jwt-secret', '.seedraft/cluster.json', 'key.pem'])
@@ -204,6 +205,11 @@ test.skipIf(chromium === null)(
     const loggedOut = user.waitForResponse(/logOut$/);
     await user.context().setOffline(false);
     expect((await loggedOut).ok()).toBe(true);
+
+    await user.goto(devPage);
+    await user.selectOption('.call select', 'share');
+    await user.click('[type=submit]');
+    expect(await user.textContent('output')).toBe('24');
   },
 );
 
@@ -274,10 +280,17 @@ test.skipIf(chromium === null)(
     await user.fill('[name=id]', 'ada');
     await user.fill('[name=password]', 'analytical');
     await user.check('[name=new]');
-    await user.click('text=Log in');
+    // A double click sends its form once.
+    const sent = [];
+    user.on('request', (one) => sent.push(...(one.url().match(/login$|share$/) ?? [])));
+    await user.dblclick('text=Log in');
     await user.fill('[name=url]', 'https://example.com/new');
-    await user.click('text=Share');
+    await user.dblclick('text=Share');
     await expect.poll(() => visitor.textContent('a')).toBe('https://example.com/new');
+    // Commands are sent in order, so a second share would come before this vote.
+    await user.click('text=▲ 0');
+    await user.waitForSelector('text=▲ 1');
+    expect(sent).toEqual(['login', 'share']);
   },
 );
 

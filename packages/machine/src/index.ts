@@ -101,7 +101,11 @@ export { TUNING, type Tuning } from './tables/rows/tuning.ts';
 export { hasTables } from './tables/state.ts';
 export { type Index, Table, table } from './tables/table.ts';
 export { checkFit } from './tables/tools/check-fit.ts';
-export { type CheckedInvariant, checkInvariants } from './tables/tools/check-invariants.ts';
+export {
+  type CheckedInvariant,
+  checkEachInvariant,
+  checkInvariants,
+} from './tables/tools/check-invariants.ts';
 export { type Conversion, convertToTables } from './tables/tools/convert.ts';
 export { LocalLeader } from './tables/tools/local-leader.ts';
 export { type Preview, previewMigration } from './tables/tools/preview-migration.ts';

@@ -107,12 +107,112 @@ describe.skipIf(chromium === null)('in a browser', () => {
       0, 400,
     ]);
     await page.getByRole('button', { name: 'Drop' }).click();
-    await textOf(page, '[aria-label=Effects]').toContain('None');
+    await textOf(page, '[aria-label=Effects]').toContain('No effect');
 
     dev.edit("name: 'notes'", "name: 'other'");
     page.on('dialog', (dialog) => dialog.accept());
     await page.click('.advice button');
     await cells().toEqual([]);
+  });
+
+  test('the filters find rows by tuples and by strings of digits, or say why they cannot', async () => {
+    await dev.save(
+      'last: 0,',
+      "last: 0, codes: table(), pairs: table().index('code', (_, [, code]) => code),",
+    );
+    await dev.save(
+      'commands: {',
+      `commands: { fill({ codes, pairs }) {
+        for (const code of ['007', '10', '7', '9']) codes.set(code, code);
+        for (const key of [[1, '7'], [2, '10'], [2, '7'], [10, '9']]) pairs.set(key, key.join());
+      },`,
+    );
+    const page = await (await newProfile()).newPage();
+    await page.goto(dev.page);
+    await page.selectOption('.call select', 'fill');
+    await page.click('[type=submit]');
+    await page.getByRole('button', { name: 'pairs 4' }).waitFor();
+
+    async function expectRows(filters, expected) {
+      for (const name of ['key', 'prefix', 'from', 'to'])
+        await page.fill(`[name=${name}]`, filters[name] ?? '');
+      const shown = () => page.locator('.data td:last-child, .card > .failure').allTextContents();
+      await expect.poll(async () => (await shown()).join(' ').replaceAll("'", '')).toBe(expected);
+    }
+    await page.getByRole('button', { name: 'codes' }).click();
+    await expectRows({ key: '7' }, '7');
+    await expectRows({ from: '10', to: '7' }, '10 7');
+    await expectRows({ key: '007' }, '007');
+    await expectRows({ key: '7', from: '8' }, '');
+    await expectRows(
+      { to: '[7]' },
+      'The filter "to" cannot be [7], because the keys are not tuples.',
+    );
+    await page.getByRole('button', { name: 'pairs' }).click();
+    await expectRows({ key: '2' }, '2,10 2,7');
+    await expectRows({ key: '[2, 7]' }, '2,7');
+    await expectRows({ from: '2' }, '2,10 2,7 10,9');
+    await expectRows({ to: '2' }, '1,7 2,10 2,7');
+    await expectRows({ key: '2', to: '[2, "10"]' }, '2,10');
+    await expectRows(
+      { from: 'ada' },
+      'The filter "from" cannot be ada, because part 1 of the keys is a number.',
+    );
+    await expectRows({ prefix: '10' }, '10,9');
+    await page.selectOption('.range select', 'code');
+    await expectRows({ key: '7' }, '1,7 2,7');
+  });
+
+  test('a warning comes with the call that breaks an invariant, and ends with the call that repairs it', async () => {
+    await dev.save(
+      'commands: {',
+      'commands: { skip: (state) => (state.last += 1), back: (state) => (state.last -= 1),',
+    );
+    const page = await (await newProfile()).newPage();
+    await page.goto(dev.page);
+    const warnings = () => expect.poll(() => page.locator('.advice').allTextContents());
+    const broken = [expect.stringContaining('"each note has a number" does not hold')];
+    const call = (name) =>
+      fetch(`${dev.api}/commands/${name}`, {
+        method: 'POST',
+        headers: { authorization: 'Bearer ada' },
+      });
+    await call('skip');
+    await warnings().toEqual(broken);
+    await call('back');
+    await warnings().toEqual([]);
+
+    await call('skip');
+    await dev.save('skip:', 'skipOne:', /break an invariant. The saved code runs/);
+    await warnings().toEqual(broken);
+    await call('back');
+    await warnings().toEqual([]);
+  });
+
+  test('a prefilled input meets the constraints of its schema', async () => {
+    const input = `z.object({
+      code: z.string().regex(/^[A-Z]{3}-\\d+$/), id: z.uuid(), mail: z.email(), name: z.string().min(8),
+      debt: z.int().negative(), share: z.number().gt(0).lt(1), tags: z.array(z.string().max(2)).min(2),
+    })`;
+    await dev.save('queries: {', `queries: { picky: { input: ${input}, run: () => 'accepted' },`);
+    const page = await (await newProfile()).newPage();
+    await page.goto(dev.page);
+    await page.selectOption('.call select', 'picky');
+    await page.click('[type=submit]');
+    expect(await page.textContent('output')).toBe("'accepted'");
+  });
+
+  test('a save that does not compile ends the green result of fuzzing', async () => {
+    const fuzzed = new DevProject();
+    onTestFinished(() => fuzzed.stop().then(() => fuzzed.remove()));
+    await fuzzed.start('dev --port 0');
+    const page = await (await newProfile()).newPage();
+    await page.goto(fuzzed.page);
+    await page.waitForSelector('[aria-label=Fuzzing] .light.well');
+    fuzzed.edit('export default', 'export default (');
+    await page.waitForSelector('.advice');
+    expect(await page.locator('[aria-label=Fuzzing] .light.well').count()).toBe(0);
+    expect(await page.textContent('[aria-label=Fuzzing]')).toContain('has not been fuzzed');
   });
 
   test('twelve tabs follow their queries, send commands, log out and come back online', async () => {

@@ -38,7 +38,7 @@ const SEARCH_TIMEOUT = 120_000;
 const INSPECT_FLAG = /--inspect\S*/g;
 const WAITING: FuzzReport = {
   status: 'off',
-  text: 'Fuzzing starts once the saved code has loaded.',
+  text: 'The last save has not been fuzzed. Fuzzing starts once the saved code has loaded.',
 };
 
 /** The child sends one message when it has started, one after loading, and one after the search. */
@@ -109,7 +109,9 @@ export class Fuzzer {
   constructor(isEnabled: boolean, logger: Logger) {
     this.#isEnabled = isEnabled;
     this.#logger = logger;
-    this.report = isEnabled ? WAITING : { status: 'off', text: 'Saves are not fuzzed: --no-fuzz.' };
+    this.report = isEnabled
+      ? WAITING
+      : { status: 'off', text: 'Saves are not fuzzed, because dev was started with --no-fuzz.' };
   }
 
   /** Starts the process for the next save. */
@@ -117,11 +119,14 @@ export class Fuzzer {
     if (this.#isEnabled) this.#spare ??= new FuzzerProcess(this.#env);
   }
 
-  /** Stops the search on the previous code, which would compete with the reload for the CPU. */
+  /**
+   * Stops the search on the previous code, which would compete with the reload for the CPU. Its
+   * result is forgotten too, since it says nothing about the new code.
+   */
   cancel(): void {
     this.#current?.kill();
     this.#current = null;
-    if (this.report.status === 'running') this.report = WAITING;
+    if (this.#isEnabled) this.report = WAITING;
   }
 
   /** Loads the code in the child process, and throws UsageError if that hangs or exits. */

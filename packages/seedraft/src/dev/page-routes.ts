@@ -1,6 +1,6 @@
 /** Answers the requests of the page from the running member. */
 import { parseJson } from '#api';
-import { ask, sampleInput } from '#api/dev';
+import { ask } from '#api/dev';
 import {
   callerOf,
   callOperation,
@@ -18,6 +18,7 @@ import type { ReportedEvent, RunningReport } from '#viewer';
 import { browse } from './browse.ts';
 import type { PageRoutes } from './page-server.ts';
 import type { Running } from './reloader.ts';
+import { sampleInput } from './sample-input.ts';
 import type { Session } from './session.ts';
 import { showValue } from './show-value.ts';
 
@@ -40,8 +41,8 @@ export function pageRoutes(
     async report() {
       const current = await session.running();
       const running = current && (await reportRunning(current));
-      const { file, problem, fuzz } = session;
-      return { file, apiUrl, problem, fuzz, log, running };
+      const { file, problem, warning, fuzz } = session;
+      return { file, apiUrl, problem, warning, fuzz, log, running };
     },
     rows: async (request) => browse((await member()).machine, request),
     async call({ name, input, caller: written }) {

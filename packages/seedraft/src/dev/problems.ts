@@ -1,6 +1,13 @@
 /** Finds out whether saved code fits the stored rows, and describes the user's choices if not. */
 import { defaultConfig } from '#core';
-import { checkFit, describeRows, nameOfOtherKind, type TableMachine } from '#machine';
+import {
+  type CheckedInvariant,
+  checkEachInvariant,
+  checkFit,
+  describeRows,
+  nameOfOtherKind,
+  type TableMachine,
+} from '#machine';
 import { commandLine } from '#support/shell';
 import { type TimeLimit, timeLimit } from '#time-limit';
 import type { DevProblem } from '#viewer';
@@ -14,6 +21,8 @@ const INVARIANT_TIMEOUT = 1000;
 export interface Problem extends DevProblem {
   /** If set, the saved code runs despite the problem. */
   readonly isWarning?: true;
+  /** The names of the invariants that the problem is about. */
+  readonly invariants?: readonly string[];
 }
 
 export const loadProblem = (detail: string): Problem => ({
@@ -98,18 +107,45 @@ export function checkRows(
     : `To keep the rows, correct the code or the rows and save again, or write version: ${version + 1} with a migrate function.`;
   if (failure !== null) return misfit(withoutOwnFrames(failure), remedy);
 
-  const broken = invariants.flatMap((one) => {
+  const problem = invariantsProblem(invariants, remedy);
+  // Without a new version this is only a warning, as the save may fix the bug that wrote the rows.
+  const isFatal = isSwitch && invariants.some(isBroken);
+  return isFatal ? misfit(problem!.detail, remedy) : problem;
+}
+
+/**
+ * Checks the invariants of the running code on its current rows. `unused` is a new machine of the
+ * same code, since a hard stop would damage the running one.
+ */
+export function checkRunningRows(
+  unused: TableMachine,
+  { rows, evaluation }: TableMachine,
+  onHardStop: () => void,
+): Problem | null {
+  const edited = new Set(evaluation.indexes.check()?.edited);
+  return invariantsProblem(
+    checkEachInvariant(unused.executor, rows, edited, limitOfChecks(onHardStop)),
+    'Correct the command or timer that wrote these rows. This warning ends when the rows are corrected or reset.',
+  );
+}
+
+const isBroken = ({ outcome }: CheckedInvariant): boolean =>
+  outcome === 'broken' || outcome === 'threw';
+
+function invariantsProblem(checked: readonly CheckedInvariant[], remedy: string): Problem | null {
+  const broken = checked.flatMap((one) => {
     if (one.outcome === 'threw') return [`The invariant "${one.name}" threw: ${one.error}`];
     if (one.outcome !== 'broken') return [];
     return [`The invariant "${one.name}" does not hold. ${describeRows(one.rows, showValue)}`];
   });
   if (broken.length === 0)
-    return unchecked(
-      invariants.flatMap(({ name, outcome }) => (outcome === 'timeout' ? name : [])),
-    );
-  const problem = misfit(broken.join('\n'), remedy);
-  // Without a new version this is only a warning, as the save may fix the bug that wrote the rows.
-  return isSwitch ? problem : { ...problem, title: 'The rows break an invariant', isWarning: true };
+    return unchecked(checked.flatMap(({ name, outcome }) => (outcome === 'timeout' ? name : [])));
+  return {
+    ...misfit(broken.join('\n'), remedy),
+    title: 'The rows break an invariant',
+    isWarning: true,
+    invariants: checked.filter(isBroken).map(({ name }) => name),
+  };
 }
 
 function unchecked(invariants: readonly string[]): Problem | null {
@@ -126,5 +162,6 @@ function unchecked(invariants: readonly string[]): Problem | null {
     ),
     title: 'An invariant could not be checked on the rows',
     isWarning: true,
+    invariants,
   };
 }

@@ -16,6 +16,7 @@ import { migrationCodeOf } from './migration-code.ts';
 import { planMigration } from './migration-plan.ts';
 import {
   checkRows,
+  checkRunningRows,
   loadProblem,
   lowerVersion,
   misfit,
@@ -57,6 +58,10 @@ export class Reloader {
   #copiedVersion = 0;
   /** A hard stop has struck these in a check, before any member ran them. */
   readonly #interrupted = new WeakSet<Definition>();
+  /** A check of these has needed a hard stop, so their invariants are not checked again. */
+  readonly #tooSlow = new WeakSet<Definition>();
+  /** The machine and the log index at which `checkChangedRows` last looked. */
+  #checked: { readonly machine: TableMachine; readonly index: number } | null = null;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -80,6 +85,7 @@ export class Reloader {
     const onHardStop = (): void => {
       logger.warn('A check of the rows ran for too long, and was terminated by a hard stop.');
       this.#interrupted.add(definition);
+      this.#tooSlow.add(definition);
     };
     const problem = choice === undefined ? this.#check(saved, onHardStop) : null;
     if (problem !== null && !problem.isWarning) return problem;
@@ -104,6 +110,28 @@ export class Reloader {
     }
   }
 
+  /**
+   * Checks the invariants of the running code if its rows have changed. Returns null if they hold,
+   * and undefined if they were not checked.
+   */
+  checkChangedRows(): Problem | null | undefined {
+    if (this.running === null) return undefined;
+    const { machine, definition } = this.running;
+    const { index, version } = machine.rows.head;
+    const isChecked = this.#checked?.machine === machine && this.#checked.index === index;
+    if (isChecked || version !== machine.spec.version || this.#tooSlow.has(definition))
+      return undefined;
+    this.#checked = { machine, index };
+    if (machine.spec.invariants.size === 0) return null;
+    return checkRunningRows(definition.create(), machine, this.#onHardStopWhileRunning);
+  }
+
+  readonly #onHardStopWhileRunning = (): void => {
+    const { machine, definition } = this.running!;
+    this.#tooSlow.add(definition);
+    machine.supervisor.onHardStop?.(null);
+  };
+
   async stop(): Promise<void> {
     await this.#stopMember();
     this.#parts.api.refuse(NOT_RUNNING);
@@ -113,8 +141,7 @@ export class Reloader {
   async #startAndCheck(definition: Definition, isMigrated = false): Promise<Problem | null> {
     const refusal = await this.#startMember(definition);
     if (refusal !== null) return refusal;
-    const { supervisor } = this.running!.machine;
-    const found = this.#check(definition.create(), () => supervisor.onHardStop?.(null), isMigrated);
+    const found = this.#check(definition.create(), this.#onHardStopWhileRunning, isMigrated);
     if (found !== null && !found.isWarning) await this.#stopMember();
     return found;
   }

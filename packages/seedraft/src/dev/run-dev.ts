@@ -116,6 +116,7 @@ export async function runDev({ file, port, ...given }: DevOptions): Promise<void
     if (reloader.running === null) api.refuse(NOT_RUNNING);
     given.onReady({ api: `http://${http}`, page, clients: client, data: given.data });
     log.captureOutput();
+    void session.watchRows();
     fuzzer.prepare();
     while (await project.watcher.changed(signal)) {
       await session.loadSaved();

@@ -1,8 +1,10 @@
 /**
  * Handles each save: bundles the code, reloads the member, starts fuzzing, and reports problems.
+ * Between saves it checks the invariants on the rows, whenever those change.
  */
 import { readFileSync } from 'node:fs';
 import { createInterface, type Interface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from '#server/exports/serve';
 import { type Origins, TOP_LEVEL } from '#server/exports/user-code';
 import { importMachine } from '#server/load-machine';
@@ -34,9 +36,17 @@ const CHOICES: Readonly<Record<Choice, string>> = {
   reset: 'To begin with empty tables, type reset and Enter. The rows are moved aside.',
 };
 
+/** The least time in ms between two checks of the invariants. */
+const CHECK_INTERVAL = 200;
+/** After a slow check the pause is this many times as long, so that calls are hardly delayed. */
+const PAUSE_FACTOR = 10;
+
 export class Session {
   readonly file: string;
+  /** Why the saved code does not run. */
   problem: Problem | null = null;
+  /** What is wrong with the rows of the code that runs. */
+  warning: Problem | null = null;
   readonly #parts: Parts;
   /** The latest code that could be loaded, whether or not the rows fit it. */
   #definition: Definition | null = null;
@@ -79,6 +89,42 @@ export class Session {
     }
     await this.#reload(began);
     await fuzzer.search(project);
+  }
+
+  /** Checks the invariants after the rows have changed, whichever port or timer changed them. */
+  async watchRows(): Promise<void> {
+    const { reloader, signal } = this.#parts;
+    for (let pause = CHECK_INTERVAL; !signal.aborted;) {
+      await sleep(pause, undefined, { ref: false });
+      const check = this.#reloads.then(async () => {
+        await reloader.running?.machine.supervisor.reloading;
+        const began = performance.now();
+        const found = signal.aborted ? undefined : reloader.checkChangedRows();
+        pause = Math.max(CHECK_INTERVAL, PAUSE_FACTOR * (performance.now() - began));
+        if (found !== undefined) this.#updateWarning(found);
+      });
+      this.#reloads = check.catch((error: Error) => this.#parts.logger.warn(error.message));
+      await this.#reloads;
+    }
+  }
+
+  /** Logs only a change in which invariants fail, and not each call that adds a bad row. */
+  #updateWarning(found: Problem | null): void {
+    const { logger } = this.#parts;
+    const before = this.warning;
+    if (found === null) {
+      if (before !== null) logger.info('All invariants hold on the rows again.');
+      this.warning = null;
+    } else if (
+      before?.title.startsWith(found.title) &&
+      `${before.invariants}` === `${found.invariants}`
+    ) {
+      this.warning = { ...before, detail: found.detail };
+    } else {
+      // It offers no choice, since reading one from the terminal would suspend a background job.
+      this.warning = { ...found, title: `${found.title}.`, choices: [] };
+      logger.warn([this.warning.title, found.detail, found.remedy].join('\n'));
+    }
   }
 
   choose(choice: Choice): Promise<void> {
@@ -124,6 +170,7 @@ export class Session {
       // A choice runs the last code that loaded, so the latest save's load error remains.
       const isUnloadable = choice !== undefined && this.problem?.choices.length === 0;
       if (!isUnloadable) this.problem = null;
+      if (problem === null || reloader.running === null) this.warning = null;
       if (problem !== null) this.#report(problem);
     });
     this.#reloads = reload.catch(() => {});
@@ -139,7 +186,7 @@ export class Session {
         ? 'The last good code keeps running'
         : 'No code is running';
     const title = `${problem.title}. ${effect}.`;
-    this.problem = { ...problem, title };
+    this[isWarning ? 'warning' : 'problem'] = { ...problem, title };
     logger[isWarning ? 'warn' : 'error'](
       [title, detail, remedy, ...choices.map((one) => CHOICES[one])].join('\n'),
     );
@@ -153,7 +200,8 @@ export class Session {
     return createInterface({ input: process.stdin })
       .on('error', warn)
       .on('line', (line) => {
-        const choice = this.problem?.choices.find((one) => one === line.trim());
+        const offered = [this.problem, this.warning].flatMap((one) => one?.choices ?? []);
+        const choice = offered.find((one) => one === line.trim());
         if (choice !== undefined) this.choose(choice).catch(warn);
       });
   }

@@ -38,8 +38,14 @@ function useReport(): readonly [DevReport | undefined, string | undefined] {
 export function App() {
   const [report, error] = useReport();
   if (report === undefined) return <p class="lost">{error ?? 'Loading ...'}</p>;
-  const { file, apiUrl, problem, fuzz, log, running } = report;
-  const light = error ? 'unknown' : running === null ? 'ill' : problem ? 'warning' : 'well';
+  const { file, apiUrl, problem, warning, fuzz, log, running } = report;
+  const light = error
+    ? 'unknown'
+    : running === null
+      ? 'ill'
+      : problem || warning
+        ? 'warning'
+        : 'well';
   return (
     <main class={error ? 'old' : ''}>
       <header>
@@ -48,8 +54,10 @@ export function App() {
           {file}
         </h1>
         <p class="faint">
-          {running ? `loaded at ${new Date(running.since).toLocaleTimeString()}` : 'not running'} ·
-          API at <code>{apiUrl}</code>
+          {running
+            ? `The code was loaded at ${new Date(running.since).toLocaleTimeString()}.`
+            : 'No code is running.'}{' '}
+          The API is at <code>{apiUrl}</code>
         </p>
         {error && (
           <p class="lost" role="alert">
@@ -58,6 +66,7 @@ export function App() {
         )}
       </header>
       {problem && <Problem {...problem} />}
+      {warning && <Problem {...warning} />}
       <div class="columns">
         <div>
           {running && <Tables {...running} />}

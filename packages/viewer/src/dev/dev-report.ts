@@ -31,7 +31,10 @@ export interface FuzzReport {
 export interface DevReport {
   readonly file: string;
   readonly apiUrl: string;
+  /** Why the saved code does not run. */
   readonly problem: DevProblem | null;
+  /** What is wrong with the rows of the code that runs. */
+  readonly warning: DevProblem | null;
   readonly fuzz: FuzzReport;
   /** The oldest line comes first. */
   readonly log: readonly ReportedEvent[];

@@ -6,7 +6,7 @@ export function Effects({ effects }: RunningReport) {
   return (
     <section class="card" aria-label="Effects">
       <h2>Effects</h2>
-      {effects.length === 0 && <p class="faint">None is running or waiting.</p>}
+      {effects.length === 0 && <p class="faint">No effect is running or waiting.</p>}
       {effects.map(({ key, name, input, failures, error }) => (
         <article key={key}>
           <pre>
@@ -14,7 +14,7 @@ export function Effects({ effects }: RunningReport) {
           </pre>
           {failures > 0 && (
             <p class="failure">
-              Run {failures} failed: {error}
+              Attempt {failures} failed: {error}
             </p>
           )}
           <div class="buttons">

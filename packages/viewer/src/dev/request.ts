@@ -15,7 +15,8 @@ export async function request<Name extends keyof DevRoutes>(
     return await response.json();
   } catch {
     return {
-      error: 'The development server gives no answer. Start it, and open the link that it prints.',
+      error:
+        'The development server does not answer. Start seedraft dev again, and open the link that it prints.',
     };
   }
 }

@@ -3,9 +3,7 @@
  * every object of the process an age. That would break the simulator, so it is undone immediately.
  */
 import { stepOf } from '#simulator';
-
-/** Keys that every object inherits. Drawn strings and keys include them. */
-export const INHERITED = ['constructor', '__proto__', 'toString', 'valueOf', 'hasOwnProperty'];
+import { INHERITED } from '../inputs/pools.ts';
 
 export class BuiltInChanged extends Error {
   /** The changed property, such as `Object.prototype.age`. */

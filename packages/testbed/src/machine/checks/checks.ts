@@ -15,7 +15,8 @@ import {
   type MachineFinding,
   shown,
 } from '#simulator';
-import { BuiltInChanged, INHERITED } from './built-ins.ts';
+import { INHERITED } from '../inputs/pools.ts';
+import { BuiltInChanged } from './built-ins.ts';
 import {
   type MachineCheck,
   RESULT,

@@ -4,10 +4,10 @@
  */
 
 import { shown } from '#simulator';
-import { INHERITED } from '../checks/built-ins.ts';
 import { type Branch, ITEM_LABEL, optionLabel } from './branches.ts';
 import type { Dice, Domain } from './dice.ts';
 import {
+  INHERITED,
   MAX_LENGTH,
   type NumberConstraints,
   numberDomain,

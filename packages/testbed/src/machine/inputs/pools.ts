@@ -4,7 +4,6 @@
  * constraints have equal pools, so `cancel` is called with the same seats as `book`.
  */
 
-import { INHERITED } from '../checks/built-ins.ts';
 import type { Domain } from './dice.ts';
 import { type Below, stringsFor } from './pattern.ts';
 
@@ -22,6 +21,9 @@ export interface StringConstraints {
   readonly format?: string;
   readonly pattern?: string;
 }
+
+/** Keys that every object inherits. Drawn strings and keys include them. */
+export const INHERITED = ['constructor', '__proto__', 'toString', 'valueOf', 'hasOwnProperty'];
 
 const POOL_SIZE = 40;
 /** Longer strings and lists would fill the log of a simulated cluster. */
