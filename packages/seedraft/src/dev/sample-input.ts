@@ -10,7 +10,7 @@ import {
   type StringConstraints,
   stringDomain,
   stringPool,
-} from '#testbed/machine/inputs/pools';
+} from '#testbed/exports/inputs';
 
 interface Shape extends NumberConstraints, StringConstraints {
   readonly type?: string | readonly string[];
