@@ -92,3 +92,45 @@ test.each([{ leader: 0 }, { limits: { within: 5000 } }, { timeout: 5000 }])(
     expect(outcome).toMatchObject({ type: 'Unknown', after: 5000 });
   },
 );
+
+/** Sends 5,000 writes of one key, each with an entry of its own, which overfills a session. */
+async function crowd(reply) {
+  const member = { id: 1, leader: 1 };
+  const submitted = [];
+  const request = async ({ type, command }) => {
+    if (type === 'OpenSession') return { type: 'Ok', index: 1 };
+    submitted.push(command[3]);
+    return reply(command[3], member);
+  };
+  const gateway = new MemberGateway({ status: () => member, request }, { showsRevisions: true });
+  const began = performance.now();
+  const replies = Array.from({ length: 5000 }, async (_, number) => {
+    const got = await gateway.ask({ type: 'Command', command: put('', 'k', number) });
+    return { ...got, after: performance.now() - began };
+  });
+  await setImmediate();
+  await vi.advanceTimersByTimeAsync(60_000);
+  return { submitted, replies: await Promise.all(replies) };
+}
+
+test('writes that wait for room in the session keep their order, also behind a slow one', async () => {
+  const { submitted, replies } = await crowd((number) =>
+    after(number % 1500 === 0 ? 203 : 5, 'Ok'),
+  );
+  expect(replies.filter(({ type }) => type !== 'Ok')).toEqual([]);
+  expect(submitted).toEqual([...replies.keys()]);
+});
+
+test('a write whose time has run out while it waited for room is refused, and never sent', async () => {
+  const { submitted, replies } = await crowd(() => new Promise(() => {}));
+  expect(submitted).toHaveLength(2048);
+  expect(replies.filter(({ code }) => code === 'OVERLOADED')).toHaveLength(5000 - 2048);
+});
+
+test('without a leader, the wait for room counts towards the two seconds', async () => {
+  const { replies } = await crowd((_, member) => {
+    member.leader = 0;
+    return noLeader();
+  });
+  expect(replies.at(-1)).toMatchObject({ type: 'Refused', after: 2000 });
+});

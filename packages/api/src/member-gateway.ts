@@ -14,6 +14,7 @@
 import { Session, verdictOn } from '#client/engine';
 import type { ClientRefusalCode, ClientReply, ClientRequest } from '#replica';
 import type { MemberStatus } from '#wire';
+import { Deadline, MAX_BACKOFF_MS } from './deadline.ts';
 import {
   defaultGatewayLimits,
   type Gateway,
@@ -41,70 +42,11 @@ export function isTransient(code: ClientRefusalCode): boolean {
 
 const BRIEF = { digest: false } as const;
 
-/** This is below the window of a session, beyond which writes would back off and lose their order. */
-const MAX_BATCHES_UNDER_WAY = 1024;
-
-const MIN_BACKOFF_MS = 10;
-const MAX_BACKOFF_MS = 100;
 /**
  * The longest backoff while the leader's queue is full. It is long because each retry may send a
  * large value over a slow link.
  */
 const MAX_OVERLOAD_BACKOFF_MS = 1000;
-/** The limit for extending a timeout: long enough to send the largest entry at MIN_BANDWIDTH. */
-const LONGEST_WAIT_MS = 300_000;
-/** A slow transfer between members counts as over once it has made no progress for this many ms. */
-const TRANSFER_GAP_MS = 1500;
-
-/** The deadline of one request, with the back-off between its attempts. */
-class Deadline {
-  readonly #began = performance.now();
-  readonly #limits: GatewayLimits;
-  readonly #sinceTransfer: () => number;
-  #until: number;
-  #leaderlessSince = Infinity;
-  #pause = MIN_BACKOFF_MS;
-
-  /** The timeout restarts with each slow transfer, since the request may be queued behind it. */
-  constructor(limits: GatewayLimits, sinceTransfer = (): number => Infinity) {
-    this.#limits = limits;
-    this.#sinceTransfer = sinceTransfer;
-    this.#until = this.#began + limits.within;
-  }
-
-  /** The ms until the deadline. Ask again after that time, since a slow transfer extends it. */
-  left(): number {
-    const now = performance.now();
-    if (now >= this.#until) {
-      const moved = now - this.#sinceTransfer() + this.#limits.within;
-      this.#until = Math.max(this.#until, Math.min(moved, this.#began + LONGEST_WAIT_MS));
-    }
-    return this.#until - now;
-  }
-
-  /**
-   * Waits until no slow transfer is in progress. The transfer may be an earlier attempt of this
-   * request, and a retry would compete with it for the link.
-   */
-  async waitForTransfer(): Promise<void> {
-    while (this.#sinceTransfer() < TRANSFER_GAP_MS && this.left() > 0)
-      await new Promise((resolve) => setTimeout(resolve, MAX_BACKOFF_MS));
-  }
-
-  /** Waits before the next attempt. Returns false if the deadline has passed. */
-  async wait(isLeaderKnown: boolean, longest: number): Promise<boolean> {
-    const now = performance.now();
-    if (isLeaderKnown) this.#leaderlessSince = Infinity;
-    else this.#leaderlessSince = Math.min(this.#leaderlessSince, now);
-    const end = Math.min(now + this.left(), this.#leaderlessSince + this.#limits.leaderless);
-    if (now >= end) return false;
-
-    const pause = Math.min(this.#pause, longest, end - now);
-    this.#pause = Math.min(2 * this.#pause, longest);
-    await new Promise((resolve) => setTimeout(resolve, pause));
-    return true;
-  }
-}
 
 export class MemberGateway implements Gateway {
   readonly #host: GatewayHost;
@@ -115,14 +57,13 @@ export class MemberGateway implements Gateway {
   #session: Session | null = null;
   #opening: Promise<Session | ClientReply> | null = null;
   #open = 0;
-  #batchesUnderWay = 0;
-  /** Each resumes a batch that waits for its turn. */
-  readonly #waitingBatches: (() => void)[] = [];
+  /** The writes that wait for room in a session, oldest first. Each is handed a sequence number. */
+  readonly #waitingWrites = new WeakMap<Session, Set<(sequence: number) => void>>();
   #isStopped = false;
 
   constructor(host: GatewayHost, { askLeader, showsRevisions, ...limits }: GatewayOptions = {}) {
     this.#batcher = new WriteBatcher(
-      (write) => this.#writeInTurn(write, this.#deadline()),
+      (write) => this.#write(write, this.#deadline()),
       showsRevisions,
     );
     this.#host = host;
@@ -201,19 +142,6 @@ export class MemberGateway implements Gateway {
     }
   }
 
-  /** The earlier batches have earlier deadlines, so the wait for a turn ends in time. */
-  async #writeInTurn(request: Write, deadline: Deadline): Promise<ClientReply> {
-    if (this.#batchesUnderWay < MAX_BATCHES_UNDER_WAY) this.#batchesUnderWay += 1;
-    else await new Promise<void>((resume) => this.#waitingBatches.push(resume));
-    try {
-      return await this.#write(request, deadline);
-    } finally {
-      const next = this.#waitingBatches.shift();
-      if (next === undefined) this.#batchesUnderWay -= 1;
-      else next();
-    }
-  }
-
   async #write(request: Write, deadline: Deadline): Promise<ClientReply> {
     let unknownReply: ClientReply | null = null;
     let session: Session | null = null;
@@ -222,13 +150,17 @@ export class MemberGateway implements Gateway {
       for (;;) {
         if (sequence === 0) {
           const found = await this.#getSession(deadline);
-          session = found instanceof Session ? found : null;
-          sequence = session?.hasRoom ? session.take() : 0;
-          if (session === null || sequence === 0) {
-            const refusal = session === null ? (found as Refused) : this.#refused('OVERLOADED');
-            if (!isTransient(refusal.code)) return refusal;
-            if (!(await this.#backOff(deadline))) return refusal;
+          if (!(found instanceof Session)) {
+            if (!isTransient((found as Refused).code)) return found;
+            if (!(await this.#backOff(deadline))) return found;
             continue;
+          }
+          session = found;
+          if (session.hasRoom) sequence = session.take();
+          else {
+            sequence = await this.#waitForRoom(session, deadline);
+            // A write that is sent too late would end as unknown.
+            if (sequence === 0 || deadline.left() <= 0) return this.#refused('OVERLOADED');
           }
         }
 
@@ -242,13 +174,38 @@ export class MemberGateway implements Gateway {
           if (unknownReply !== null) return unknownReply;
           // This sequence number had no effect and never will, so the write starts over with a new
           // one.
+          this.#complete(session!, sequence);
           sequence = 0;
           continue;
         } else if (!isTransient(reply.code)) return unknownReply ?? reply;
         if (!(await this.#backOff(deadline, reply))) return unknownReply ?? reply;
       }
     } finally {
-      if (sequence > 0) session!.complete(sequence);
+      if (sequence > 0) this.#complete(session!, sequence);
+    }
+  }
+
+  /**
+   * Returns a sequence number, or 0 at the deadline. Writes wait in a queue, since they would come
+   * back from backoffs in any order.
+   */
+  async #waitForRoom(session: Session, deadline: Deadline): Promise<number> {
+    const waiting = this.#waitingWrites.get(session) ?? new Set();
+    this.#waitingWrites.set(session, waiting);
+    const { promise, resolve } = Promise.withResolvers<number>();
+    waiting.add(resolve);
+    deadline.noteLeader(this.#knowsLeader());
+    await this.#within(deadline, true, promise);
+    return waiting.delete(resolve) ? 0 : promise;
+  }
+
+  #complete(session: Session, sequence: number): void {
+    session.complete(sequence);
+    const waiting = this.#waitingWrites.get(session);
+    for (const resume of waiting ?? []) {
+      if (!session.hasRoom) return;
+      waiting!.delete(resume);
+      resume(session.take());
     }
   }
 
