@@ -149,6 +149,33 @@ test.each(['on its way', 'refused'])('a result that is %s wins over a cancellati
   expect([outcomesOf(leader), leader.aborted]).toEqual([[{ result: 'paid' }], []]);
 });
 
+test('a result that wins over maxAge is not counted as an abandonment after failures', () => {
+  const outside = {};
+  const leader = emitted({ maxAge: 60_000, onAbandoned: 'abandoned' }, outside);
+  leader.end(settle(leader)[0], DOWN);
+  const [second] = settle(leader, 5000);
+  outside.broken = 'called';
+  leader.end(second, { result: 'paid' });
+  settle(leader, 60_000);
+  expect(leader.listed).toMatchObject([{ abandoned: { reason: 'maxAge' } }]);
+  outside.broken = null;
+  leader.date += 60_000;
+  expect(outcomesOf(leader)).toEqual([{ result: 'paid' }]);
+  expect(leader.machine.evaluation.builtIn().backlogs[0]?.abandoned).toBeUndefined();
+});
+
+test('nor are the failures of onAbandoned, for an effect that has never run', () => {
+  const outside = { broken: 'abandoned' };
+  const leader = emitted({ maxAge: 100, onAbandoned: 'abandoned' }, outside);
+  leader.tick(100);
+  settle(leader);
+  expect(leader.listed).toMatchObject([{ failures: 1 }]);
+  outside.broken = null;
+  leader.date += 5000;
+  expect(outcomesOf(leader)).toEqual(ended('maxAge', false));
+  expect(leader.machine.evaluation.builtIn().backlogs[0]?.abandoned).toBeUndefined();
+});
+
 test('an earlier leader may have run the effect, and its late result is ignored', () => {
   const leader = emitted();
   const [run] = settle(leader);

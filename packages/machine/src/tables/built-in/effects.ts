@@ -265,7 +265,6 @@ export function addEffects(
 /** Returns false if there is no such effect. */
 export function removeEffect(transaction: Transaction, key: string): boolean {
   return change(transaction, key, (row) => {
-    countLoss(transaction, row);
     row.failures = 0;
     effectsIn(transaction).delete(key);
     addToOwner(transaction, row, -1);
@@ -282,11 +281,13 @@ function recentLosses(transaction: Transaction, name: string, date: number): Los
   return losses !== undefined && date < losses.lastAt + ABANDONED_TIME ? losses : undefined;
 }
 
-function countLoss(transaction: Transaction, ended: EffectRow): void {
+/** Call it when `onAbandoned` has taken the end of the effect, before the row is removed. */
+export function countLoss(transaction: Transaction, ended: EffectRow): void {
   const { name, abandoned, dueAt } = ended;
   // An attempt that hangs until `maxAge` has failed too, unlike one that was lost with its leader.
-  const hasHung = abandoned?.reason === 'maxAge' && ended.attempts! > failuresOf(ended);
-  const attempts = failuresOf(ended) + Number(hasHung);
+  const mayHaveHung = abandoned?.reason === 'maxAge';
+  // The row's failures include those of its `onAbandoned` command, which are no attempts.
+  const attempts = Math.min(failuresOf(ended) + Number(mayHaveHung), ended.attempts ?? 0);
   if (abandoned === undefined || abandoned.reason === 'cancelled' || attempts === 0) return;
   const earlier = recentLosses(transaction, name, dueAt) ?? { effects: 0, attempts: 0, lastAt: 0 };
   countersIn(transaction).set(['losses', name], {

@@ -7,6 +7,7 @@ import type { HandlerContext } from '../../types.ts';
 import { decodeWritten } from '../../values/cbor.ts';
 import { applyBounds } from '../built-in/abandonment.ts';
 import {
+  countLoss,
   type EffectRow,
   effectsIn,
   postponeEffect,
@@ -76,7 +77,7 @@ export const pauseTask = ({ effects }: Spec, time: number): Task =>
  * Describes how the outcome of a call is recorded. Returns undefined unless the call has an
  * idempotency key or delivers the result of an effect.
  */
-export function recordingOf(call: Call, time: number): Recording | undefined {
+export function recordingOf({ effects }: Spec, call: Call, time: number): Recording | undefined {
   const recording = (
     bytes: number,
     write: (transaction: Transaction, outcome: Outcome) => unknown,
@@ -94,7 +95,11 @@ export function recordingOf(call: Call, time: number): Recording | undefined {
   if (effect === undefined) return undefined;
   const bytes = EFFECT_BYTES + (request[1]?.length ?? 0) + (computed?.length ?? 0);
   return recording(bytes, (transaction, { failure }) => {
-    if (failure === null) return removeEffect(transaction, effect);
+    if (failure === null) {
+      const row = effectsIn(transaction).get(effect);
+      if (row && effects.get(row.name)?.onAbandoned === request[0]) countLoss(transaction, row);
+      return removeEffect(transaction, effect);
+    }
     const error = shortened(`the command ${request[0]} failed: ${describeThrown(failure.thrown)}`);
     return postponeEffect(transaction, effect, { error, time });
   });
