@@ -111,7 +111,7 @@ test('an operation that a model does not know is refused with a message', () => 
     'the input lacks the field namespace',
   );
   expect(refused(casRegister() as Model, 'cas', 3)).toContain('{expected, value}');
-  expect(refused(casRegister() as Model, 'cas', [1, 2], [1, 3])).toContain('echo');
+  expect(refused(casRegister() as Model, 'cas', [1, 2], [1, 3])).toContain('a copy of its input');
 });
 
 test("a user's model: several keys in one operation, its own key and partition", () => {
@@ -176,7 +176,7 @@ test('kv: increments start from zero, and a transaction swaps like cas', () => {
     ['transact', { key: 'n', expected: 4, value: 'y' }, true],
   ]);
   expect(states).toEqual(['2', '-1', null, '4', '4', '"x"', null]);
-  expect(refused(kv() as Model, 'increment', { key: 'n' })).toMatch(/lacks by/);
+  expect(refused(kv() as Model, 'increment', { key: 'n' })).toMatch(/lacks the field by/);
 });
 
 test('kv with expiry: a key exists until its deadline, by the time of the linearization point alone', () => {

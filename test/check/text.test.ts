@@ -111,7 +111,7 @@ describe('errors name line and column', () => {
     [`[${whole.replace('}', ',"f":"write"}')}]`, 'BAD_FIELD', 1, 2, 'has the field f twice'],
     ['[{"a": "x\\q"}]', 'SYNTAX', 1, 11, 'not a valid escape'],
     [`${whole}\n3`, 'NOT_A_HISTORY', 2, 1, 'expected an event'],
-    [`${whole}\n{"type":"ok","f":"read"}`, 'MISSING_FIELD', 2, 1, 'lacks process'],
+    [`${whole}\n{"type":"ok","f":"read"}`, 'MISSING_FIELD', 2, 1, 'lacks the field process'],
     ['{"process":1.5,"type":"ok","f":"read"}', 'BAD_FIELD', 1, 12, 'must be an integer'],
     ['{"process":1,"type":"done","f":"read"}', 'UNKNOWN_TYPE', 1, 21, 'not one of invoke'],
     [`${whole}`, 'COMPLETION_WITHOUT_INVOKE', 1, 1, 'no operation open'],

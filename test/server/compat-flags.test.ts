@@ -76,7 +76,9 @@ test('distraft: names, addresses and durations are mapped', () => {
     raft: { electionTimeoutMin: 400, electionTimeoutMax: 1200, heartbeatInterval: 50 },
   });
   expect(() => distraftLaunch({})).toThrow(/DISTRAFT_CLUSTER: list all members/);
-  expect(() => distraftLaunch({ DISTRAFT_CLUSTER })).toThrow(/has no default/);
+  expect(() => distraftLaunch({ DISTRAFT_CLUSTER })).toThrow(
+    /DISTRAFT_NAME is default, but DISTRAFT_CLUSTER lists only/,
+  );
   expect(() => distraftLaunch({ DISTRAFT_CLUSTER: 'a=h1:9001' })).toThrow(/is not name=/);
 });
 

@@ -29,7 +29,9 @@ test('the remedy for a member that waits for entries depends on whether it has p
 });
 
 test('the remedy for a refused member depends on whether it has peers', () => {
-  expect(remedyFor('d', 1, cluster(1))).toMatch(/only voter\. `npx seedraft debug force-config/);
+  expect(remedyFor('d', 1, cluster(1))).toMatch(
+    /only voter, .* Run `npx seedraft debug force-config/,
+  );
   expect(remedyFor('d', 3, cluster(3))).toContain(
     '`npx seedraft serve --data NEW_DIRECTORY --join h1:7401,h2:7401 --peer-listen h3:7400 --client-listen h3:7401`',
   );
