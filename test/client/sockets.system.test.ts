@@ -177,7 +177,7 @@ describe('failures in transit', () => {
     const writes = [0, 1].map((n) => failure(kv.put(`k${n}`, n, { timeout: 2000 })));
     for (const error of await Promise.all(writes)) {
       expect(error).toMatchObject({ code: 'TIMEOUT', outcome: 'not applied' });
-      expect(error.message).toContain('OpenSession was not answered');
+      expect(error.message).toContain('the request to open a session was not answered');
     }
     // As soon as the member opens sessions again, the next write is served, over the very
     // connection that lost the first answer.

@@ -71,7 +71,7 @@ test('a dead member keeps its name and vote, even without a leader, and the advi
   expect(advice(one, (address) => `start ${address}`)).toEqual([
     expect.stringMatching(/^n3 does not answer: nothing listens at h:13\..* start it again/),
     '  start h:13',
-    '2 of 3 voters answer, a majority: reads and writes continue, and no further voter may fail.',
+    '2 of 3 voters answer, a majority: reads and writes continue, and they stop if one more voter fails.',
   ]);
   const two = combineAnswers([answers(status(2, three)), refused('h:11'), refused('h:13')]);
   expect(two.rows.map(({ id }) => id)).toEqual([1, 2, 3]);

@@ -121,7 +121,7 @@ export class ClusterGuard {
       this.#failover.hangUp(
         at,
         connection,
-        'its member may belong to another cluster, or have a rolled-back log',
+        'the member at this address may belong to another cluster, or have a rolled-back log',
       );
   }
 

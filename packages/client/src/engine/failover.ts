@@ -129,7 +129,7 @@ export class Failover {
   onNoSession(at: number, opening: Unit): void {
     const { connection } = opening;
     if (connection === null) return;
-    this.#ledger.note(connection.address, 'OpenSession was not answered');
+    this.#ledger.note(connection.address, 'the request to open a session was not answered');
     this.#outbox.abandon(opening);
     this.#links.leave(at, connection, opening, '');
   }
@@ -142,7 +142,11 @@ export class Failover {
     for (const connection of this.#links.all) {
       const isUploading = (this.#port.unconfirmed?.(connection.id) ?? 0) > LARGE_BYTES;
       if (isUploading && ![...connection.open.values()].some((unit) => unit.isWanted))
-        this.hangUp(at, connection, 'a large request was given up before it had arrived');
+        this.hangUp(
+          at,
+          connection,
+          'a large request timed out or was aborted before it had arrived',
+        );
     }
   }
 

@@ -126,7 +126,10 @@ function describeMajority(
 ): string {
   const answer = `${answering} of ${voters} voters ${answering === 1 ? 'answers' : 'answer'}`;
   if (hasMajority) {
-    const rest = spare === 0 ? 'no further voter may fail' : `${spare} more may fail`;
+    const rest =
+      spare === 0
+        ? 'they stop if one more voter fails'
+        : `the cluster tolerates the failure of ${spare} more`;
     return `${answer}, a majority: reads and writes continue, and ${rest}.`;
   }
   return (

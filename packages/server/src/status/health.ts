@@ -41,7 +41,7 @@ export function describeStuckIndexes({ leader }: ClusterView): string[] {
     .flatMap(({ name, unbuiltIndexes }) =>
       unbuiltIndexes.map(
         (index) =>
-          `Operations that need the index ${name}.${index} are refused, since its build is stuck. If it is unique, so are inserts.`,
+          `Operations that need the index ${name}.${index} are refused, since its build is stuck. If the index is unique, inserts into the table are refused too.`,
       ),
     );
 }

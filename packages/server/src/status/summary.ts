@@ -79,7 +79,7 @@ export function describeMixedHosts(view: ClusterView): string[] {
   const hosts = hostsOf(view);
   if (hosts.size < 2 || mayDiffer(view)) return [];
   return [
-    `The hosts differ: ${listByLabel(hosts)}. A machine that depends on these diverges: give all members the same Node, TZ and LC_ALL.`,
+    `The hosts differ: ${listByLabel(hosts)}. If your state machine depends on the version of Node, the time zone or the locale, the members' states will diverge: give all members the same Node, TZ and LC_ALL.`,
   ];
 }
 
@@ -95,6 +95,6 @@ export function describeMixedMachines(view: ClusterView): string[] {
   const machines = machinesOf(view);
   if (machines.size < 2 || mayDiffer(view)) return [];
   return [
-    `Members run different machines: ${listByLabel(machines)}. Their states may diverge: start all with the same one, and use no new or changed command until then.`,
+    `Members run different machines: ${listByLabel(machines)}. Their states may diverge: start all members with the same state machine, and use no new or changed command until then.`,
   ];
 }
