@@ -28,20 +28,24 @@ export function addFuzz(program: CliCommand): void {
     )
     .option(
       '--seeds <N|A..B>',
-      `seed numbers: 1..N, or A..B (default: as many as fit; with a config and no --for under ${CAMPAIGN_SECONDS}s, at least ${FULL_SEEDS}, or ${FULL_SEEDS_WITH_SEARCH} if they search a machine with tables)`,
+      `seed numbers: 1..N, or A..B (default: as many as fit into the time; with a config, unless --for is under ${CAMPAIGN_SECONDS}s, at least ${FULL_SEEDS} seeds, or ${FULL_SEEDS_WITH_SEARCH} if they search a machine with tables)`,
     )
     .option(
       '--for <time>',
-      `time limit; the first seed always completes (default without --seeds: a second for each scenario but at least ${CAMPAIGN_SECONDS}s, or ${MAX_FAILURES} failed runs)`,
+      `time limit; the first seed always completes (default without --seeds: one second for each scenario but at least ${CAMPAIGN_SECONDS}s, with an early stop after ${MAX_FAILURES} failed runs)`,
     )
     .option('--workers <N>', 'worker threads (default: one per CPU, or fewer in a short campaign)')
     .option(
       '--unit-timeout <time>',
-      'real-time limit for a single run, which stops the campaign; 0 disables it',
+      'real-time limit for a single run; a run that exceeds it stops the campaign; 0 disables the limit',
       DEFAULT_UNIT_TIMEOUT,
     )
     .option('--shard <i/n>', 'run the i-th of n parts of the seed range')
-    .option('--root <text>', 'salt for the seeds; "random" picks a salt and prints it', '')
+    .option(
+      '--root <text>',
+      'prefix for the seeds; a new prefix gives new runs; "random" picks one and prints it',
+      '',
+    )
     .use(addSteeringFlags)
     .option('--out <dir>', 'directory for the run folders of failures', 'runs')
     .option('--shrink', 'shrink the shortest failure, as `shrink` does')
@@ -54,7 +58,7 @@ export function addFuzz(program: CliCommand): void {
       ['fuzz', 'every shipped scenario, for about three minutes'],
       ['fuzz swarm --seeds 10000', '10,000 clusters with random faults'],
       ['fuzz paper my/scenario.yaml --seeds 500', "the Raft paper's scenarios and one of yours"],
-      ['fuzz swarm --seeds 3000 --shard 2/3 --results 2.ndjson', 'one of three machines'],
+      ['fuzz swarm --seeds 3000 --shard 2/3 --results 2.ndjson', 'on one of three hosts'],
       ['fuzz members --seeds 20', 'the real server code on simulated sockets and disks'],
       ['fuzz --root random --for 8h', 'fresh seeds, all night'],
       ['fuzz swarm --learn seeds.json --root random --for 1h', 'collect high-coverage seeds'],
