@@ -11,6 +11,7 @@ import { lastIndex, logGrid } from '../../packages/viewer/src/model/log-grid.ts'
 import { modelOf } from '../../packages/viewer/src/model/run-model.ts';
 import { nextAmong, shownEvents } from '../../packages/viewer/src/model/shown-events.ts';
 import { StateTimeline } from '../../packages/viewer/src/model/state-timeline.ts';
+import { withSomeSeed } from '../tools/seeds.ts';
 
 const read = readScenario({
   name: 'drawn',
@@ -183,6 +184,27 @@ test('the milestones are faults, leaders, and members that started and stopped',
   expect(lines).toMatch(/goes down and loses its memory/);
   expect(lines).toMatch(/starts from its disk in term/);
   expect(lines).toMatch(/over: messages between n1 and n2 and n3 are lost/);
+});
+
+test('the liveness phase ends the faults of the healed majority, and the drill ends its cuts', () => {
+  const { scenario } = readScenario({
+    name: 'drilled',
+    cluster: { voters: 3 },
+    workload: { for: '600ms', clients: 1, rate: 10 },
+    faults: [{ at: '500ms', 'disk-slow': 'n2' }],
+    drill: true,
+  });
+  const drilled = withSomeSeed('n2 is healed, and another member is not', 1, (seed) => {
+    const made = record(scenarioToPlan(scenario, seed)).recording;
+    const { core, outsiders } = made.header.liveness;
+    return core.includes('n2') && outsiders.length > 0 ? made : undefined;
+  });
+  const { event, outsiders } = drilled.header.liveness;
+  const [slow, cut] = modelOf({ name: 'raw', recording: drilled, rule: null, steps: [] }).faults;
+  expect([slow.to, cut.from]).toEqual([event, event]);
+  const blocked = drilled.messages.filter(({ lost }) => lost?.reason === 'blocked');
+  expect(cut.to).toBe(outsiders[0].healedBy);
+  expect(drilled.events[cut.to].time).toBeGreaterThanOrEqual(blocked.at(-1).lost.at);
 });
 
 test("the backticks of a user's values and messages stay", () => {
