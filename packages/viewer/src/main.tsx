@@ -27,6 +27,7 @@ const root = document.getElementById('app')!;
 try {
   const report = await readReport();
   const hasCluster = report.runs[0]?.recording.header.calls === undefined;
+  root.replaceChildren();
   render(hasCluster ? <App report={report} /> : <Calls report={report} />, root);
 } catch (error) {
   root.textContent = `This report cannot be shown: ${error instanceof Error ? error.message : error}`;

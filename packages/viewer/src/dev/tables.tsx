@@ -93,7 +93,7 @@ function LiveRows(props: {
                 name={name}
                 value={text}
                 autocomplete="off"
-                placeholder={name === 'key' ? 'ada or ["ada",7]' : ''}
+                placeholder={name === 'key' ? '7 or ["a", 7]' : ''}
                 onInput={({ currentTarget }) =>
                   select({ bounds: { ...bounds, [name]: currentTarget.value } })
                 }
