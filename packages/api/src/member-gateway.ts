@@ -160,7 +160,8 @@ export class MemberGateway implements Gateway {
           else {
             sequence = await this.#waitForRoom(session, deadline);
             // A write that is sent too late would end as unknown.
-            if (sequence === 0 || deadline.left() <= 0) return this.#refused('OVERLOADED');
+            if (sequence === 0 || deadline.left() <= 0)
+              return this.#refused(this.#knowsLeader() ? 'OVERLOADED' : 'NO_LEADER');
           }
         }
 

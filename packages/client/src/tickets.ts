@@ -238,7 +238,7 @@ function assertAddressesFree(
     const there = members.find((one) => one[kind] === address && one.role !== 'leaving');
     if (address === '' || there === undefined) continue;
     const { id, name } = there;
-    const reason = `${what} member ${id} (${name}) at ${address}. To add a member, give another address, or remove member ${id} first. If member ${id} has lost its disk, request the ticket with --lost-disk (in a program: lostDisk: true).`;
+    const reason = `${what} member ${id} (${name}) at ${address}. To add a member, give another address, or remove member ${id} first. If member ${id} has lost its disk, run \`npx seedraft member ticket ${there.peerAddress} --lost-disk\` instead (in a program: members.requestId with lostDisk: true).`;
     throw failure('ADDRESS_IN_USE', reason);
   }
 }

@@ -151,7 +151,7 @@ test.each(['on its way', 'refused'])('a result that is %s wins over a cancellati
 
 test('a result that wins over maxAge is not counted as an abandonment after failures', () => {
   const outside = {};
-  const leader = emitted({ maxAge: 60_000, onAbandoned: 'abandoned' }, outside);
+  const leader = emitted({ maxAge: 60_000, onAbandoned: 'called' }, outside);
   leader.end(settle(leader)[0], DOWN);
   const [second] = settle(leader, 5000);
   outside.broken = 'called';

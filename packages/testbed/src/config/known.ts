@@ -26,7 +26,7 @@ function problemOf(entry: unknown): string | null {
   if (!keys.includes('reason')) return 'needs a reason';
   if (keys.length === 1) return 'has only a reason, so it would match every finding';
   if (entry.rule === 'MACHINE.exception' && !keys.includes('error'))
-    return 'has the rule MACHINE.exception, but names no error. To match any exception, remove the key rule';
+    return 'has the rule MACHINE.exception, but names no error. Add error, or replace rule with operation to match every finding in that operation';
   return entry.rule === 'MACHINE'
     ? 'has the rule MACHINE, which stands for many rules. Name one of them, such as MACHINE.invariant'
     : null;

@@ -220,7 +220,7 @@ export function validated<Call extends { readonly f: string; readonly input?: un
   if (operation === undefined || operation.isInternal || 'command' in call || 'query' in call) {
     const names = operationNames(spec).join(', ');
     throw new UserMistake(
-      `next of the workload must return { f, input }, where f is one of ${names}; it returned ${shown(call)}${call === undefined ? '. To let the fuzzer generate a call, write next: (draw, drawn) => drawn()' : ''}`,
+      `the workload's next() must return { f, input }, where f is one of ${names}; it returned ${shown(call)}${call === undefined ? '. To let the fuzzer generate a call, write next: (draw, drawn) => drawn()' : ''}`,
     );
   }
 

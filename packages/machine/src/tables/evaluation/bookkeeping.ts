@@ -77,7 +77,7 @@ export const pauseTask = ({ effects }: Spec, time: number): Task =>
  * Describes how the outcome of a call is recorded. Returns undefined unless the call has an
  * idempotency key or delivers the result of an effect.
  */
-export function recordingOf({ effects }: Spec, call: Call, time: number): Recording | undefined {
+export function recordingOf(call: Call, time: number): Recording | undefined {
   const recording = (
     bytes: number,
     write: (transaction: Transaction, outcome: Outcome) => unknown,
@@ -97,13 +97,17 @@ export function recordingOf({ effects }: Spec, call: Call, time: number): Record
   return recording(bytes, (transaction, { failure }) => {
     if (failure === null) {
       const row = effectsIn(transaction).get(effect);
-      if (row && effects.get(row.name)?.onAbandoned === request[0]) countLoss(transaction, row);
+      if (row?.abandoned && hasReason(request[1])) countLoss(transaction, row);
       return removeEffect(transaction, effect);
     }
     const error = shortened(`the command ${request[0]} failed: ${describeThrown(failure.thrown)}`);
     return postponeEffect(transaction, effect, { error, time });
   });
 }
+
+/** Tells the input of `onAbandoned` from that of `onResult`. One command may serve as both. */
+const hasReason = (input: Uint8Array | undefined): boolean =>
+  input !== undefined && Object.hasOwn(decodeWritten(input) ?? {}, 'reason');
 
 /** Whether the handler has run and did not fail with a transient error. */
 function isFinal({ returned, failure }: Outcome, call: Call): boolean {

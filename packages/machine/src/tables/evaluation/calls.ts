@@ -39,8 +39,7 @@ export function callTask(
   const given: unknown = Array.isArray(request) ? request[0] : undefined;
   const isKnown =
     typeof given === 'string' && (isCommand ? spec.commands : spec.queries).has(given);
-  const record =
-    isCommand && call !== undefined ? recordingOf(spec, call, context.time) : undefined;
+  const record = isCommand && call !== undefined ? recordingOf(call, context.time) : undefined;
   const task: Omit<Task, 'time'> = {
     kind,
     name: isKnown ? given : '',

@@ -125,7 +125,7 @@ function dryRun(
   if (from === to && changedIndexes.length > 0) {
     const remedy = `Give the machine version ${to + 1}, so that members rebuild the index`;
     return failed(
-      `the index ${changedIndexes.join(', ')} has other keys than in the backup, so its function has changed. ${remedy}.`,
+      `the index ${changedIndexes.join(', ')} has other keys than in the backup, so its function has changed, or depends on more than the row. ${remedy}.`,
       flags,
     );
   }

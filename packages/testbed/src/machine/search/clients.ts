@@ -126,7 +126,7 @@ export class Clients {
       workload,
     );
     draw.id = id;
-    return runUserCode('next of the workload', () => {
+    return runUserCode("the workload's next()", () => {
       this.#clients[client] ??= this.#application.workload!(client);
       return askInMix(draw, () => this.#clients[client]!.next(draw, (f) => copyOfCall(drawn(f))));
     });
@@ -135,7 +135,7 @@ export class Clients {
   #tell({ client, ended }: Exchange): void {
     if (ended === undefined) return;
     const { call, answer } = ended;
-    runUserCode('learn of the workload', () =>
+    runUserCode("the workload's learn()", () =>
       this.#clients[client]!.learn?.(completed(call.f, copyOf(call.input), decodeAnswer(answer))),
     );
   }
