@@ -209,7 +209,7 @@ export class Table<K extends Key = Key, Row = unknown, Indexes = unknown> extend
   protected rows(): TableRows {
     if (this.#rows !== null) return this.#rows();
     throw new TypeError(
-      'this table holds no rows: make it a field of what state() returns, and take it from the first argument of a handler',
+      'table() only declares a table, and its result has no rows: make the table a field of what state() returns, and take it from the first argument of a handler',
     );
   }
 

@@ -31,7 +31,7 @@ const CRASH_LOOP = 3;
 /** The rules keep their members in lists by id. */
 const MAX_ID = 65_535;
 const NAME_GROUPS =
-  "If the two cores belong to different Raft groups, name each core's group in the config: raft: ({ machine, id, position }) => 'name'";
+  "Give each Raft core an id of its own. If the two cores belong to different Raft groups, name each core's group in the config: raft: ({ machine, id, position }) => 'name'";
 
 export const NO_CORE =
   "the config sets raft, but no program has created a Raft of 'seedraft/core'. If your build bundles seedraft, mark it as external";

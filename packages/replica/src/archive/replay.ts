@@ -94,7 +94,7 @@ export class ArchiveReplay {
     if (history !== state.cluster?.history.id)
       throw new ArchiveError(
         'ARCHIVE_MIXED',
-        `the backup does not belong to the history ${history}`,
+        `entry ${name.first} is of the history ${history}, and the backup before that entry is of another history, as after a restore`,
       );
     if (name.code !== this.#code)
       throw new ArchiveError(

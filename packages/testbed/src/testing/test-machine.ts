@@ -246,7 +246,7 @@ function checked<T>(runner: Runner, action: () => T): T {
 function assertForward(milliseconds: number): number {
   if (Number.isSafeInteger(milliseconds) && milliseconds >= 0) return milliseconds;
   throw new UsageError(
-    `the clock starts on 1 January 2030, and moves only forward by whole milliseconds, not by ${milliseconds}`,
+    `the test's clock cannot move by ${milliseconds} ms. It starts on 1 January 2030, and moves only forward, by whole milliseconds`,
   );
 }
 

@@ -369,7 +369,7 @@ export class TableRows {
     // Other keys sort after all numbers, where the timer would not see them.
     if (timer !== undefined && typeof key !== 'number') {
       throw new TypeError(
-        `the key of ${this.pathOf(id)} in ${owner} is a deadline of the timer ${timer}, so it must be milliseconds, or undefined for none`,
+        `the function of ${owner} has returned no number for ${this.pathOf(id)}. Its result is a deadline of the timer ${timer}, so it must be milliseconds, or undefined for no deadline`,
       );
     }
     return prefix + this.#encodeKey(key, owner);
