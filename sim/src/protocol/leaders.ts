@@ -6,8 +6,7 @@
 
 import type { SimProtocolMember } from './member.ts';
 import type { Protocol, ProtocolEffects, ProtocolInput } from './protocol.ts';
-
-const ASKED_PER_SKIP = 8;
+import { RarerChecks } from './rarer-checks.ts';
 
 export class Leaders {
   changes = 0;
@@ -18,8 +17,7 @@ export class Leaders {
    */
   readonly #hasLed: boolean[] = [];
   #latest = 0;
-  #askedInVain = 0;
-  #skipped = 0;
+  readonly #checks = new RarerChecks();
 
   constructor(protocol: Protocol) {
     this.#protocol = protocol;
@@ -33,14 +31,12 @@ export class Leaders {
     const { id } = member;
     const isActive = (send?.length ?? 0) > 1 || (replies?.length ?? 0) > 0;
     if (type !== 'Tick' && type !== 'Start' && (id === this.#latest || !isActive)) return;
-    if (this.#skipped++ < Math.floor(this.#askedInVain / ASKED_PER_SKIP)) return;
-    this.#skipped = 0;
-    this.#askedInVain += 1;
+    if (!this.#checks.isDue()) return;
     const leads = this.#leads(member);
     if (leads && !this.#hasLed[id]) {
       if (this.#latest > 0 && this.#latest !== id) this.changes += 1;
       this.#latest = id;
-      this.#askedInVain = 0;
+      this.#checks.reset();
     }
     this.#hasLed[id] = leads;
   }

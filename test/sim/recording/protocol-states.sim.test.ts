@@ -136,3 +136,31 @@ test('a wrong answer is explained by the crash before it, and not by later ones'
   );
   expect(steps.filter(({ why }) => why.includes('goes down'))).toHaveLength(1);
 });
+
+test('a large state is seldom read for its role, and yet at the step that makes a leader', () => {
+  const ballast = Array.from({ length: 20_000 }, (_, n) => n);
+  let [steps, reads] = [0, 0];
+  const member = ({ name }) => {
+    let [notes, isLeader] = [0, false];
+    return {
+      state() {
+        reads += 1;
+        return { ballast, notes, isLeader };
+      },
+      step({ type, at, message }) {
+        steps += 1;
+        isLeader ||= message?.type === 'Vote';
+        if (type === 'Receive' || name === 'n2') return;
+        notes += 1;
+        const send = [{ to: 'n2', message: { type: notes === 1500 ? 'Vote' : 'Note' } }];
+        return { send, deadline: notes < 2000 ? at + 1 : undefined };
+      },
+    };
+  };
+  const leads = ({ isLeader }) => isLeader;
+  const { states, messages } = recorded({ messages: ['Note', 'Vote'], member, leads, rules: [] });
+  const vote = messages.find(({ type }) => type === 'Vote');
+  expect(states.find(({ set }) => set.role === 'leader').event).toBe(vote.deliveredAt);
+  expect(steps).toBeGreaterThan(3000);
+  expect(reads).toBeLessThan(steps / 4);
+});

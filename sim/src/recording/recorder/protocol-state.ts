@@ -2,6 +2,7 @@
 
 import type { SimProtocolMember } from '../../protocol/member.ts';
 import type { Protocol, ProtocolInput } from '../../protocol/protocol.ts';
+import { RarerChecks } from '../../protocol/rarer-checks.ts';
 import type { Part } from '../../values/compare.ts';
 import { isRecord } from '../../values/copy.ts';
 import { shown } from '../../values/show.ts';
@@ -23,6 +24,8 @@ export class MemberStates {
   readonly #records = new Map<string, string>();
   /** The text of each field of the state, with the copy of which it was made. */
   readonly #texts = new Map<string, { readonly copy: unknown; readonly text: string }>();
+  /** For each type of message or other input. */
+  readonly #roleChecks = new Map<string, RarerChecks>();
   #fields: Texts = {};
   #readAt = 0;
 
@@ -49,8 +52,7 @@ export class MemberStates {
       (!this.#log.unread.has(member) && this.#log.isFollowed(member, event));
     if (isFollowed) this.#read();
     else {
-      // Only the copy of a large state is costly, and a report must list every election.
-      if (this.#leads !== undefined) this.#noteRole(stateOf(this.#member.instance!));
+      if (this.#leads !== undefined) this.#checkRole(input);
       if (!(AS_OF in this.#fields))
         this.#showFields({ ...this.#fields, [AS_OF]: `#${this.#readAt}` });
     }
@@ -113,10 +115,24 @@ export class MemberStates {
     );
   }
 
-  #noteRole(state: unknown): void {
+  /**
+   * A report lists the elections also while a state is too large to follow, but `state()` may be
+   * costly. So it is called less and less often after inputs of a type that leaves the role as it is.
+   */
+  #checkRole(input: ProtocolInput): void {
+    const type = input.type === 'Receive' ? `Receive ${input.message.type}` : input.type;
+    const checks = this.#roleChecks.get(type) ?? new RarerChecks();
+    this.#roleChecks.set(type, checks);
+    if (checks.isDue() && this.#noteRole(stateOf(this.#member.instance!))) checks.reset();
+  }
+
+  /** Returns whether the role has changed. */
+  #noteRole(state: unknown): boolean {
     const { name } = this.#member;
     const role = isLeading(this.#leads, state) ? 'leader' : 'follower';
-    if (role !== this.#states.known(name).role) this.#states.note(name, { role });
+    const hasChanged = role !== this.#states.known(name).role;
+    if (hasChanged) this.#states.note(name, { role });
+    return hasChanged;
   }
 
   #textOf(field: string, value: unknown, copy: unknown): string {
