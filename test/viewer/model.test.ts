@@ -211,3 +211,18 @@ test("the backticks of a user's values and messages stay", () => {
   expect(splitAtCode('`add("x")` wrote "a `b`"')).toEqual(['', 'add("x")', ' wrote "a `b`"']);
   expect(splitAtCode('`add()`: no `id`', 'no `id`')).toEqual(['', 'add()', ': no `id`']);
 });
+
+test('the liveness phase ends a partition, also if one side stays cut off', () => {
+  const { scenario } = readScenario({
+    name: 'parted',
+    cluster: { voters: 3 },
+    workload: { for: '600ms', clients: 1, rate: 10 },
+    faults: [{ at: '500ms', isolate: 'n1' }],
+  });
+  const recording = withSomeSeed('a member is not healed', 1, (seed) => {
+    const made = record(scenarioToPlan(scenario, seed)).recording;
+    return made.header.liveness.outsiders.length > 0 ? made : undefined;
+  });
+  const [partition] = modelOf({ name: 'raw', recording, rule: null, steps: [] }).faults;
+  expect(partition.to).toBe(recording.header.liveness.event);
+});

@@ -14,7 +14,9 @@ async function readReport(): Promise<Report> {
   if (text === '')
     throw new Error('This page contains no run. `npx seedraft report RUN` writes one that does.');
 
-  const bytes = Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+  const binary = atob(text);
+  const bytes = new Uint8Array(binary.length);
+  for (let at = 0; at < bytes.length; at += 1) bytes[at] = binary.charCodeAt(at);
   const inflated = new Blob([bytes]).stream().pipeThrough(new DecompressionStream('deflate-raw'));
   const packed = JSON.parse(await new Response(inflated).text()) as PackedReport;
   if (packed.format !== REPORT_FORMAT)

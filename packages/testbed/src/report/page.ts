@@ -8,6 +8,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { deflateRawSync } from 'node:zlib';
 import { packRecording } from '#simulator';
+import { UsageError } from '#support/exit-codes';
 import { maskedValue } from '#support/secrets/masked';
 import type { DATA_ELEMENT, PackedReport, Report } from '#viewer';
 
@@ -21,13 +22,25 @@ export function readTemplate(): string | null {
 
 const ELEMENT: typeof DATA_ELEMENT = 'seedraft-report';
 
+/** The page parses one string, whose length JavaScript limits. */
+function jsonOf(report: unknown): string {
+  try {
+    return JSON.stringify(report);
+  } catch (thrown) {
+    if (!(thrown instanceof RangeError)) throw thrown;
+    throw new UsageError(
+      'The run has too many events for one page. To see what led to a failure, give the run folder to `npx seedraft explain`.',
+    );
+  }
+}
+
 /** Returns the HTML of the page. */
 export function pageOf(report: Report, template: string): string {
   const packed: PackedReport = {
     ...report,
     runs: report.runs.map((run) => ({ ...run, recording: packRecording(run.recording) })),
   };
-  const data = deflateRawSync(JSON.stringify(maskedValue(packed))).toString('base64');
+  const data = deflateRawSync(jsonOf(maskedValue(packed))).toString('base64');
   const block = `<script type="application/octet-stream" id="${ELEMENT}">${data}</script>\n`;
   const at = template.indexOf('<div id="app">');
   if (at < 0) throw new Error('the report template has no app element: build it again');

@@ -22,11 +22,12 @@ export function placedFaults(
   const last = events.length - 1;
   const endOf = ({ event, to, healedBy, isLasting, members }: FaultBar): EventNumber => {
     const planned = healedBy ?? (to !== null ? eventAt(to) : isLasting ? last : event);
-    // The liveness phase ends the faults of the healed majority without an event.
+    // The liveness phase ends the faults of the healed majority without an event. If a fault also
+    // struck other members, their own bars show what remains.
     const isHealed =
       liveness !== null &&
       event < liveness.event &&
-      members.every((name) => liveness.core.includes(name));
+      (members.length === 0 || members.some((name) => liveness.core.includes(name)));
     return isHealed ? Math.min(planned, liveness.event) : planned;
   };
   const bars = [
