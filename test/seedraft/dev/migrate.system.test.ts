@@ -176,4 +176,5 @@ test('on the page, a prefix finds the tuples that begin with it', async () => {
     '[7,1]',
     '',
   ]);
+  expect(() => keysOf('["a", "x"]')).toThrow('part 2 of the keys is a number');
 });

@@ -23,7 +23,7 @@ export function rangeOf(bounds: RowsRequest['bounds'], hasKeys: HasKeys): Range 
   );
   // As an upper bound, the start of a tuple includes the longer tuples, and so sorts after them.
   const upper = keysOf('key', 'to').toSorted((one, other) => (endOf(one) < endOf(other) ? -1 : 1));
-  const prefixes = prefixesOf(bounds.prefix);
+  const prefixes = prefixesOf(bounds.prefix, hasKeys);
   const prefix = prefixes.find((one) => hasKeys({ prefix: one } as Range)) ?? prefixes[0];
   return { from: lower.at(-1), to: upper[0], prefix } as Range;
 }
@@ -73,10 +73,10 @@ function storedTypes(start: readonly KeyPart[] | null, hasKeys: HasKeys): Type[]
 }
 
 /** A word may begin a string, or be the first part of a tuple. */
-function prefixesOf(text: string): Key[] {
+function prefixesOf(text: string, hasKeys: HasKeys): Key[] {
   if (text === '') return [];
   const key = parseKey(text);
-  if (typeof key === 'object') return [key];
+  if (typeof key === 'object') return [keyOf('prefix', text, hasKeys)];
   return typeof key === 'string' ? [key, [key]] : [text, [key], [text]];
 }
 

@@ -123,10 +123,18 @@ export function checkRunningRows(
   onHardStop: () => void,
 ): Problem | null {
   const edited = new Set(evaluation.indexes.check()?.edited);
-  return invariantsProblem(
-    checkEachInvariant(unused.executor, rows, edited, limitOfChecks(onHardStop)),
-    'Correct the command or timer that wrote these rows. This warning ends when the rows are corrected or reset.',
-  );
+  let hasStopped = false;
+  const limit = limitOfChecks(() => {
+    hasStopped = true;
+    onHardStop();
+  });
+  // The member answers no call meanwhile, so the invariants after a slow one are left out.
+  const inTime = (action: () => void): boolean => hasStopped || limit.inTime(action);
+  const checked = checkEachInvariant(unused.executor, rows, edited, { ...limit, inTime });
+  const end = hasStopped
+    ? 'Another invariant takes too long, so the rows are checked again only after the next save.'
+    : 'This warning ends when the rows are corrected or reset.';
+  return invariantsProblem(checked, `Correct the command or timer that wrote these rows. ${end}`);
 }
 
 const isBroken = ({ outcome }: CheckedInvariant): boolean =>
