@@ -217,7 +217,7 @@ export const machine: readonly Mutant[] = [
     find: 'guards.findIndex(',
     replace: 'guards.slice(0, 1).findIndex(',
     expectedRule: 'S28',
-    scenarios: [],
+    scenarios: ['commands'],
     source: 'docs/key-value/key-value.md: a transaction runs if all its guards hold',
   },
   {

@@ -185,7 +185,7 @@ export const promises: readonly Mutant[] = [
     find: '  if (ring === before) return',
     replace: '  if (ring === before && context.index < 0) return',
     expectedRule: 'S28',
-    scenarios: [],
+    scenarios: ['commands'],
     source: 'all members make the same mistake, so they agree',
   },
 ];
