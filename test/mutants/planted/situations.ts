@@ -80,7 +80,7 @@ export const situations: readonly Mutant[] = [
     find: 'commands.every(neverGrows);',
     replace: "commands.every((one) => neverGrows(one) && one[0] !== 'expire');",
     expectedRule: 'S27',
-    scenarios: [],
+    scenarios: ['commands'],
     source: 'docs/operating/deployment.md: reads, deletions and expiry changes still work',
   },
   {
