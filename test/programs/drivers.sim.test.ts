@@ -302,7 +302,7 @@ test("an unhandled disk error has a remedy, and only the driver's frames", async
   );
   const faults = [{ at: '500ms', 'fsync-failure': 'node-1' }];
   const { sentence } = simulate(await loadConfig(file), { ...CALM, faults }, 1);
-  expect(sentence).toMatch(/ended by itself: Error: EIO.*storage.js.*then step PersistFailed/s);
+  expect(sentence).toMatch(/ended by itself: Error: EIO.*storage.js.*then pass PersistFailed/s);
   expect(sentence).not.toContain('seedraft:');
 });
 

@@ -174,7 +174,7 @@ test('the commands state the amount, take a larger one, and refuse an impossible
   for (const jump of ['far', '8e15']) {
     expect(await run(...restore, '--jump', jump)).toMatchObject({
       code: 64,
-      stderr: expect.stringMatching(/give a whole number/),
+      stderr: expect.stringMatching(/give (--jump )?a whole number/),
     });
   }
   const before = 1000 * Date.now();

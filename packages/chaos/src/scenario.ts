@@ -142,7 +142,7 @@ export function refusalsOf(scenario: Scenario, hasOwnMachine = false): string[] 
     [
       'cluster.snapshot.keep',
       cluster.snapshot?.keep !== undefined,
-      'seedraft serve has no such setting; remove keep',
+      'the command serve has no such setting; remove keep',
     ],
     ...CLIENT_SETTINGS.map(
       (key) =>
@@ -218,10 +218,10 @@ function raftRefusals({ raft = {} }: Scenario['cluster']): string[] {
   const { electionTimeout, heartbeatInterval: _, ...others } = raft;
   const refusals = Object.entries(others)
     .filter(([key, value]) => value !== undefined && value !== FIXED_IN_SERVE[key])
-    .map(([key]) => `cluster.raft.${key}: seedraft serve has no such setting; remove ${key}`);
+    .map(([key]) => `cluster.raft.${key}: the command serve has no such setting; remove ${key}`);
   if (electionTimeout !== undefined && electionTimeout[1] !== 2 * electionTimeout[0]) {
     refusals.push(
-      'cluster.raft.electionTimeout: in seedraft serve the maximum is always twice the minimum; write a pair such as [300, 600]',
+      'cluster.raft.electionTimeout: on real members the maximum is always twice the minimum; write a pair such as [300, 600]',
     );
   }
   return refusals;

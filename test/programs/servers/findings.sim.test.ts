@@ -10,6 +10,7 @@ import { record, relevantPast, scenarioToPlan } from '#simulator';
 import { findScenarios, loadScenario } from '../../../packages/testbed/src/scenarios.ts';
 import { layoutOf } from '../../../packages/viewer/src/model/layout.ts';
 import { modelOf } from '../../../packages/viewer/src/model/run-model.ts';
+import { shownEvents } from '../../../packages/viewer/src/model/shown-events.ts';
 import { CASES, CaseProject } from './cases.ts';
 import { hasServer } from './installed.ts';
 
@@ -40,7 +41,9 @@ for (const one of CASES) {
     for (const line of one.story) expect(story).toMatch(line);
 
     const model = modelOf({ name: 'raw', recording, rule: null, steps, replay: '' });
-    const lanes = layoutOf(model, 'steps').lanes.filter(({ kind }) => kind === 'connection');
+    const lanes = layoutOf(model, 'steps', shownEvents(model, 'steps')).lanes.filter(
+      ({ kind }) => kind === 'connection',
+    );
     const told = [...story.matchAll(/(?:, |\()connection (\d+) of/g)].map(
       ([, number]) => `#${number}`,
     );

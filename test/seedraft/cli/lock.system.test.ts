@@ -33,7 +33,7 @@ test('the command runs under the lock, and its exit code is passed on', async ()
   await expect.poll(() => holder.said.out).toMatch(/^\d+\n$/);
   const refused = await start('lock', 'job', '--timeout', '2s', '--', 'echo', 'no').ended;
   expect(refused).toMatchObject({ code: 1, out: '' });
-  expect(refused.err).toMatch(/LOCK_HELD: .* held job/);
+  expect(refused.err).toMatch(/LOCK_HELD: .* held the lock job/);
   const next = start('lock', 'job', '--', 'sh', '-c', 'echo $SEEDRAFT_LOCK_TOKEN; exit 3');
   holder.child.kill('SIGINT');
   expect(await holder.ended).toMatchObject({ code: 0 });

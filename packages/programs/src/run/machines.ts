@@ -296,7 +296,7 @@ function validateCluster(definition: ClusterDefinition): string | null {
   }
   const example = "settings: { machine: './machine.ts' }";
   if (Object(settings) !== settings)
-    return `settings must be an object with settings of seedraft serve, or a function that returns one, as in ${example}`;
+    return `settings must be an object with settings of the command serve, or a function that returns one, as in ${example}`;
   const isDrawn = typeof settings === 'function';
   if (!isDrawn && 'machine' in settings && typeof settings.machine !== 'string')
     return `settings.machine must name a file, relative to the config: ${example}`;

@@ -10,6 +10,7 @@ import { deflateRawSync } from 'node:zlib';
 import { packRecording } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { maskedValue } from '#support/secrets/masked';
+import { commandLine } from '#support/shell';
 import type { DATA_ELEMENT, PackedReport, Report } from '#viewer';
 
 /** The path is right for sources and for compiled code. */
@@ -29,7 +30,7 @@ function jsonOf(report: unknown): string {
   } catch (thrown) {
     if (!(thrown instanceof RangeError)) throw thrown;
     throw new UsageError(
-      'The run has too many events for one page. To see what led to a failure, give the run folder to `npx seedraft explain`.',
+      `The run has too many events for one page. To see what led to a failure, run: ${commandLine('explain', 'FOLDER')}`,
     );
   }
 }

@@ -16,7 +16,7 @@ export async function request<Name extends keyof DevRoutes>(
   } catch {
     return {
       error:
-        'The development server does not answer. Start seedraft dev again, and open the link that it prints.',
+        'The development server does not answer. Start npx seedraft dev again, and open the link that it prints.',
     };
   }
 }

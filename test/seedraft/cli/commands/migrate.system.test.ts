@@ -243,7 +243,9 @@ describe('a backup without tables', () => {
       /held 1 object in several places\..*\nwarning: .*no migration has called dateOf/,
     );
     define(`${TIMERS}, migrate: { total: (time, _, { dateOf }) => dateOf(time) }`);
-    expect((await seedraft('migrate old')).stderr).toMatch(/^warning: objects .*\n$/);
+    expect((await seedraft('migrate old')).stderr).toMatch(
+      /^warning: the old state held 1 object .*\n$/,
+    );
 
     define('migrate: { users: (user, _) => user.name.first }');
     await refuses('migrate old --out other', /ada.*Nothing was written\.\n$/s, 1);

@@ -217,7 +217,7 @@ export class RaceSearch {
     );
     if (at < 0)
       throw new UserMistake(
-        `the plan asks for the race "${wanted.kind}" at step ${wanted.step} of the client, but the client has no such race. Run seedraft races to search again`,
+        `the plan asks for the race "${wanted.kind}" at step ${wanted.step} of the client, but the client has no such race. Run \`npx seedraft races\` to search again`,
       );
     return [...(wanted.afterOthers ? all.slice(0, at) : []), wanted];
   }
