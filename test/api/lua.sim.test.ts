@@ -58,7 +58,7 @@ test.each([
   ["('%d'):format({})", "user_script:1: bad argument #1 to 'format' (number expected, got table)"],
   ['unpack({}, -2^31, 2^31 - 1)', 'too many results to unpack'],
   ["table.insert({}, '-2000000000', 1)", 'this server takes positions from 1'],
-  ["('a'):find(('a?'):rep(5000))", 'this server takes at most 1000 of'],
+  ["('a'):find(('a?'):rep(5000))", 'this server takes at most 1000 quantifiers'],
   ['cjson.encode_sparse_array(true)', 'this server has no cjson.encode_sparse_array'],
 ])('%s is an error', (expression, message) => {
   expect(run(`return {${expression}}`).text).toContain(message);

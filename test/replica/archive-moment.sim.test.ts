@@ -120,7 +120,9 @@ test.each([
   ['was down', (at) => START + (at > 0 ? 30 * MINUTE + at / 10_000 : 0)],
 ])('a restore by time only warns if the store %s', (_, stored) => {
   const entries = singles(...[1, 5, 9, 13].map((minutes) => ({ at: minutes * MINUTE })));
-  expect(archiveOf(entries, stored)(10 * MINUTE)).toMatch(/^4: by the store's clock/);
+  expect(archiveOf(entries, stored)(10 * MINUTE)).toMatch(
+    /^4: entry [45] is dated .* but by the store's clock/,
+  );
 });
 
 test('a clock that is a year ahead does not hide one that is ten minutes behind', () => {

@@ -56,7 +56,7 @@ describe('refused', () => {
 
   test('an unknown scenario, with suggestions', () => {
     expect(refusal('paper/figre-8')).toContain('Did you mean: paper/figure-8');
-    expect(refusal('qqq')).toContain('Shipped scenarios: archive, bare, calm, clocks/, disks/, ');
+    expect(refusal('qqq')).toContain('Shipped scenarios: archive, bare, calm, clocks/, commands, ');
   });
 
   test('a folder without scenarios', () => {

@@ -123,7 +123,7 @@ describe('a protocol without clients and without a disk', () => {
     expect(plan.workload.clients).toBe(0);
     expect(run(plan, { own })).toMatchObject({ verdict: 'pass', rules: { 'all alive': 1 } });
     expect(validateProtocol({ ...protocol, recovers: 100 })).toMatch(
-      /^recovers of gossip .* add workload/,
+      /^the option recovers of gossip .* add workload/,
     );
   });
 
