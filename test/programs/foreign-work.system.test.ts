@@ -1,12 +1,13 @@
-/** Proves that I/O of a real server started before a run is not blamed on a simulated program. */
+/** Proves that real I/O of the code around a run is not blamed on a simulated program. */
 import { createHook } from 'node:async_hooks';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { expect, onTestFinished, test } from 'vitest';
 import { running } from '../../packages/programs/src/kernel/context.ts';
 import { watchRealWork } from '../../packages/programs/src/loader/real-work.ts';
+import { simulated } from './simulated.ts';
 
 test('a real server may accept a connection during a run without failing it', async () => {
   const server = createServer().listen(0, '127.0.0.1');
@@ -19,6 +20,27 @@ test('a real server may accept a connection during a run without failing it', as
   const [socket, found] = await duringRun(once(server, 'connection'));
   socket.destroy();
   expect(found).toEqual([]);
+});
+
+test('a real client may connect again and again during a run without failing it', async () => {
+  const server = createServer((socket) => socket.end()).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  let [isDialing, connections] = [true, 0];
+  const dialing = (async () => {
+    for (; isDialing; connections += 1)
+      await once(connect(server.address().port, '127.0.0.1').resume(), 'close');
+  })();
+  const sleeper = async (load) => {
+    for (let turn = 0; turn < 200; turn += 1) await load('timers/promises').setTimeout(1);
+    return 'awake';
+  };
+
+  const { results } = await simulated([sleeper]).finally(() => {
+    isDialing = false;
+  });
+  expect([results, connections > 1]).toEqual([['awake'], true]);
+  await dialing;
 });
 
 test('a port that a real thread sends during a run is not blamed on the program', async () => {
@@ -48,14 +70,14 @@ async function duringRun(event) {
   const setScope = (scope) =>
     createHook({ init: () => Object.assign(running, { scope }) }).enable();
   const before = setScope({ suspend() {}, resume() {} });
-  const unwatch = watchRealWork(
+  const watch = watchRealWork(
     (message) => found.push(message),
     () => {},
   );
   const after = setScope(null);
   const [value] = await event;
   before.disable();
-  unwatch();
+  watch.stop();
   after.disable();
   return [value, found];
 }

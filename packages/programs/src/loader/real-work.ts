@@ -2,7 +2,7 @@
  * Finds real asynchronous work that a program starts, such as reading a real file or waiting for a
  * real timer. No seed can repeat it, as its duration depends on the machine.
  */
-import { AsyncResource, createHook, executionAsyncId } from 'node:async_hooks';
+import { AsyncLocalStorage, AsyncResource, createHook, executionAsyncId } from 'node:async_hooks';
 import { running } from '../kernel/context.ts';
 import { isComputing } from './computing.ts';
 import { callerLocation, isCalledByForeignCode } from './stack-traces.ts';
@@ -33,31 +33,32 @@ const REAL: ReadonlySet<string> = new Set([
 ]);
 
 /**
+ * Names the run that has set the current code in motion. `running.scope` cannot tell that: it stays
+ * set between two turns, while the event loop also serves the sockets and timers of other code.
+ */
+const currentRun = new AsyncLocalStorage<symbol>();
+
+export interface RealWorkWatch {
+  /** The async context in which the turns of the run must take place. */
+  readonly context: AsyncResource;
+  stop(): void;
+}
+
+/**
  * Calls `onFound` when a program starts real work, and `onImmediate` when something continues in a
- * later turn of the event loop. Returns a function that stops watching.
+ * later turn of the event loop.
  */
 export function watchRealWork(
   onFound: (message: string) => void,
   onImmediate: () => void,
-): () => void {
+): RealWorkWatch {
+  const run = Symbol('run');
   // Node opens these when its own modules first ask whether they are terminals.
   void [process.stdout, process.stderr];
-  // Work of the code around the run, which may continue in Node's code alone.
+  // Work that the simulator or a test runner starts within the run. It may continue in Node's code.
   const foreign = new Set<number>();
-  // Resources with smaller ids were created before the run.
-  const firstId = new AsyncResource('WATCH').asyncId();
-  /**
-   * Whether Node creates the resource for something that arrives from outside the run: a connection
-   * to a real server, or a port from a real thread. Such a port has no trigger, unless its thread
-   * has already ended.
-   */
-  const hasArrived = (type: string, trigger: number): boolean => {
-    if (trigger === 0) return type === 'MESSAGEPORT';
-    const isFromOutside = trigger < firstId || foreign.has(trigger);
-    return isFromOutside && (type === 'TCPWRAP' || type === 'MESSAGEPORT');
-  };
   const watch = {
-    init: (id: number, type: string, trigger: number, resource: object): void => {
+    init: (id: number, type: string, _trigger: number, resource: object): void => {
       // Simulated timers and sockets have the types of the real ones.
       if (type === 'PROMISE' || resource instanceof AsyncResource) return;
       if (type === 'Immediate') onImmediate();
@@ -66,7 +67,7 @@ export function watchRealWork(
       const isForeign =
         running.scope === null ||
         (location === '' &&
-          (hasArrived(type, trigger) ||
+          (currentRun.getStore() !== run ||
             foreign.has(executionAsyncId()) ||
             isCalledByForeignCode()));
       if (isForeign) foreign.add(id);
@@ -76,5 +77,8 @@ export function watchRealWork(
     trackPromises: false,
   };
   const hook = createHook(watch).enable();
-  return () => hook.disable();
+  return {
+    context: currentRun.run(run, () => new AsyncResource('DRIVER')),
+    stop: () => hook.disable(),
+  };
 }

@@ -2,7 +2,6 @@
  * Drives a run of programs. The real event loop turns once before each step, so that promises
  * settle. Nothing else may be asynchronous, or the seed would not determine the run.
  */
-import { AsyncResource } from 'node:async_hooks';
 import process from 'node:process';
 import { setImmediate } from 'node:timers';
 import { switchTo } from '../kernel/context.ts';
@@ -27,14 +26,14 @@ export async function drive<T>(world: ProgramWorld, next: () => T | null): Promi
 
   // Node's own streams continue in later turns, which take no virtual time.
   let hasImmediates = false;
-  const unwatch = watchRealWork(
+  const watch = watchRealWork(
     (message) => world.metRealWork(message),
     () => {
       hasImmediates = true;
     },
   );
   // Each turn starts without the async context that a program has left behind.
-  const clean = new AsyncResource('DRIVER');
+  const clean = watch.context;
 
   try {
     return await new Promise<T>((resolve, reject) => {
@@ -58,7 +57,7 @@ export async function drive<T>(world: ProgramWorld, next: () => T | null): Promi
     });
   } finally {
     // The last step's promises have settled, in the turn before the result.
-    unwatch();
+    watch.stop();
     world.stop();
     switchTo(null);
     world.sharedChanges = cleanRealm();
