@@ -1,4 +1,4 @@
-# One member of a cluster: docker build -f deploy/Dockerfile -t seedraft:0.9.0 .
+# One member of a cluster: docker build -f deploy/Dockerfile -t seedraft:0.10.0 .
 FROM node:26-bookworm-slim AS build
 WORKDIR /app
 COPY package.json package-lock.json .npmrc tsconfig.json ./

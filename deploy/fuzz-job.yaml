@@ -32,7 +32,7 @@ spec:
       containers:
         - name: fuzz
           # Built from deploy/fuzz.Dockerfile. With a tag, Kubernetes uses a local image.
-          image: seedraft-fuzz:0.9.0
+          image: seedraft-fuzz:0.10.0
           command: [sh, -c]
           args:
             - >-

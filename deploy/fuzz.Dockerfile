@@ -1,8 +1,8 @@
 # Campaigns, also with real PostgreSQL and Redis (docs/services/databases.md). Build the image of seedraft
 # first, then:
-#   docker build -f deploy/fuzz.Dockerfile -t seedraft-fuzz:0.9.0 .
-#   docker run --rm -v "$PWD:/project" -w /project seedraft-fuzz:0.9.0 fuzz
-FROM seedraft:0.9.0
+#   docker build -f deploy/fuzz.Dockerfile -t seedraft-fuzz:0.10.0 .
+#   docker run --rm -v "$PWD:/project" -w /project seedraft-fuzz:0.10.0 fuzz
+FROM seedraft:0.10.0
 USER root
 RUN apt-get update \
   && apt-get install -y --no-install-recommends gcc libc6-dev postgresql redis-server \

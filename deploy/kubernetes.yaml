@@ -66,7 +66,7 @@ spec:
       containers:
         - name: member
           # For your own state machine, name an image built with machine.Dockerfile.
-          image: seedraft:0.9.0
+          image: seedraft:0.10.0
           command: [sh, -c]
           args:
             - >-

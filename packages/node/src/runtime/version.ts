@@ -1,2 +1,2 @@
 /** Version of the software, the same in all packages. */
-export const VERSION = '0.9.0';
+export const VERSION = '0.10.0';
