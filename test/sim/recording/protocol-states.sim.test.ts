@@ -137,7 +137,7 @@ test('a wrong answer is explained by the crash before it, and not by later ones'
   expect(steps.filter(({ why }) => why.includes('goes down'))).toHaveLength(1);
 });
 
-test('a large state is seldom read for its role, and yet at the step that makes a leader', () => {
+test('a state() that copies is seldom read for its role, and yet at the step that makes a leader', () => {
   const ballast = Array.from({ length: 20_000 }, (_, n) => n);
   let [steps, reads] = [0, 0];
   const member = ({ name }) => {
@@ -145,7 +145,7 @@ test('a large state is seldom read for its role, and yet at the step that makes 
     return {
       state() {
         reads += 1;
-        return { ballast, notes, isLeader };
+        return { ballast: [...ballast], notes, isLeader };
       },
       step({ type, at, message }) {
         steps += 1;
@@ -163,4 +163,22 @@ test('a large state is seldom read for its role, and yet at the step that makes 
   expect(states.find(({ set }) => set.role === 'leader').event).toBe(vote.deliveredAt);
   expect(steps).toBeGreaterThan(3000);
   expect(reads).toBeLessThan(steps / 4);
+});
+
+test('a large state shows each leadership, also one that lasts for a single frequent step', () => {
+  const log = Array.from({ length: 20_000 }, (_, n) => n);
+  const member = ({ name }) => {
+    let ticks = 0;
+    return {
+      state: () => ({ stable: { log }, votes: [name], isLeader: ticks % 500 === 499 }),
+      step({ at }) {
+        if (name === 'n2') return;
+        ticks += 1;
+        return { deadline: ticks < 2000 ? at + 1 : undefined };
+      },
+    };
+  };
+  const { states } = recorded({ member, leads: ({ isLeader }) => isLeader, rules: [] });
+  expect(JSON.stringify(states)).toContain('(as of event)');
+  expect(states.filter(({ set }) => set.role === 'leader')).toHaveLength(4);
 });

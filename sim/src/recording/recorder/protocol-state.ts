@@ -5,6 +5,7 @@ import type { Protocol, ProtocolInput } from '../../protocol/protocol.ts';
 import { RarerChecks } from '../../protocol/rarer-checks.ts';
 import type { Part } from '../../values/compare.ts';
 import { isRecord } from '../../values/copy.ts';
+import { isMostlyShared } from '../../values/shared-parts.ts';
 import { shown } from '../../values/show.ts';
 import type { ProtocolLog } from '../diagnosis/protocol-log.ts';
 import type { Texts } from '../format/recording.ts';
@@ -26,6 +27,8 @@ export class MemberStates {
   readonly #texts = new Map<string, { readonly copy: unknown; readonly text: string }>();
   /** For each type of message or other input. */
   readonly #roleChecks = new Map<string, RarerChecks>();
+  /** What `state()` returned at the last check of the role. */
+  #checkedState: unknown;
   #fields: Texts = {};
   #readAt = 0;
 
@@ -116,14 +119,19 @@ export class MemberStates {
   }
 
   /**
-   * A report lists the elections also while a state is too large to follow, but `state()` may be
-   * costly. So it is called less and less often after inputs of a type that leaves the role as it is.
+   * A report lists the elections also while a state is too large to follow. Only a `state()` that
+   * copies its large parts would make the run quadratic. Such a `state()` is called less and less
+   * often after inputs of a type that leaves the role as it is.
    */
   #checkRole(input: ProtocolInput): void {
     const type = input.type === 'Receive' ? `Receive ${input.message.type}` : input.type;
     const checks = this.#roleChecks.get(type) ?? new RarerChecks();
     this.#roleChecks.set(type, checks);
-    if (checks.isDue() && this.#noteRole(stateOf(this.#member.instance!))) checks.reset();
+    if (!checks.isDue()) return;
+
+    const state = stateOf(this.#member.instance!);
+    if (this.#noteRole(state) || isMostlyShared(this.#checkedState, state)) checks.reset();
+    this.#checkedState = state;
   }
 
   /** Returns whether the role has changed. */
