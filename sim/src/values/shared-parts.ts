@@ -1,4 +1,4 @@
-/** Tells whether a function returns its large parts as they are, or builds them at each call. */
+/** Tells whether a function returns its large parts as they are, or copies them at each call. */
 
 /** Building this many values costs about as much as a step. */
 const MAX_NEW_VALUES = 256;
@@ -7,16 +7,17 @@ const MAX_NEW_VALUES = 256;
 export function isMostlyShared(before: unknown, after: unknown): boolean {
   let left = MAX_NEW_VALUES;
   const visit = (old: unknown, value: unknown): boolean => {
-    // Two texts are equal also if each call has built its own.
-    left -= typeof value === 'string' ? 1 + value.length / 64 : 1;
-    if (left < 0) return false;
+    if (--left < 0) return false;
     if (value === old || typeof value !== 'object' || value === null) return true;
-    if (ArrayBuffer.isView(value)) return value.byteLength <= MAX_NEW_VALUES;
-    if (Array.isArray(value) || value instanceof Map || value instanceof Set) {
-      for (const item of value.values()) if (!visit(undefined, item)) return false;
-      return true;
-    }
-    return Object.entries(value).every(([key, field]) => visit(Object(old)[key], field));
+    const oldParts = partsOf(Object(old));
+    for (const part of partsOf(value)) if (!visit(oldParts.next().value, part)) return false;
+    return true;
   };
   return visit(before, after);
+}
+
+/** A collection is read lazily, since only its beginning is compared. */
+function partsOf(value: object): IterableIterator<unknown> {
+  if (Array.isArray(value) || value instanceof Map || value instanceof Set) return value.values();
+  return value instanceof Uint8Array ? value.values() : Object.values(value).values();
 }

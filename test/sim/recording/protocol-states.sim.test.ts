@@ -170,7 +170,12 @@ test('a large state shows each leadership, also one that lasts for a single freq
   const member = ({ name }) => {
     let ticks = 0;
     return {
-      state: () => ({ stable: { log }, votes: [name], isLeader: ticks % 500 === 499 }),
+      state: () => ({
+        groups: [{ log }],
+        logs: new Map([[name, log]]),
+        votes: [name],
+        isLeader: ticks % 500 === 499,
+      }),
       step({ at }) {
         if (name === 'n2') return;
         ticks += 1;

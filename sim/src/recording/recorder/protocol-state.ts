@@ -119,8 +119,8 @@ export class MemberStates {
   }
 
   /**
-   * A report lists the elections also while a state is too large to follow. Only a `state()` that
-   * copies its large parts would make the run quadratic. Such a `state()` is called less and less
+   * A report lists the elections also while a state is too large to follow. But copying the large
+   * parts at every step would take too long. So a `state()` that copies them is called less and less
    * often after inputs of a type that leaves the role as it is.
    */
   #checkRole(input: ProtocolInput): void {
