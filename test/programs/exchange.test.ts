@@ -26,7 +26,7 @@ async function reportAfter(...programs) {
 
 test('both hosts are named, although the latest hundreds of messages are from one', async () => {
   expect(await reportAfter(sender(2, [100, 500]), sender(1, [200, 500], [400, 0]))).toBe(
-    'm1 and m2 keep exchanging messages, 2000 per simulated second, most often: UDP ping',
+    'm1 and m2 keep exchanging messages, 2000 per simulated second. The most frequent message: UDP ping',
   );
 });
 

@@ -55,7 +55,7 @@ test('a value is not said to be missing if a message was too long to search', as
 
 describe('an endless exchange of messages between two hosts', () => {
   const NAMED =
-    /echo-1 and echo-2 keep exchanging messages, \d+ per simulated second, most often: data my state \d+ differs/;
+    /echo-1 and echo-2 keep exchanging messages, \d+ per simulated second. The most frequent message: data my state \d+ differs/;
   const project = () => {
     const made = new TempProject('test/programs/replicas');
     onTestFinished(() => made.remove());

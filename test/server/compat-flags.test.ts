@@ -77,7 +77,7 @@ test('distraft: names, addresses and durations are mapped', () => {
   });
   expect(() => distraftLaunch({})).toThrow(/DISTRAFT_CLUSTER: list all members/);
   expect(() => distraftLaunch({ DISTRAFT_CLUSTER })).toThrow(
-    /DISTRAFT_NAME is default, but DISTRAFT_CLUSTER lists only/,
+    /is named default, but DISTRAFT_CLUSTER lists only/,
   );
   expect(() => distraftLaunch({ DISTRAFT_CLUSTER: 'a=h1:9001' })).toThrow(/is not name=/);
 });

@@ -396,7 +396,7 @@ describe('the contract of a member', () => {
     [
       'an unknown type',
       () => ({ send: [{ to: 'n1', message: { type: 'Other' } }] }),
-      /type Other, which the protocol's option messages does not list/,
+      /type Other, which the protocol's option "messages" does not list/,
     ],
     [
       'what cannot be encoded',

@@ -25,7 +25,7 @@ interface Stranded extends Injected {
 export const stranded = defineFault({
   name: 'stranded',
   group: 'membership',
-  summary: 'a member is cut off with a change, entries or a term that nobody else has',
+  summary: 'a member is cut off while it alone has a change of members, some entries or a term',
   schema: z.strictObject({
     with: z.enum(VARIANTS).default('entries'),
     /** Number of entries. */

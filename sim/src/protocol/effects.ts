@@ -152,7 +152,7 @@ function checkedSend(send: ProtocolEffects['send'], limits: EffectLimits): typeo
 function checkedMessage(message: ProtocolMessage, limits: EffectLimits): ProtocolMessage {
   if (!limits.types.includes(message?.type)) {
     throw new BrokenContract(
-      `a message has the type ${String(message?.type)}, which the protocol's option messages does not list; add the type there`,
+      `a message has the type ${String(message?.type)}, which the protocol's option "messages" does not list; add the type there`,
     );
   }
   if (seal(message) <= MAX_VALUE_BYTES) return message;

@@ -193,7 +193,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   reached(member: SimProtocolMember, moment: string): void {
     if (!this.protocol.moments?.includes(moment)) {
       throw new BrokenContract(
-        `it reached the moment "${String(moment)}", which the protocol's option moments does not list; add the moment there`,
+        `it reached the moment "${String(moment)}", which the protocol's option "moments" does not list; add the moment there`,
       );
     }
     this.#reached.push(moment);

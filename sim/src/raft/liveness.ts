@@ -501,7 +501,7 @@ class LivenessPhase {
   #livelock(outsiders: readonly MemberView[], what: Part): Violation {
     return this.#violation(
       'L6',
-      msg`${what}, but recovers once ${join(outsiders)}, connected in one direction only, is cut off completely`,
+      msg`${what}. The cause is ${join(outsiders)}, connected in one direction only: the majority recovers once that link is cut`,
     );
   }
 

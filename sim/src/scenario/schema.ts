@@ -419,10 +419,10 @@ export const scenarioSchema = z.strictObject({
     .union(
       [
         z.literal('pass'),
-        z.string().regex(/^violation \S.*$/, 'expected pass, or a rule: violation S16'),
+        z.string().regex(/^violation \S.*$/, 'expected pass, or the word violation and a rule'),
       ],
       {
-        error: 'expected pass, or a rule: violation S16',
+        error: 'expected pass, or the word violation and a rule',
       },
     )
     .default('pass')

@@ -258,7 +258,7 @@ const DEFINITIONS = {
     'On links that have low bandwidth or high latency but no faults, no election begins, unless several writes at once overload the leader.',
   ),
   'S26.unfit': efficiency(
-    'A member declines to become leader while it loads a snapshot, or knows that its state is wrong.',
+    'A member must decline to become leader while it loads a snapshot, or knows that its state is wrong.',
   ),
   'S26.overload': efficiency(
     `After a member has given up leadership because its links were overloaded, it waits at least ${BOUNDS.backoffTimeouts} maximum election timeouts. Until then, it neither gives up leadership for that reason again, nor uses its priority to become leader.`,

@@ -183,7 +183,7 @@ describe.skipIf(chromium === null)('in a browser', () => {
     await warnings().toEqual([]);
 
     await call('skip');
-    await dev.save('skip:', 'skipOne:', /break an invariant. The saved code runs/);
+    await dev.save('skip:', 'skipOne:', /break an invariant. The saved code runs anyway/);
     await warnings().toEqual(broken);
     await call('back');
     await warnings().toEqual([]);

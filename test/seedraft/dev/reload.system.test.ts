@@ -102,7 +102,7 @@ test('rows stay, and those that do not fit the code get a choice', async () => {
   await dev.save('invariants: {', 'invariants: { slow() { for (;;); },', /"slow" takes more/);
   await dev.save(' slow() { for (;;); },', '');
 
-  await dev.save('=== last', '=== 2 * last', /break an invariant. The saved code runs/);
+  await dev.save('=== last', '=== 2 * last', /break an invariant. The saved code runs anyway/);
   await dev.save("name: 'notes'", "name: 'other'", /belong to the machine notes/);
   const live = client.live.mine();
   expect((await live.next()).value).toEqual(['milk', 'jam']);

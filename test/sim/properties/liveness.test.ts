@@ -276,13 +276,9 @@ describe('liveness requirements', () => {
     const tick = (cluster: FakeCluster, cut: ReadonlySet<MemberId>): void => {
       if (cut.has(3)) follow(cluster, 1);
     };
-    expectViolation(
-      'L6',
-      'but recovers once n3, connected in one direction only, is cut off',
-      () => {
-        phase(settled(), { tick, shape: 'receives nothing' });
-      },
-    );
+    expectViolation('L6', 'The cause is n3, connected in one direction only', () => {
+      phase(settled(), { tick, shape: 'receives nothing' });
+    });
     const harmless = phase(settled(), {
       tick: (cluster) => follow(cluster, 1),
       shape: 'sends nothing',

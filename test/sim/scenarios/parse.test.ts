@@ -238,7 +238,7 @@ describe('an error is reported at its location', () => {
     [
       'an expectation nobody has',
       'name: x\nexpect: fail',
-      '2:1 expect: expected pass, or a rule',
+      '2:1 expect: expected pass, or the word violation',
       '',
     ],
     ['YAML that is none', 'name: [x', '1:9 : ', ''],

@@ -37,7 +37,7 @@ import { watchWrongState } from './wrong-state.ts';
 const CHECKPOINT_INTERVAL_MS = 1000;
 
 const WATCHES_REFUSED =
-  'This member ends and refuses watches and live queries, because it lags in applying committed entries. Clients switch to other members. Check its disk, and its link to the leader.';
+  'This member closes its watches and live queries, and refuses new ones, because it lags in applying committed entries. Clients switch to other members. Check its disk, and its link to the leader.';
 
 interface InForce {
   readonly index: number;

@@ -232,9 +232,11 @@ async function findLeader(
       const status = answer.reply.value as MemberStatus;
       if (status.role === 'leader') return { address, status, connection };
       connection.close();
-      failure = { code: 'NO_LEADER', address, reason: `${address} knows no leader` };
-      if (status.leaderAddress === '') break;
-      address = status.leaderAddress;
+      const hint = status.leaderAddress;
+      const knowledge = hint === '' ? 'knows no leader' : `takes ${hint} for the leader`;
+      failure = { code: 'NO_LEADER', address, reason: `${address} ${knowledge}` };
+      if (hint === '') break;
+      address = hint;
       const left = skips.get(address) ?? 0;
       if (left === 0) continue;
       skips.set(address, left - 1);

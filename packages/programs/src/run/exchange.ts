@@ -113,7 +113,7 @@ export class Exchanges {
       .map(textOf)
       .filter((text) => text !== '');
     const common = groupsOf(texts, (text) => text.replaceAll(/\d+/g, ''))[0]?.[0];
-    const example = common === undefined ? '' : `, most often: ${common}`;
+    const example = common === undefined ? '' : `. The most frequent message: ${common}`;
     return `${who}, ${Number(rate.toPrecision(2))} per simulated second${example}`;
   }
 }

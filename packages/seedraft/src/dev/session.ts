@@ -33,7 +33,7 @@ const CHOICES: Readonly<Record<Choice, string>> = {
     'To run the saved migrate on the rows from before the migration, type migrate and Enter. If dev has kept rows that this code had before, it returns to those rows instead. The current rows are moved aside, and come back if you return to the migrate function that produced them.',
   keep: 'To go on with the rows as they are, type keep and Enter.',
   restore: 'To return to the rows from before the migration, type restore and Enter.',
-  reset: 'To begin with empty tables, type reset and Enter. The rows are moved aside.',
+  reset: 'To begin with empty tables, type reset and Enter. That moves the rows aside.',
 };
 
 /** The least time in ms between two checks of the invariants. */
@@ -181,7 +181,7 @@ export class Session {
     const { reloader, logger } = this.#parts;
     const { detail, remedy, choices, isWarning } = problem;
     const effect = isWarning
-      ? 'The saved code runs'
+      ? 'The saved code runs anyway'
       : reloader.running
         ? 'The last good code keeps running'
         : 'No code is running';

@@ -23,7 +23,7 @@ export function distraftLaunch(environment: NodeJS.ProcessEnv): Launch {
   if (own === undefined) {
     const names = listed.map((one) => one.name).join(', ');
     throw new UsageError(
-      `DISTRAFT_NAME is ${name}, but DISTRAFT_CLUSTER lists only ${names}. Use one of these names.`,
+      `This member is named ${name}, but DISTRAFT_CLUSTER lists only ${names}. Set DISTRAFT_NAME to one of these names.`,
     );
   }
 

@@ -121,7 +121,7 @@ const TABLE = {
   'api-tls-only': setting(
     { ...toggle, operand: '[true|false]' },
     false,
-    'refuse clients without TLS on the ports of --api (default: true with --client-cert). With false, all protocols but http accept plain text too',
+    'refuse clients without TLS on the ports of --api (default: true with --client-cert). With false, they also accept clients without TLS, except the port of the protocol http',
   ),
   'api-origin': setting(
     origins,

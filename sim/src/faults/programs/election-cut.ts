@@ -25,7 +25,7 @@ export const electionCut = defineFault({
   appliesTo: ['programs'],
   needs: 'cores',
   summary:
-    'an election is disturbed so that a member truncates its log or votes late; it then crashes',
+    'a disturbed election makes a member truncate its log, or vote in a term that it already has; the fault then crashes that member',
   schema: z.strictObject({ write: z.enum(WRITES).default('truncation') }),
   subject: 'write',
   variants: WRITES,

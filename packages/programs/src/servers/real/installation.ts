@@ -59,6 +59,6 @@ export function toolOf({ executable }: Installation, name: string): string {
   const tool = path.join(path.dirname(realpathSync(executable)), name);
   if (existsSync(tool)) return tool;
   throw new ServerError(
-    `${tool} is missing. Install the server's client tools: apt-get install postgresql-client`,
+    `${tool} is missing. Install PostgreSQL with its tools: apt-get install postgresql`,
   );
 }
