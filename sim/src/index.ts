@@ -253,10 +253,11 @@ export {
   vacuityGaps,
 } from './run/vacuity.ts';
 export { planToBriefScenario, withNames } from './scenario/brief.ts';
+export { calmSeed, patientSeed } from './scenario/calm.ts';
 export { CALM_NETWORK } from './scenario/defaults.ts';
 export { type PlanOptions, planOptionsOf, scenarioToPlan } from './scenario/draw-plan.ts';
 export { WHOLE_EXAMPLE } from './scenario/examples.ts';
-export { withoutFaults, writtenFaultsOf } from './scenario/expand-faults.ts';
+export { writtenFaultsOf } from './scenario/expand-faults.ts';
 export { kindNamed } from './scenario/fault-line.ts';
 export { scenarioJsonSchema } from './scenario/json-schema.ts';
 export { knobClassesOf } from './scenario/knob-classes.ts';
@@ -269,7 +270,6 @@ export { defineScenario, readScenario, ScenarioError } from './scenario/scenario
 export type { Scenario, ScenarioInput } from './scenario/schema.ts';
 export { hasSearch, searchPlan } from './scenario/search.ts';
 export { ENTRY_BYTES } from './scenario/tables.ts';
-export { WARM_UP } from './scenario/time-scale.ts';
 export { variedSeed } from './scenario/variation.ts';
 export { drawSlowDisk, drawWriteFault } from './scenario/write-faults.ts';
 export { ddmin } from './shrink/ddmin.ts';

@@ -14,6 +14,7 @@ import { isProtocol } from '../protocol/contract.ts';
 import type { Protocol } from '../protocol/protocol.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
 import { drawBareScenario } from './bare.ts';
+import { calmPlan } from './calm.ts';
 import { withDrawnTimes, withoutFaults } from './expand-faults.ts';
 import { drawMachineScenario, withRestarts } from './machine.ts';
 import { planCluster } from './plan-cluster.ts';
@@ -53,6 +54,8 @@ export function planOptionsOf(
 
 /** The complete plan of one run. */
 export function scenarioToPlan(scenario: Scenario, seed: string, options: PlanOptions = {}): Plan {
+  const calm = calmPlan(scenario, seed, (...drawn) => scenarioToPlan(...drawn, options));
+  if (calm !== null) return calm;
   if (scenario.bare) return planBare(scenario, seed, options);
   const plan = withOthersNamed(planOf(withDrawnTimes(scenario, seed), seed, options));
   const { date, search } = scenario;

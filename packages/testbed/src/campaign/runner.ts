@@ -4,6 +4,7 @@
  * campaign.
  */
 import {
+  calmSeed,
   type Divergence,
   firstDivergence,
   NO_SUCCESS,
@@ -11,6 +12,7 @@ import {
   type Plan,
   type PlanOptions,
   passingKnown,
+  patientSeed,
   planOptionsOf,
   type RunOptions,
   type RunResult,
@@ -18,9 +20,7 @@ import {
   type Scenario,
   scenarioToPlan,
   searchPlan,
-  WARM_UP,
   withCalls,
-  withoutFaults,
 } from '#simulator';
 import type { CoverageMeter } from './coverage.ts';
 import { exercisedBy, triedBy } from './exercised.ts';
@@ -35,9 +35,6 @@ import {
 } from './unit.ts';
 import { seedOf, splitUnit } from './unit-numbers.ts';
 import { withSearch } from './untested.ts';
-
-/** Enough for most services to show that they work, in µs. */
-const SHORT_RUN = 3_000_000;
 
 type Execute = (plan: Plan, options?: RunOptions) => RunResult;
 /** Yields each plan to run, and takes its result or its error. */
@@ -127,22 +124,18 @@ export class UnitRunner {
    * that expects a violation.
    */
   *#withoutFaults(unit: number, seed: string): Steps<UnitResult | null> {
-    const scenario = this.#scenarioOf(unit);
-    if (scenario.expect !== 'pass') return null;
+    if (this.#scenarioOf(unit).expect !== 'pass') return null;
 
-    const calm = {
-      ...withoutFaults(scenario),
-      network: { splitWrites: false },
-      disk: {},
-      clocks: {},
-    };
-    const plan = scenarioToPlan({ ...calm, liveness: false }, seed, this.#options);
-    const short = yield { ...plan, duration: Math.min(plan.duration, SHORT_RUN) };
-    // A service may need longer to start, or to elect its first leader.
-    const patient = { ...plan, liveness: true, workload: { warmUp: WARM_UP, ...plan.workload } };
-    const result = short.reason === NO_SUCCESS ? yield patient : short;
+    const short = yield* this.#runOf(unit, calmSeed(seed));
+    const result =
+      short.sentence === NO_SUCCESS ? yield* this.#runOf(unit, patientSeed(seed)) : short;
     this.#meter?.reset();
-    return withKnown(unitResultOf(unit, plan, result), null, this.#work.known);
+    return withKnown(result, null, this.#work.known);
+  }
+
+  *#runOf(unit: number, seed: string): Steps<UnitResult> {
+    const plan = this.#planOf(unit, seed);
+    return { ...unitResultOf(unit, plan, yield plan), seed };
   }
 
   /** The search for a divergence is rare, and blocks this thread. */
