@@ -214,6 +214,13 @@ test('transactions that fail on large values are aborted, also in one entry', as
   expect(entries).toBeLessThan(12);
 });
 
+test('a transaction whose script only reads is aborted if a watched key has changed', async () => {
+  await peer.ask('WATCH', 'watched');
+  writeElsewhere('watched', 'changed');
+  const reading = ['EVAL', "return redis.call('get', KEYS[1])", 1, 'warm'];
+  expect((await peer.pipeline([['MULTI'], reading, ['EXEC']]))[2]).toBe('*-1\r\n');
+});
+
 test('the reads of a pipeline share one request, which stale reads do not join', async () => {
   const three = [['GET', 'warm'], ['PING'], ['PFCOUNT', 'warm']];
   const replies = await peer.pipeline(times(30, () => three).flat());

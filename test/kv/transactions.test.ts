@@ -88,6 +88,14 @@ describe.each(['memory', 'disk'])('with the state in %s', (state) => {
     expect(store.query(kv.bloomHas('', 'copy', elements)).contained).not.toContain(false);
   });
 
+  test('a scan in a transaction lists stored and written keys in one order', () => {
+    const store = storeOf(state);
+    for (const key of ['a', 'c']) store.apply(kv.put('', key, 1));
+    const steps = [kv.put('', 'd', 1), kv.put('', 'b', 1), kv.scan('', '', 9)];
+    const { results } = store.apply(kv.atomic([], steps));
+    expect(results[2].items.map(({ key }) => key)).toEqual(['a', 'b', 'c', 'd']);
+  });
+
   test('a scan in a transaction reaches past the large values that earlier steps have deleted', () => {
     const store = storeOf(state);
     const large = Array.from({ length: 4 }, (_, at) => `large ${at}`);
@@ -125,6 +133,17 @@ describe.each(['memory', 'disk'])('with the state in %s', (state) => {
     remove(store);
     store.reopen();
     expect([store.holds(before), store.holds(absent())]).toEqual([false, true]);
+  });
+
+  test('both halves of the digest cover the keys that came and went', () => {
+    const [one, other] = ['one', 'other'].map((key) => {
+      const store = storeOf(state);
+      store.apply(kv.put('', key, 1));
+      store.apply(kv.remove('', key));
+      return store.digest();
+    });
+    expect(one.hi).not.toBe(other.hi);
+    expect(one.lo).not.toBe(other.lo);
   });
 
   test('a guard of an absent key outlasts a busy store', () => {

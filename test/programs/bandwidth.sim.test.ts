@@ -131,3 +131,29 @@ property(
   );
   expect(sentBytes).toBeLessThan(3 * total + 100_000);
 });
+
+test('a slow link splits writes that fit into a packet only if splitWrites allows it', async () => {
+  const reader = (load) =>
+    new Promise((resolve) => {
+      const lengths = [];
+      load('net')
+        .createServer((socket) => {
+          socket.on('data', ({ length }) => lengths.push(length));
+          socket.on('end', () => resolve(lengths));
+        })
+        .listen(7000);
+    });
+  const writer = async (load) => {
+    await sleep(load, 5);
+    const socket = load('net').connect(7000, 'm1');
+    for (let count = 0; count < 50; count += 1)
+      await new Promise((resolve) => socket.write(Buffer.alloc(1001), resolve));
+    socket.end();
+  };
+  const hasSplit = async (splitWrites) => {
+    const network = { bandwidth: MEGABYTE / 10, latency: constant(1), splitWrites };
+    const { results } = await simulated([reader, writer], { network });
+    return results[0].some((length) => length % 1001 !== 0);
+  };
+  expect([await hasSplit(true), await hasSplit(false)]).toEqual([true, false]);
+});

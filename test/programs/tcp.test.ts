@@ -160,6 +160,21 @@ describe('a dead peer', () => {
     });
     expect(results[1]).toBe(`ETIMEDOUT after ${seconds} s`);
   });
+  test('is not reported by the keepalive while bytes are being retransmitted', async () => {
+    const writer = async (load: Load) => {
+      await sleepOf(load)(1);
+      const socket = netOf(load).connect(7000, 'm1').setKeepAlive(true, 5000);
+      void sleepOf(load)(2000).then(() => socket.write('x'));
+      const error = await new Promise((resolve) => socket.on('error', resolve));
+      return `${error.code} after ${Math.round(load('process').uptime())} s`;
+    };
+    const { results } = await simulated([silentListener, writer], {
+      within: 3600,
+      during: (world) =>
+        world.defer(1_000_000, 15, 1, () => world.crash(world.member(1), 'dropped')),
+    });
+    expect(results[1]).toMatch(/^ETIMEDOUT after 9\d\d s$/);
+  });
   test('times out after 15 minutes if its machine stays silent', async () => {
     expect(await ended('dropped', 0)).toMatch(/^ETIMEDOUT after 9\d\d s$/);
   });

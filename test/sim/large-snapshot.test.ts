@@ -70,3 +70,17 @@ test('a workload that only knows a few keys is no finding', () => {
   });
   expect(checkLargeSnapshot(counters({ workload }))).toBe(0);
 });
+
+test('the operations that compare the restored state use the keys that it has', () => {
+  const keys = [];
+  const workload = () => ({
+    next(draw) {
+      keys.push(draw.key());
+      return { f: 'add', command: [keys.at(-1), 1] };
+    },
+  });
+  expect(checkLargeSnapshot(counters({ workload }))).toBe(1);
+  const earlier = new Set(['k0', ...keys.slice(0, -200)]);
+  expect(earlier.size).toBeGreaterThan(1000);
+  expect(keys.slice(-200).filter((key) => !earlier.has(key))).toEqual([]);
+});

@@ -199,6 +199,12 @@ describe('peer messages', () => {
     expect(decoded).toMatchObject({ ok: false, code: 'BAD_MESSAGE' });
   });
 
+  test('a message that lacks a field is refused for its length', () => {
+    expect(decodePeer(framed([9, 1, 2]))).toMatchObject({
+      reason: expect.stringContaining('TimeoutNow is not a 4-tuple'),
+    });
+  });
+
   test('the valid counterparts of those are accepted', () => {
     const good = [
       [9, 1, 2, 0],

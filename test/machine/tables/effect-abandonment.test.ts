@@ -29,6 +29,7 @@ function definitionOf(effect = CANCELLABLE, outside = {}) {
     commands: {
       ...handlers({
         emit: (_, input, { emit }) => emit.call(input),
+        emitOther: (_, __, { emit }) => emit.other(),
         cancel: (_, key, { cancel }) => cancel.call(key),
         cancelTwo: (_, key, { cancel }) => cancel.call(key, { limit: 2 }),
         cancelOther: (_, key, { cancel }) => cancel.other(key),
@@ -308,6 +309,20 @@ test.each([
   leader.end(settle(leader)[0], { result: 'sent' });
   expect(describeFailingEffects({ machine })).toBe(problems[2]);
   expect(leader.chunks().flat().join()).not.toContain('backlog');
+});
+
+test('effects that are retried are reported beside those that are abandoned', () => {
+  const leader = new Leading(definitionOf({ maxAttempts: 1, onAbandoned: 'abandoned' }));
+  vi.useFakeTimers({ now: START });
+  leader.command('emitOther');
+  for (const input of [1, 2, 3, 4]) {
+    leader.command('emit', input);
+    for (const run of settle(leader, 60_000)) leader.end(run, DOWN);
+  }
+  settle(leader);
+  expect(describeFailingEffects({ machine: leader.machine })).toMatch(
+    /^Effects of call are being abandoned.* All runs of other keep failing/,
+  );
 });
 
 test("one owner's abandoned effects are reported steadily, while another's succeed", () => {

@@ -36,6 +36,12 @@ test('a healthy member is shown with its state, and has 4 s or --timeout to answ
   expect(asked.mock.calls.flatMap(([options]) => options?.timeout ?? [])).toEqual([4000, 60_000]);
 });
 
+test('a cluster whose members are all too old is refused', async () => {
+  const { refuses } = await terminalWithMember();
+  editAnswers(() => ({ version: '0.8.0' }));
+  await refuses('status --timeout 1m', /runs\s+seedraft\s+0\.8\.0,\s+which\s+cannot\s+work/);
+});
+
 test('tables are shown, and handlers once one has run', async () => {
   const machine = defineMachine({
     state: () => ({ 'a\nb': table() }),
