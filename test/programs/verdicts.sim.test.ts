@@ -34,16 +34,22 @@ test('a campaign says that nothing works without faults, stops, and names the er
 
 test('a rule that is broken only without faults fails the campaign, and replays', async () => {
   const config = ['--config', 'early.config.ts'];
-  const flags = ['--seeds', '1', '--workers', '1', '--results', 'early.ndjson', ...config];
+  const flags = ['--seeds', '1', '--workers', '1', ...config];
   const { code, stdout } = await seedraft('fuzz', ...flags);
   expect([code, stdout]).toEqual([10, expect.stringContaining('an operation succeeded early')]);
   expect(stdout).toContain('seed 1+calm');
 
   const codeOf = async (...words) => (await seedraft(...words)).code;
   expect(await codeOf('replay', /replay (runs\S+)/.exec(stdout)[1], ...config)).toBe(10);
-  expect(await codeOf('corpus', 'merge', 'early.ndjson')).toBe(10);
   expect(await codeOf('run', 'late', '--seed', '1+calm', ...config)).toBe(10);
   expect(await codeOf('run', 'late', '--seed', '1', ...config)).toBe(0);
+});
+
+test('a known finding that only the run without faults meets has occurred', async () => {
+  const flags = ['--seeds', '1', '--workers', '1', '--config', 'early-known.config.ts'];
+  const { code, stdout } = await seedraft('fuzz', ...flags);
+  expect([code, stdout]).toEqual([0, expect.stringContaining('nothing is saved early')]);
+  expect(stdout).not.toContain('did not occur');
 });
 
 test('the summary lists each kind of error, and all of them with --verbose', () => {

@@ -4,6 +4,7 @@
  */
 import type { Plan } from '../plan/plan.ts';
 import { withoutFaults } from './expand-faults.ts';
+import { derived } from './plan-common.ts';
 import type { Scenario } from './schema.ts';
 import { WARM_UP } from './time-scale.ts';
 
@@ -28,7 +29,9 @@ export function calmPlan(
 
   const calm = { network: { splitWrites: false }, disk: {}, clocks: {}, liveness: false };
   const plan = draw({ ...withoutFaults(scenario), ...calm }, seed.slice(0, -suffix.length));
-  return suffix === CALM_SUFFIX
-    ? { ...plan, duration: Math.min(plan.duration, SHORT_RUN) }
-    : { ...plan, liveness: true, workload: { warmUp: WARM_UP, ...plan.workload } };
+  return derived(
+    suffix === CALM_SUFFIX
+      ? { ...plan, duration: Math.min(plan.duration, SHORT_RUN) }
+      : { ...plan, liveness: true, workload: { warmUp: WARM_UP, ...plan.workload } },
+  );
 }

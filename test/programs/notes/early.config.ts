@@ -12,7 +12,7 @@ export default defineConfig({
   scenarios: [
     {
       name: 'late',
-      workload: { for: '2s', rate: 10 },
+      workload: { for: '4s', rate: 10 },
       faults: [{ at: '0s', crash: 'notes-1', restart: '1100ms' }],
     },
   ],

@@ -82,7 +82,7 @@ export interface CampaignResult {
   readonly tally: CampaignTally;
   /** The complete seeds without gaps; empty if no seed is complete. */
   readonly seeds: SeedRange;
-  /** Failures after this range, and runs that timed out. They are reported, but not counted. */
+  /** Failures after this range or before it, and runs that timed out: reported, but not counted. */
   readonly beyond: readonly UnitResult[];
   /** @internal The number of runs beyond `seeds` that have a result, failed or not. */
   readonly uncounted?: number;

@@ -68,6 +68,7 @@ export class Driver {
     }
 
     const { ledger, withoutFaults, workers } = this.#scheduler;
+    if (withoutFaults !== null) ledger.takePreliminary(withoutFaults);
     return {
       tally: ledger.tally,
       seeds: { first: seeds.first, last: ledger.counted / scenarios.length - 1 },

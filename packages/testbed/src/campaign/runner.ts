@@ -130,12 +130,14 @@ export class UnitRunner {
     const result =
       short.sentence === NO_SUCCESS ? yield* this.#runOf(unit, patientSeed(seed)) : short;
     this.#meter?.reset();
-    return withKnown(result, null, this.#work.known);
+    return result;
   }
 
   *#runOf(unit: number, seed: string): Steps<UnitResult> {
     const plan = this.#planOf(unit, seed);
-    return { ...unitResultOf(unit, plan, yield plan), seed };
+    const ran = yield plan;
+    const result = { ...unitResultOf(unit, plan, ran), seed };
+    return withKnown(result, ran, this.#work.known, ran.known?.[0]);
   }
 
   /** The search for a divergence is rare, and blocks this thread. */

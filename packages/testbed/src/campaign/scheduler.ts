@@ -275,8 +275,7 @@ export class Scheduler {
   }
 
   #afterFirstRun(worker: WorkerState, measured: MeasuredResult, milliseconds: number): void {
-    const { coverage, ...ran } = measured;
-    const result = this.#withFailureWithoutFaults(ran);
+    const { coverage, ...result } = measured;
     const { failed } = this.ledger.totals;
     if (isFailure(result) && failed < this.#settings.savedFailures) {
       if (failed === 0) this.#savingMilliseconds = FIRST_SAVING_MILLISECONDS;
@@ -287,12 +286,6 @@ export class Scheduler {
       this.#limit = Math.min(this.#limit, this.#endOfSeed(result.unit));
     if (!this.#runsTwice(result)) this.#finish(result, coverage);
     else worker.secondRuns.push({ kind: 'second run', unit: result.unit, first: result, coverage });
-  }
-
-  /** The run without faults is in no tally, so its failure stands for a first unit that has none. */
-  #withFailureWithoutFaults(ran: UnitResult): UnitResult {
-    const calm = this.withoutFaults;
-    return calm?.unit === ran.unit && isFailure(calm) && !isFailure(ran) ? calm : ran;
   }
 
   #afterSecondRun(worker: WorkerState, result: UnitResult, coverage: Coverage | undefined): void {

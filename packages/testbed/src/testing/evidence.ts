@@ -17,6 +17,8 @@ export interface FailedRun {
   readonly plan: Plan;
   /** The run's result, including its recorded choices. */
   readonly result: RunResult;
+  /** The seed that the test has asked for. */
+  readonly seed: string;
 }
 
 const noFile = (): string =>
@@ -119,7 +121,8 @@ export class Evidence {
     // search differently, since it also uses the constants in the module's source.
     if (result.search !== undefined) return lines;
     if (folder && result.rule !== null) lines.push(...own('Explain it', 'explain', folder));
-    const seed = [source, '--seed', plan.seed];
+    // The plan of `1+calm` has the seed 1, while that of a series names the cluster that failed.
+    const seed = [source, '--seed', run.seed.startsWith(plan.seed) ? run.seed : plan.seed];
     if (source !== '') lines.push(...own('Run it again', 'run', ...seed));
     const shrunk = source === '' ? folder && [folder] : seed;
     if (shrunk && result.rule !== null) lines.push(...own('Shrink it', 'shrink', ...shrunk));

@@ -200,7 +200,7 @@ export function scenarioRuns(
 
         const details = (): FailureDetails => {
           const diagnosis = recordFailure(plan, result, own)?.header.diagnosis;
-          const lines = evidence.keep(ended.value, again);
+          const lines = evidence.keep({ ...ended.value, seed }, again);
           return { scenario: file, seed: plan.seed, diagnosis, story, lines };
         };
         return { result, details, known: isKnown || hasGoneOn ? known.at(-1)! : null };
@@ -233,7 +233,7 @@ function limited<T>(
   return withTestLimit({ subject: config, timeout, lookAfter: LOOK_AFTER }, action);
 }
 
-interface Ran extends FailedRun {
+interface Ran extends Omit<FailedRun, 'seed'> {
   readonly story: readonly string[];
   readonly searched: RunResult | null;
 }

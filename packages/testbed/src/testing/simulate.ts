@@ -70,8 +70,10 @@ export function simulate(
     ];
     return { ...judged, verdict: 'inconclusive', reason: reason.join('\n') };
   }
-  if (result.verdict !== 'pass')
-    rememberDetails(judged, detailsOf({ plan: withFound(plan, result), result }, source!, config));
+  if (result.verdict !== 'pass') {
+    const failed = { plan: withFound(plan, result), result, seed: String(seed) };
+    rememberDetails(judged, detailsOf(failed, source!, config));
+  }
   return judged;
 }
 

@@ -41,7 +41,10 @@ export function addReport(program: CliCommand): void {
 
 async function report(name: string, flags: ReportFlags): Promise<number> {
   const one = await selectRun(name, flags, 'report');
-  const drawn = one.folder === null ? [scenarioRun(one)] : folderRuns(one.folder, one.activeConfig);
+  const drawn =
+    one.folder === null
+      ? [scenarioRun(one, flags.seed!)]
+      : folderRuns(one.folder, one.activeConfig);
   if (drawn === null) return EXIT.nondeterminism;
   const file =
     one.folder === null
@@ -53,8 +56,11 @@ async function report(name: string, flags: ReportFlags): Promise<number> {
 }
 
 /** A scenario that documents a known-bad configuration is drawn like any other failure. */
-function scenarioRun({ plan, source, activeConfig: { config, words } }: SelectedRun): ReportedRun {
-  const replay = commandLine('run', source, '--seed', plan.seed, ...words);
+function scenarioRun(
+  { plan, source, activeConfig: { config, words } }: SelectedRun,
+  seed: string,
+): ReportedRun {
+  const replay = commandLine('run', source, '--seed', seed, ...words);
   const shown = { name: 'raw', plan: { ...plan, expect: 'pass' }, replay } as const;
   return recordRun(shown, systemOf(config)).run;
 }
