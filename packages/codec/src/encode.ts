@@ -252,7 +252,8 @@ function writeText(text: string): void {
 }
 
 function writeBlock(major: 2 | 3, bytes: Uint8Array): void {
-  const length = bytes.length;
+  // In Node 26, V8's Maglev compiler cuts a `length` of 2 GiB or more to 32 bits when it adds to it.
+  const length = bytes.byteLength;
   writeHead(major, length);
   const at = reserve(length);
   copyInto(target, at, bytes, 0, length);
