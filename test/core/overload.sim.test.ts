@@ -158,7 +158,7 @@ describe('refused clients', () => {
   });
 
   test.each([20_000, 30_000, 46_000])(
-    'never starve at %i bytes, although each retries only when its own write is committed',
+    'get equal shares at %i bytes, although each retries only when its own write is committed',
     (bytes) => {
       const leader = overloaded();
       const { log } = leader.raft;
@@ -180,12 +180,68 @@ describe('refused clients', () => {
       });
       const late = committed.slice(-48);
       expect(late).toHaveLength(48);
-      // Each client gets in whenever the queue has been sent once.
-      const turns = Math.floor(48 / (200_000 / bytes + 4));
       for (const client of [1, 2])
-        expect(late.filter((one) => one === client).length).toBeGreaterThanOrEqual(turns);
+        expect(late.filter((one) => one === client).length).toBeGreaterThanOrEqual(18);
     },
   );
+
+  test.each([
+    ['soon, although the writes after a retry get in at once', 200, null],
+    ['while larger values of a third client lengthen the queue', 800, 100_000],
+  ])('reach equal shares %s', (_, length, largeBytes) => {
+    const bytes = 12_000;
+    const leader = overloaded();
+    const { log } = leader.raft;
+    const queue = [];
+    const write = (client) =>
+      leader.write(bytes, client) && queue.push({ client, index: log.lastIndex });
+    while (write(1));
+    const keepAlives = new Map();
+    const committed = [];
+    leader.run((length * bytes) / RATE, () => {
+      const { commitIndex } = leader.raft;
+      if (largeBytes !== null) while (leader.write(largeBytes, 3));
+      while (queue[0]?.index <= commitIndex) {
+        const { client } = queue.shift();
+        committed.push(client);
+        write(client);
+        write(client);
+      }
+      // A client without a queued write retries once its keep-alive has passed through the queue.
+      for (const client of [1, 2]) {
+        if (queue.some((one) => one.client === client)) continue;
+        if (!keepAlives.has(client)) {
+          leader.write(20, client);
+          keepAlives.set(client, log.lastIndex);
+        } else if (keepAlives.get(client) <= commitIndex) {
+          keepAlives.delete(client);
+          write(client);
+        }
+      }
+    });
+    const late = committed.slice(-120);
+    for (const client of [1, 2])
+      expect(late.filter((one) => one === client).length).toBeGreaterThanOrEqual(50);
+  });
+
+  test.each([
+    ['once their retry is committed', 0, null],
+    ['through the write of another client', 0, 3],
+    ['with a write long after their retry', 5000, 2],
+  ])('hold no share %s', (_, ms, writer) => {
+    const leader = overloaded(20_000);
+    const { raft } = leader;
+    const queued = () => raft.status().uncommittedBytes;
+    const keepBusy = () => queued() < 130_000 && leader.write(20_000, 1);
+    expect(leader.write(600, 2)).toBe(false);
+    while (!leader.write(600, 2)) leader.run(STEP);
+    const retry = raft.log.lastIndex;
+    while (raft.commitIndex < retry) leader.run(STEP, keepBusy);
+    leader.run(ms, keepBusy);
+    if (writer !== null) expect(leader.write(600, writer)).toBe(true);
+    while (leader.write(20_000, 1));
+    expect(queued()).toBeGreaterThan(200_000);
+  });
 
   test('that write little leave the rest of the queue to one that writes much', () => {
     const leader = overloaded(20_000);

@@ -23,6 +23,12 @@ type SizeClass = 'small' | 'medium' | 'large';
 const SMALL_BYTES = 512;
 const MEDIUM_BYTES = 64 * 1024;
 
+/**
+ * Shares apply only once the queue is fuller than this. Otherwise clients that write little would
+ * reserve room that they never use.
+ */
+const UNSHARED_PART = 0.75;
+
 /** How long an overload must last before a handover, as a multiple of `electionTimeoutMax`. */
 const OVERLOAD_TIMEOUTS = 1.5;
 /**
@@ -59,6 +65,21 @@ export interface Overload extends Readonly<Record<SizeClass, number>> {
   readonly lateOffered: number;
   /** The refused clients of each size class, in the order of their first refusals. */
   readonly lines?: Readonly<Partial<Record<SizeClass, readonly Turn[]>>>;
+  /** The newest entries of each size class that were admitted during the overload. */
+  readonly admitted?: Readonly<Partial<Record<SizeClass, readonly Admission[]>>>;
+}
+
+interface Admission {
+  readonly client: number;
+  readonly size: number;
+  readonly index: Index;
+  /** Whether its client had been refused lately. Such a client may have more writes that wait. */
+  readonly hasWaited: boolean;
+  /**
+   * If the entry is a retry, its client's next writes count as retries until this time. The client
+   * sends those only once this entry is committed, and it is out of the line by then.
+   */
+  readonly retriesUntil: number;
 }
 
 /** A refused client's place in line. It lapses unless the client keeps retrying. */
@@ -73,7 +94,10 @@ interface Turn {
   readonly wasOvertaken: boolean;
 }
 
-/** Bounds the work for one proposal. Only this many waiting clients keep their order. */
+/**
+ * Bounds the work for one proposal. Only this many waiting clients keep their order, and only this
+ * many of the newest entries count towards shares.
+ */
 const MAX_TURNS = 256;
 
 /**
@@ -150,7 +174,9 @@ function detectOverload(raft: RaftState): Overload | null {
  * idle.
  *
  * Room is kept for the clients that were refused earlier. Otherwise it would always go to the one
- * whose write has just been committed, since that client learns of it first.
+ * whose write has just been committed, since that client learns of it first. For
+ * the same reason a client would keep whatever part of the queue it has once got, so each gets an
+ * equal share.
  */
 export function admit(raft: RaftState, size: number, client: number): boolean {
   const overload = detectOverload(raft);
@@ -164,8 +190,23 @@ export function admit(raft: RaftState, size: number, client: number): boolean {
   const kept = ahead.reduce((sum, one) => sum + one.size, 0);
   const margin = own?.wasOvertaken ? 2 * size : size;
   const hasTurn = queued + kept <= queueLimit(raft) + margin;
+  const recent = (overload.admitted?.[sizeClass] ?? []).filter(
+    ({ index, retriesUntil }) => index > raft.commitIndex || now < retriesUntil,
+  );
+  const admitted = recent.filter(({ index }) => index > raft.commitIndex);
+  const bytesOf = new Map<number, number>();
+  for (const one of admitted) bytesOf.set(one.client, (bytesOf.get(one.client) ?? 0) + one.size);
+  const held = bytesOf.get(client) ?? 0;
+  const clients = new Set([...line, ...admitted].map((one) => one.client)).add(client).size;
+  // A needless refusal could cause a handover. So shares apply only while a client with fewer
+  // queued bytes waits. One whose retry, or a write soon after it, has got in counts too.
+  const waiting = [...line, ...admitted.filter(({ hasWaited }) => hasWaited)];
+  const isWithinShare =
+    !waiting.some((one) => (bytesOf.get(one.client) ?? 0) < held) ||
+    queued <= UNSHARED_PART * queueLimit(raft) ||
+    clients * (held + size) <= queueLimit(raft) + size + margin;
   // The links do not go idle for a client that may never return.
-  const isAdmitted = hasTurn || queued <= shortQueue(raft) + size;
+  const isAdmitted = (hasTurn && isWithinShare) || queued <= shortQueue(raft) + size;
 
   // A client may write again only once its earlier entry is committed, which waits for the entries
   // of all size classes.
@@ -176,12 +217,19 @@ export function admit(raft: RaftState, size: number, client: number): boolean {
     const turn = { client, size, until, wasOvertaken: own?.wasOvertaken ?? false };
     next = [...ahead, turn, ...next.slice(ahead.length)].slice(0, MAX_TURNS);
   } else if (!hasTurn) next[0] = { ...next[0]!, wasOvertaken: true };
+  if (isAdmitted) {
+    const retriesUntil = own === undefined ? -Infinity : until;
+    const hasWaited =
+      own !== undefined || recent.some((one) => one.client === client && now < one.retriesUntil);
+    recent.push({ client, size, index: raft.log.lastIndex + 1, hasWaited, retriesUntil });
+  }
   const isCounted = !isAdmitted && overload.refusedAfter < 0 && isLate(raft, overload);
   raft.overload = {
     ...overload,
     lateOffered: isCounted ? overload.lateBytes + size : overload.lateOffered,
     refusedAfter: isAdmitted ? overload.refusedAfter : overload.committedBytes,
     lines: { ...overload.lines, [sizeClass]: next },
+    admitted: { ...overload.admitted, [sizeClass]: recent.slice(-MAX_TURNS) },
   };
   return isAdmitted;
 }

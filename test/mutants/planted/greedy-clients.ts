@@ -34,6 +34,15 @@ export const GREEDY_CLIENTS: readonly ProgramMutant[] = [
     test: { file: OVERLOAD, name: 'get their turns' },
   },
   {
+    id: 'SHARE-KEPT',
+    title: "a client keeps the part of an overloaded leader's queue that it has once got",
+    file: 'packages/core/src/overload.ts',
+    find: '    queued <= UNSHARED_PART *',
+    replace: '    queued >= 0 * UNSHARED_PART *',
+    rule: 'no write of an import starves',
+    test: { file: OVERLOAD, name: 'get equal shares' },
+  },
+  {
     id: 'READS-AT-ONCE',
     title: 'a member answers all reads of a connection whose replies are unsent',
     file: 'packages/replica/src/clients/deferred-reads.ts',
