@@ -122,7 +122,7 @@ export class ApiCluster {
 
   /**
    * Counts from now on how often the member waits for a leader. Requests in flight together share
-   * one wait. deadlines.test.ts has the length of a wait.
+   * one wait. deadlines.sim.test.ts has the length of a wait.
    */
   countWaits({ gateway }: ApiMember): () => number {
     const ask = gateway.ask.bind(gateway);
