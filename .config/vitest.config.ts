@@ -9,6 +9,7 @@
  * `npm run check` runs the `x.bookkeeping.test.ts` files. They check that the README and lists,
  * such as those of exports and error codes, still match the code.
  * `x.ci.test.ts` runs a command that needs a package registry, or a tool that .ci/setup installs.
+ * `x.smoke.test.ts` tests only the program of a campaign or a benchmark, and is not part of CI.
  */
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
@@ -16,7 +17,7 @@ import { fileURLToPath } from 'node:url';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { SIMULATOR_FLAGS } from '../packages/support/src/simulator-flags.ts';
-import { RECORDED, readCosts } from '../scripts/costs.mjs';
+import { isCheap, RECORDED, readCosts } from '../scripts/costs.mjs';
 import { CostReporter } from './vitest.costs.ts';
 import { FailureReporter } from './vitest.failures.ts';
 import { replaceableForks } from './vitest.pool.ts';
@@ -26,8 +27,12 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 /** Coverage and mutation testing patch the build of a copy. All tiers then run on it as it is. */
 const usesBuild = process.env.USE_BUILD !== undefined;
 
+const part = process.env.SEEDRAFT_PART;
+
 /** A `runs` folder holds the tests that shrinking wrote for local failures. */
 const EXCLUDED = ['**/node_modules/**', '**/runs/**'];
+
+const COSTS: Record<string, number> = readCosts(root, RECORDED);
 
 const SHORT_LIVED = path.join(root, 'test/tools/short-lived.cjs');
 
@@ -36,6 +41,8 @@ const SHARED = {
   env: {
     // CI services ask for colours, and tests read the output of processes.
     NO_COLOR: '1',
+    // Some tests start Vitest for files of their own choice.
+    SEEDRAFT_PART: '',
     // Node parses these certificates at every start, which takes three times as long as the rest
     // of it. Only the tools that reach a registry need them, and take them from the second
     // variable.
@@ -78,6 +85,15 @@ const importsFromDist = {
   },
 } as const;
 
+/** CI runs the slower tiers in two parts: SEEDRAFT_PART is `cheap`, and then `costly`. */
+function filesOfPart(include: string[], exclude: string[]): Record<string, string[]> {
+  const costly = Object.keys(COSTS).filter(
+    (test) => !isCheap(COSTS, test) && include.some((glob) => path.matchesGlob(test, glob)),
+  );
+  if (part === 'cheap') return { include, exclude: [...exclude, ...costly] };
+  return { include: part === 'costly' ? costly : include, exclude };
+}
+
 /**
  * A tier that runs on the compiled package, as users do. Code that Vitest transforms reaches every
  * import through an object, which makes the simulator a third slower.
@@ -93,8 +109,7 @@ function compiledTier(
     test: {
       ...SHARED,
       name,
-      include,
-      exclude: [...EXCLUDED, ...exclude],
+      ...filesOfPart(include, [...EXCLUDED, ...exclude]),
       server: { deps: { external: [/\/(packages\/[a-z]+|sim)\/dist\//] } },
     },
   };
@@ -115,7 +130,6 @@ function afterAllOthers(tier: TestProjectInlineConfiguration): TestProjectInline
 const ORDER = [
   /docs\/pages\.system/,
   /\.ci\.test/,
-  /soak\/(simulated|real)\.system/,
   /\.system\.test/,
   /programs\/.*\.sim\.test/,
   /\.sim\.test/,
@@ -126,9 +140,8 @@ class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = ({ moduleId }: TestSpecification): number =>
       ORDER.findIndex((pattern) => pattern.test(path.relative(root, moduleId)));
-    const costs = readCosts(root, RECORDED);
     const cost = ({ moduleId }: TestSpecification): number =>
-      costs[path.relative(root, moduleId)] ?? 0;
+      COSTS[path.relative(root, moduleId)] ?? 0;
     return (await super.sort(files)).toSorted(
       (one, other) => rank(one) - rank(other) || cost(other) - cost(one),
     );
@@ -139,14 +152,19 @@ export default defineConfig({
   root,
   test: {
     projects: [
-      compiledTier('quick', ['test/**/*.test.ts'], ['**/*.{sim,system,bookkeeping,ci}.test.ts']),
+      compiledTier(
+        'quick',
+        ['test/**/*.test.ts'],
+        ['**/*.{sim,system,bookkeeping,ci,smoke}.test.ts'],
+      ),
       sourceTier('bookkeeping', ['test/**/*.bookkeeping.test.ts']),
       compiledTier('ci', ['test/**/*.ci.test.ts']),
       compiledTier('sim', ['test/**/*.sim.test.ts', 'examples/**/*.test.ts']),
       compiledTier('system', ['test/**/*.system.test.ts'], ['**/*.alone.system.test.ts']),
+      compiledTier('smoke', ['test/**/*.smoke.test.ts']),
       afterAllOthers(compiledTier('alone', ['test/**/*.alone.system.test.ts'])),
     ],
-    reporters: ['default', new CostReporter({ keepsCosts: !usesBuild }), new FailureReporter()],
+    reporters: ['default', ...(usesBuild ? [] : [new CostReporter()]), new FailureReporter()],
     sequence: { sequencer: LongestFirst },
     // More workers than cores: files wait for processes, elections and disks a third of the time.
     maxWorkers: Math.ceil(1.5 * availableParallelism()),

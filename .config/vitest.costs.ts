@@ -1,38 +1,66 @@
 /** Ends a run with its costliest test files, and those that grew. vitest.setup.ts measures them. */
 import type { Reporter, TestModule, Vitest } from 'vitest/node';
-import { compareCosts, MEASURED, RECORDED, readCosts, updateCosts } from '../scripts/costs.mjs';
+import {
+  grownFiles,
+  MEASURED,
+  measureUnit,
+  RECORDED,
+  readCosts,
+  updateCosts,
+} from '../scripts/costs.mjs';
 
 const SHOWN = 20;
+/** The speed of a shared host changes during a run. At this rate, sampling takes 2 % of a core. */
+const SAMPLE_EVERY_MS = 30_000;
 
 const cpuSecondsOf = (file: TestModule): number =>
   (file.meta() as { cpuSeconds?: number }).cpuSeconds ?? 0;
 
-const printRow = (cpu: number, other: string, name: string): void =>
-  console.log(`${cpu.toFixed(1).padStart(8)}${other.padStart(8)}  ${name}`);
+const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0);
+
+const printRow = (first: number, other: string, name: string): void =>
+  console.log(`${first.toFixed(1).padStart(8)}${other.padStart(8)}  ${name}`);
 
 export class CostReporter implements Reporter {
-  readonly #keepsCosts: boolean;
+  readonly #measureUnit: () => Promise<number>;
   #config!: Vitest['config'];
+  #samples: Promise<number>[] = [];
+  #sampling: NodeJS.Timeout | undefined;
 
-  constructor({ keepsCosts }: { readonly keepsCosts: boolean }) {
-    this.#keepsCosts = keepsCosts;
+  constructor(measure: () => Promise<number> = measureUnit) {
+    this.#measureUnit = measure;
   }
 
   onInit({ config }: Vitest): void {
     this.#config = config;
   }
 
-  onTestRunEnd(files: readonly TestModule[]): void {
-    printCostliest(files);
-    const { root, testNamePattern } = this.#config;
-    if (!this.#keepsCosts || testNamePattern !== undefined) return;
+  onTestRunStart(): void {
+    // Ctrl-C also ends the process of a sample.
+    const sample = (): Promise<number> => this.#measureUnit().catch(() => Number.NaN);
+    this.#samples = [sample()];
+    this.#sampling = setInterval(() => this.#samples.push(sample()), SAMPLE_EVERY_MS).unref();
+  }
 
+  async onTestRunEnd(files: readonly TestModule[]): Promise<void> {
+    clearInterval(this.#sampling);
+    printCostliest(files);
+    const samples = (await Promise.all(this.#samples)).filter(Number.isFinite);
+    if (samples.length === 0) return;
+    const unit = sum(samples) / samples.length;
+    const seconds = sum(files.map(cpuSecondsOf));
+    console.log(
+      `\nIn all: ${seconds.toFixed(1)} CPU seconds, or ${(seconds / unit).toFixed(1)} units of ${unit.toFixed(2)} s.`,
+    );
+
+    const { root, testNamePattern } = this.#config;
+    if (testNamePattern !== undefined) return;
     const ended = files.filter((file) => cpuSecondsOf(file) > 0);
     const costs = Object.fromEntries(
-      ended.map((file) => [file.relativeModuleId, cpuSecondsOf(file)]),
+      ended.map((file) => [file.relativeModuleId, cpuSecondsOf(file) / unit]),
     );
     updateCosts(root, MEASURED, costs);
-    printGrown(readCosts(root, RECORDED), costs);
+    printComparison(readCosts(root, RECORDED), costs);
   }
 }
 
@@ -44,19 +72,17 @@ function printCostliest(files: readonly TestModule[]): void {
     const real = (collectDuration + duration) / 1000;
     printRow(cpuSecondsOf(file), real.toFixed(1), file.relativeModuleId);
   }
-  const total = files.reduce((sum, file) => sum + cpuSecondsOf(file), 0);
-  if (files.length > 1) printRow(total, '', `all ${files.length} files`);
 }
 
-function printGrown(recorded: Record<string, number>, costs: Record<string, number>): void {
+function printComparison(recorded: Record<string, number>, costs: Record<string, number>): void {
   if (Object.keys(recorded).length === 0) return;
-  const { scale, grown } = compareCosts(recorded, costs);
-  if (scale !== 1)
-    console.log(`\nThe median file took ${scale.toFixed(2)} times its cost in ${RECORDED}.`);
-  if (grown.length === 0) return;
+  const before = sum(Object.keys(costs).map((test) => recorded[test] ?? 0));
+  console.log(`${RECORDED} has ${before.toFixed(1)} units for the same files.`);
 
+  const grown = grownFiles(recorded, costs);
+  if (grown.length === 0) return;
   console.log(
-    '\n   CPU s  before  files that grew: make them cheaper, or accept them with npm run costs',
+    '\n   units  before  files that grew: make them cheaper, or accept them with npm run costs',
   );
   for (const { test, now, before } of grown)
     printRow(now, test in recorded ? before.toFixed(1) : 'new', test);

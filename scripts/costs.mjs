@@ -1,14 +1,34 @@
-// The CPU seconds of each test file: those that are committed, and those of this checkout's runs.
+// The cost of each test file: those that are committed, and those of this checkout's runs.
+//
+// A cost is CPU time in units of a fixed workload, which is timed beside the tests. So a slower host
+// leaves the costs as they are, and a slower product raises them.
+import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { promisify } from 'node:util';
 
 export const RECORDED = 'test/costs.json';
 export const MEASURED = 'test/dist/costs.json';
 
+const REFERENCE = path.join(import.meta.dirname, 'reference-workload.mjs');
+/** With this many runs of the reference, a unit is about one CPU second on an ordinary host. */
+const RUNS_PER_UNIT = 2.5;
+const MAX_CHEAP_COST = 3;
 /** Smaller changes are noise: a file that runs first in its worker also pays for warming it up. */
-const GROWTH = { factor: 1.5, seconds: 5 };
-/** Fewer files than this say nothing about the speed of the host. */
-const MIN_COMPARED = 5;
+const GROWTH = { factor: 1.5, units: 5 };
+
+/** Measures how many CPU seconds a unit takes on this host at the moment. */
+export async function measureUnit() {
+  // Node does more at its start if it has variables such as NODE_OPTIONS.
+  const { stdout } = await promisify(execFile)(process.execPath, [REFERENCE], { env: {} });
+  return RUNS_PER_UNIT * Number(stdout);
+}
+
+/**
+ * Whether CI runs a file of the slower tiers before the others. A file without a cost is new or
+ * renamed, and so among the likeliest to fail.
+ */
+export const isCheap = (costs, test) => (costs[test] ?? 0) <= MAX_CHEAP_COST;
 
 export function readCosts(root, name) {
   const file = path.join(root, name);
@@ -30,20 +50,10 @@ export function updateCosts(root, name, costs) {
   renameSync(`${file}.${process.pid}`, file);
 }
 
-/**
- * Returns the files that grew, the largest growth first. A new file has grown from nothing. Hosts
- * differ in speed, so the record is multiplied by `scale`, the ratio of the median file.
- */
-export function compareCosts(recorded, measured) {
-  const ratios = Object.keys(measured)
-    .filter((test) => recorded[test] >= 1)
-    .map((test) => measured[test] / recorded[test])
-    .sort((one, other) => one - other);
-  const scale = ratios.length < MIN_COMPARED ? 1 : ratios[ratios.length >> 1];
-
-  const grown = Object.entries(measured)
-    .map(([test, now]) => ({ test, now, before: scale * (recorded[test] ?? 0) }))
-    .filter(({ now, before }) => now > before * GROWTH.factor && now > before + GROWTH.seconds)
+/** Returns the files that grew, the largest growth first. A new file has grown from nothing. */
+export function grownFiles(recorded, measured) {
+  return Object.entries(measured)
+    .map(([test, now]) => ({ test, now, before: recorded[test] ?? 0 }))
+    .filter(({ now, before }) => now > before * GROWTH.factor && now > before + GROWTH.units)
     .sort((one, other) => other.now - other.before - (one.now - one.before));
-  return { scale, grown };
 }

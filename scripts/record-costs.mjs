@@ -11,4 +11,4 @@ if (Object.keys(measured).length === 0) {
 updateCosts('.', RECORDED, measured);
 const costs = Object.values(readCosts('.', RECORDED));
 const total = Math.round(costs.reduce((sum, cost) => sum + cost, 0));
-console.log(`${RECORDED} has ${costs.length} files, with ${total} CPU seconds.`);
+console.log(`${RECORDED} has ${costs.length} files, which cost ${total} units.`);

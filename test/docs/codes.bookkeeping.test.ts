@@ -76,7 +76,7 @@ test('a test provokes every code and alert of backups, restores and the archive'
     expect.arrayContaining(['BACKUP_FAILED', 'REPLAY_DIFFERS', 'SeedraftNoBackup']),
   );
 
-  const tests = filesIn('test').filter((file) => /(?<!bookkeeping)\.test\.ts$/.test(file));
+  const tests = filesIn('test').filter((file) => /(?<!bookkeeping|smoke)\.test\.ts$/.test(file));
   const seen = search(tests, theirs, asserted);
   const firing = fired(read('test/deploy/prometheus-rules.system.test.ts'));
   expect([

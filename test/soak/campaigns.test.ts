@@ -1,6 +1,4 @@
-/**
- * Proves that every soak campaign that can run in CI is run by a test, so none breaks unnoticed.
- */
+/** Proves that a test runs every campaign that needs no registry, so that none breaks unnoticed. */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
@@ -10,7 +8,7 @@ import { CAMPAIGNS } from './campaigns.ts';
 
 const read = (...parts) => readFileSync(path.join(ROOT, ...parts), 'utf8');
 const smoked = readdirSync(path.join(ROOT, 'test'), { recursive: true, encoding: 'utf8' })
-  .filter((file) => file.endsWith('.system.test.ts'))
+  .filter((file) => /\.(system|smoke)\.test\.ts$/.test(file))
   .flatMap((file) => [...read('test', file).matchAll(/\bsmoke\(\s*'([\w-]+)'/g)])
   .map(([, name]) => name);
 

@@ -24,6 +24,7 @@ export interface Campaign {
 
 const SEEDRAFT = 'packages/seedraft/bin/seedraft.js';
 const FUZZ = `${SEEDRAFT} fuzz`;
+const VITEST = 'node_modules/vitest/vitest.mjs run -c .config/vitest.config.ts';
 const ONE_SEED = '--seeds 1 --workers 1';
 const SMOKE_SCENARIO = 'test/soak/smoke-scenario.yaml';
 const SMOKE_SWARM = 'test/soak/smoke-swarm.yaml';
@@ -90,7 +91,12 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
   },
   tests: {
     title: `all tests, with SEEDRAFT_PROPERTIES=${PROPERTY_SEED}`,
-    command: 'node_modules/vitest/vitest.mjs run -c .config/vitest.config.ts --project=!ci',
+    command: `${VITEST} --project=!ci --project=!smoke`,
+    smoke: { none: 'is the test suite' },
+  },
+  smoke: {
+    title: 'campaigns and benchmarks at their smallest size',
+    command: `${VITEST} --project=smoke`,
     smoke: { none: 'is the test suite' },
   },
   newest: {

@@ -1,38 +1,9 @@
-/** Proves that the campaigns on real members still start, do their work and pass. */
+/** Runs those campaigns on real members that prove something of the product which no other test does. */
 import { expect, test } from 'vitest';
-import { findChromium } from '../tools/chromium.ts';
 import { temporaryFolder } from '../tools/members.ts';
 import { smoke } from '../tools/smoke.ts';
 
-function expectKillsAndWrites({ runs }) {
-  const [kills, everything] = Object.values(runs);
-  expect(kills.kills).toBeGreaterThan(0);
-  expect(kills.ok + everything.ok).toBeGreaterThan(0);
-}
-
-test('chaos', async () => {
-  expectKillsAndWrites((await smoke('chaos', '--json', '--out', temporaryFolder())).json());
-});
-
-test('chaos-disk', async () => {
-  // With one member, the first two seeds kill nothing in so short a run.
-  const flags = ['--first', '3', '--json', '--out', temporaryFolder()];
-  expectKillsAndWrites((await smoke('chaos-disk', ...flags)).json());
-});
-
-test('backlog', async () => {
-  const { killed, rowRate, batchRate } = (await smoke('backlog', '--json')).json();
-  expect(killed.hasStruck).toBe(true);
-  expect(Math.min(rowRate, batchRate)).toBeGreaterThan(0);
-});
-
-test('hard-stops', async () => {
-  const { stops, invoices, liveResults } = (await smoke('hard-stops', '--json')).json();
-  expect(stops).toBeGreaterThanOrEqual(20);
-  expect(Math.min(invoices, liveResults)).toBeGreaterThan(1);
-});
-
-test('faulty-store', async () => {
+test('an archive is written, pruned and restored through a faulty store with object lock', async () => {
   const { segments, restores, faults, refusedByLock } = (
     await smoke('faulty-store', '--json')
   ).json();
@@ -42,54 +13,17 @@ test('faulty-store', async () => {
   expect(Math.min(faults.writing, faults.restoring)).toBeGreaterThan(0);
 });
 
-test('certificates', async () => {
+test('SIGHUP takes exactly the certificates with which a new member accepts a connection', async () => {
   const { taken, refused, thrown } = (await smoke('certificates', '--json')).json();
   expect(Math.min(taken, thrown, refused - thrown)).toBeGreaterThan(0);
 });
 
-test('incidents', async () => {
+test("the logs of real members name a leader's pause", async () => {
   const { answers } = (await smoke('incidents', '--json', '--out', temporaryFolder())).json();
   expect(Object.values(answers)).toMatchObject([{ incident: 'pause at the leader' }]);
 });
 
-test('stores', async () => {
-  expect((await smoke('stores')).stdout).toMatch(/Tests +2 passed \(2\)/);
-});
-
-test('platforms', async () => {
+test('the first steps work with CRLF files, and with spaces in all paths', async () => {
   const { passed } = (await smoke('platforms', '--json')).json();
   expect(passed).toEqual(expect.arrayContaining(['replay on host', 'cluster on host']));
-});
-
-test('frames', async () => {
-  const { verdicts } = (await smoke('frames', '--json')).json();
-  expect(Object.keys(verdicts)).toEqual(
-    expect.arrayContaining(['client goodbye BAD_FRAME', 'proven peer closed']),
-  );
-});
-
-test('snapshot-gap', async () => {
-  const { stateBytes, sending } = (await smoke('snapshot-gap', '--json')).json();
-  expect(stateBytes).toBeGreaterThan(2e6);
-  expect(sending.gaps).toBeGreaterThan(0);
-});
-
-test.skipIf(findChromium() === null)('typing', async () => {
-  expect((await smoke('typing', '--json')).json().inOrder).toBe(1);
-});
-
-test('join', async () => {
-  expect(Object.keys((await smoke('join', '--json')).json().starts)).toHaveLength(4);
-});
-
-test('rollouts', async () => {
-  expect((await smoke('rollouts', '--json')).json()).toMatchObject({ replaced: 1, failed: 0 });
-});
-
-test('large-tables', async () => {
-  expect((await smoke('large-tables')).stdout).toMatch(/^upgrade and migrate: .*^restore: /ms);
-});
-
-test('endurance', async () => {
-  expect((await smoke('endurance', '--json')).json().writes).toBeGreaterThan(0);
 });

@@ -13,7 +13,7 @@ export interface TestFile {
 
 /** These tests check the repository and its tools, and not the product. */
 const OF_REPOSITORY =
-  /\.(ci|bookkeeping)\.test\.ts$|^test\/(coverage|mutants\/(change|generated)|tools)\//;
+  /\.(ci|bookkeeping|smoke)\.test\.ts$|^test\/(coverage|mutants\/(change|generated)|tools)\//;
 
 const filesIn = (root: string, folder: string): string[] =>
   readdirSync(path.join(root, folder), { recursive: true, encoding: 'utf8' })

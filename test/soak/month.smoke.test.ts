@@ -1,4 +1,4 @@
-/** Proves that real members keep every value while LevelDB compacts beside backups and faults. */
+/** Proves that the campaign `month` still reaches compactions, backups and faults, and passes. */
 import { expect, test } from 'vitest';
 import { smoke } from '../tools/smoke.ts';
 
