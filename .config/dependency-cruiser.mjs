@@ -108,21 +108,19 @@ const PACKAGES = {
   machine: ['@types/node', 'cbor-x', 'react'],
   programs: ['@types/node', 'abstract-level', 'acorn', 'esbuild'],
   support: ['es-module-lexer', 'esbuild'],
-  server: ['@aws-sdk/client-s3', 'esbuild', 'picocolors', 'pino', 'prom-client', 'yaml'],
+  server: ['@aws-sdk/client-s3', '@prometheus-io/client', 'esbuild', 'pino', 'yaml'],
   testbed: [
     '@exodus/bytes',
     'acorn',
     'esbuild',
     'fast-check',
-    'picocolors',
+    'fast-xml-builder',
     'piscina',
     'vitest',
-    'xmlbuilder',
     'yaml',
     'zod',
   ],
-  chaos: ['picocolors'],
-  seedraft: ['commander', 'esbuild', 'picocolors', 'vitest'],
+  seedraft: ['commander', 'esbuild', 'vitest'],
 };
 /** The only impure folder of a pure package: the store's engine over real files. */
 const LEVEL = 'packages/store/src/level/';

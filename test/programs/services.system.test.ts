@@ -137,7 +137,7 @@ describe('a program', () => {
     );
   });
 
-  test('logs with pino, and serves the metrics of prom-client', async () => {
+  test('logs with pino, and serves the metrics of @prometheus-io/client', async () => {
     const { lines } = await twice({ server: 'logging.ts' });
     expect(lines).toEqual([
       expect.stringMatching(/^server: {"level":30,"time":179876160000\d,"msg":"requests 1"}$/),

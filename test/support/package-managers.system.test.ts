@@ -50,5 +50,5 @@ test('seedraft loads its parsers during a run, although a hook of require reads 
 });
 
 test("a user's code may require a package during a run under Plug'n'Play", async () => {
-  expect(await inRun('.pnp.cjs', "typeof require('picocolors').red")).toBe('function');
+  expect(await inRun('.pnp.cjs', "typeof require('acorn').parse")).toBe('function');
 });

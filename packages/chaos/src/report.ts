@@ -1,5 +1,5 @@
 /** The output of `chaos`: a progress line, and the result with its statistics. */
-import pc from 'picocolors';
+import { bold, green, red, yellow } from '#support/colours';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
 import { commandLine, shellWord, shownPath } from '#support/shell';
 import type { ChaosFolder } from './folder.ts';
@@ -32,11 +32,11 @@ export function chaosJson({ scenario, seed, result, folder }: ChaosReport) {
 }
 
 const HEADINGS = {
-  pass: pc.green('pass'),
-  violation: pc.red(pc.bold('SAFETY VIOLATION')),
-  liveness: pc.red(pc.bold('LIVENESS VIOLATION')),
-  inconclusive: pc.yellow('INCONCLUSIVE'),
-  interrupted: pc.yellow('interrupted'),
+  pass: green('pass'),
+  violation: red(bold('SAFETY VIOLATION')),
+  liveness: red(bold('LIVENESS VIOLATION')),
+  inconclusive: yellow('INCONCLUSIVE'),
+  interrupted: yellow('interrupted'),
 } as const;
 
 /** Number of recent events that the report of a failure shows. */
@@ -60,7 +60,7 @@ export function chaosText({
   if (verdict !== 'pass' && verdict !== 'interrupted') {
     lines.push(
       '',
-      pc.bold('Events before the failure:'),
+      bold('Events before the failure:'),
       ...story.slice(-EVENTS_SHOWN).map((line) => `  ${sanitizeLine(line)}`),
       '',
     );

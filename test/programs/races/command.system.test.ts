@@ -44,7 +44,7 @@ describe.skipIf(!hasServer('postgres'))('seedraft races', () => {
     const [{ folder, hash, allow }] = findings;
     const read = (file) => readFileSync(path.join(shop.path, file), 'utf8');
     expect(read('races.xml')).toMatch(
-      /<failure type="RACE" message="&quot;Ann's &lt;b>?.*wrong data/,
+      /<failure type="RACE" message="&quot;Ann&apos;s &lt;b&gt;.*wrong data/,
     );
 
     const replayed = await seedraft(shop, ['replay', folder]);

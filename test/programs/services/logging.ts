@@ -1,7 +1,7 @@
 /** Logs as JSON lines, and serves its own metrics. */
 import http from 'node:http';
+import client from '@prometheus-io/client';
 import pino from 'pino';
-import client from 'prom-client';
 
 const log = pino({ base: null });
 client.collectDefaultMetrics();

@@ -1,6 +1,6 @@
 /** A command of `seedraft`, with examples in its help and an action that returns the exit code. */
 import { Command, type Help } from 'commander';
-import pc from 'picocolors';
+import { bold } from '#support/colours';
 import { commandLine } from '#support/shell';
 import { columns, terminalWidth, wrap } from '#testbed/exports/terminal';
 
@@ -49,5 +49,5 @@ export class CliCommand extends Command {
 /** Formats example commands and their purposes in two columns. */
 function examples(...lines: readonly Example[]): string {
   const rows = lines.map(([command, purpose]) => [`${commandLine()} ${command}`, purpose] as const);
-  return ['', pc.bold('Examples:'), ...columns(rows)].join('\n');
+  return ['', bold('Examples:'), ...columns(rows)].join('\n');
 }

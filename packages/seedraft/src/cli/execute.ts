@@ -1,8 +1,8 @@
 /** Runs a command line, and turns any error into a message and an exit code. */
 
 import { type Command, CommanderError } from 'commander';
-import pc from 'picocolors';
 import { S3Failure } from '#server/s3/failure';
+import { red } from '#support/colours';
 import { environmentFailure } from '#support/environment-failure';
 import { sanitize } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
@@ -40,7 +40,7 @@ export function reportError(error: unknown, words: readonly string[]): number {
     note(
       'seedraft itself failed; this is not a finding about your cluster. Please report it with the command line and the lines above.',
     );
-  } else if (!(error instanceof CommanderError)) remark(`${pc.red('error:')} ${shown}`);
+  } else if (!(error instanceof CommanderError)) remark(`${red('error:')} ${shown}`);
 
   if (words.includes('--json')) outObject({ error: message, exitCode: code });
   return code;

@@ -1,7 +1,7 @@
 /**
  * `seedraft --help`, which fits on one screen, and `seedraft help`, which has the details by topic.
  */
-import pc from 'picocolors';
+import { bold } from '#support/colours';
 import { EXIT, EXIT_MEANINGS, UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import { columns, wrap } from '#testbed/exports/terminal';
@@ -122,5 +122,5 @@ function summaryRow(command: CliCommand): Row {
 }
 
 function table(title: string, rows: readonly Row[]): string {
-  return [wrap(pc.bold(title)), ...columns(rows)].join('\n');
+  return [wrap(bold(title)), ...columns(rows)].join('\n');
 }

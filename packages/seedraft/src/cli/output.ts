@@ -5,7 +5,7 @@
  */
 
 import { fstatSync, writeFileSync } from 'node:fs';
-import pc from 'picocolors';
+import { yellow } from '#support/colours';
 import { sanitize, sanitizeJson } from '#support/escape';
 import { EXIT } from '#support/exit-codes';
 import { maskedValue } from '#support/secrets/masked';
@@ -49,7 +49,7 @@ export const note = (text: string): void => {
 export const remark = (text: string): void => note(wrap(text, terminalWidth(process.stderr)));
 
 /** Prints a warning that does not affect the result. */
-export const warn = (text: string): void => remark(`${pc.yellow('warning:')} ${sanitize(text)}`);
+export const warn = (text: string): void => remark(`${yellow('warning:')} ${sanitize(text)}`);
 
 /**
  * Returns the exit code. If output was lost, success becomes an error; failures keep their code.

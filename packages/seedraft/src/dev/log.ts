@@ -4,16 +4,16 @@
  */
 
 import { stripVTControlCharacters } from 'node:util';
-import pc from 'picocolors';
 import { withoutFrames } from '#frames';
 import type { NodeEvent } from '#node';
 import { createLogger, eventWriter, type Logger } from '#server/exports/serve';
+import { dim, red, yellow } from '#support/colours';
 import { sanitizeBlock } from '#support/escape';
 import type { ReportedEvent } from '#viewer';
 
 const MAX_EVENTS = 100;
 const MAX_LENGTH = 4000;
-const COLOURS = { info: String, warn: pc.yellow, error: pc.red };
+const COLOURS = { info: String, warn: yellow, error: red };
 
 /** Removes the stack frames of seedraft and Node from a message. */
 export const withoutOwnFrames = (message: string): string =>
@@ -39,7 +39,7 @@ export class DevLog {
       const message = withoutOwnFrames(msg);
       this.#keep(level, message);
       const text = sanitizeBlock(message).replace(/.*/, (first) => COLOURS[level](first));
-      this.#print(`${pc.dim(new Date().toTimeString().slice(0, 8))} ${text}\n`);
+      this.#print(`${dim(new Date().toTimeString().slice(0, 8))} ${text}\n`);
     };
     this.logger = createLogger('dev', { 'log-level': 'info', 'log-format': 'json' }, { write });
   }

@@ -113,7 +113,7 @@ async function answer(path: string, member: MonitoredMember): Promise<Answer> {
   switch (path) {
     case '/metrics': {
       const metrics = node === null ? null : await node.metrics();
-      // Loaded here because it needs prom-client, which members without monitoring do not.
+      // Loaded here because members without monitoring do not need its library.
       const { metricsText } = await import('./metrics.ts');
       const body = await metricsText(metrics, backups, node?.status({ digest: false }));
       return { status: 200, type: 'text/plain; version=0.0.4', body };

@@ -1,7 +1,7 @@
 /** The log of a running member: JSON lines from pino for programs, or text for people. */
 
-import pc from 'picocolors';
 import { type LogFn, type Logger, pino } from 'pino';
+import { cyan, dim, red, yellow } from '#support/colours';
 import { sanitizeBlock } from '#support/escape';
 import { withLocalCommands } from '#support/shell';
 import type { ServeSettings } from './settings.ts';
@@ -14,14 +14,14 @@ function textLine(line: string): string {
   const clock = new Date(Number(time)).toISOString().slice(11, 23);
   // `cluster up` adds the name itself.
   const who = process.connected ? '' : `${name} `;
-  return `${pc.dim(clock)} ${LEVEL_MARKS[String(level)] ?? level} ${who}${sanitizeBlock(String(msg))}\n`;
+  return `${dim(clock)} ${LEVEL_MARKS[String(level)] ?? level} ${who}${sanitizeBlock(String(msg))}\n`;
 }
 
 const LEVEL_MARKS: Readonly<Record<string, string>> = {
-  debug: pc.dim('debug'),
-  info: pc.cyan('info '),
-  warn: pc.yellow('warn '),
-  error: pc.red('error'),
+  debug: dim('debug'),
+  info: cyan('info '),
+  warn: yellow('warn '),
+  error: red('error'),
 };
 
 export function createLogger(

@@ -3,7 +3,7 @@
  * counters end in `_total`.
  */
 
-import { Counter, Gauge, Registry } from 'prom-client';
+import { Counter, Gauge, Registry } from '@prometheus-io/client';
 import type { HistogramSnapshot, NodeMetrics } from '#node';
 import type { BackupMetrics, BuiltInStatus, MachineInfo, TableStatus } from '#replica';
 import { SWITCHES } from '#replica';
@@ -77,7 +77,7 @@ class Page {
 
   /** Adds a gauge or a counter with one value for each set of labels. */
   labelled(name: string, help: string, values: readonly (readonly [Labels, number])[]): void {
-    // Without names of labels, prom-client would print one value of 0.
+    // Without names of labels, the library would print one value of 0.
     if (values.length === 0) return;
     const labelNames = Object.keys(values[0]![0]);
     const options = { name: `seedraft_${name}`, help, labelNames, registers: [this.#registry] };
@@ -86,7 +86,7 @@ class Page {
   }
 
   /**
-   * Histograms are written here, since prom-client cannot take counts that were collected
+   * Histograms are written here, since the library cannot take counts that were collected
    * elsewhere.
    */
   async text(metrics: NodeMetrics | null): Promise<string> {

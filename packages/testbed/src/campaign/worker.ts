@@ -13,7 +13,7 @@ import type { CampaignTask, ParsedWork, WorkerData } from './task.ts';
 import type { MeasuredResult } from './unit.ts';
 
 const { measures, running, isTTY } = workerData as WorkerData;
-// This thread may format the report, and picocolors looks for a terminal when it is loaded.
+// This thread may format the report, and colours.ts looks for a terminal when it is loaded.
 process.stdout.isTTY = isTTY;
 // The meter counts only in code that is loaded after it.
 const meter = measures ? new (await import('./coverage.ts')).CoverageMeter() : null;

@@ -1,6 +1,7 @@
 /** Formats the output that is printed while a campaign is running. */
-import pc from 'picocolors';
+
 import { NO_SUCCESS } from '#simulator/results';
+import { yellow } from '#support/colours';
 import { sanitizeBlock } from '#support/escape';
 import { commandLine } from '#support/shell';
 import type { CampaignProgress } from '../campaign/campaign.ts';
@@ -28,7 +29,7 @@ export function brokenText({ rule, sentence, outcomes = [], warnings = [] }: Uni
   const failing = outcomes.filter(({ ok, failed }) => ok === 0 || failed > 0);
   // If this is false, a limit of the simulator or a mistake in the config ended the run.
   const isOfService = rule !== null || sentence === NO_SUCCESS;
-  const heading = pc.yellow(
+  const heading = yellow(
     isOfService
       ? 'The service does not work even without faults:'
       : 'The service cannot be simulated even without faults:',

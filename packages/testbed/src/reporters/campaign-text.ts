@@ -1,7 +1,7 @@
 /** The text that `fuzz` prints: progress, then each distinct failure, and the verdict. */
 
-import pc from 'picocolors';
 import { identityText, isSoloSeed, VACUITY_RUNS } from '#simulator';
+import { bold, green, red } from '#support/colours';
 import { sanitizeLine } from '#support/escape';
 import { EXIT } from '#support/exit-codes';
 import { shellWord } from '#support/shell';
@@ -26,7 +26,7 @@ const FAILURES_IN_FULL = 3;
 
 export function campaignText(report: CampaignReport, isVerbose: boolean): string {
   const { exit, message } = report.verdict;
-  const verdict = `${exit === EXIT.pass ? pc.green('PASS') : pc.red('FAIL')} ${sanitizeLine(message)}`;
+  const verdict = `${exit === EXIT.pass ? green('PASS') : red('FAIL')} ${sanitizeLine(message)}`;
   const { tally } = report.result;
   const lines = [
     ...(isVerbose ? verboseLines(report) : briefLines(report)),
@@ -70,7 +70,7 @@ function bareLines({ result: { tally } }: CampaignReport): string[] {
   const bare = bareCounts(tally);
   if (bare === null) return [];
   const events = `${number(bare.events)} of all ${plural(tally.events, 'event')}`;
-  return [`${pc.bold('Bare cores:')}  ${plural(bare.clusters, 'cluster')}, with ${events}`];
+  return [`${bold('Bare cores:')}  ${plural(bare.clusters, 'cluster')}, with ${events}`];
 }
 
 function operationLines({ result }: CampaignReport, isVerbose: boolean): string[] {
@@ -128,7 +128,7 @@ function findingBlocks({ failures, known }: CampaignReport): string[] {
       ]);
     else {
       const text = sanitizeLine(`${kindOf(unit)}, in ${plural(1 + others.length, 'run')}`);
-      lines.push(`${pc.bold('Likely the same cause:')} ${text}: ${detail.replay}`);
+      lines.push(`${bold('Likely the same cause:')} ${text}: ${detail.replay}`);
     }
   }
   return Array.from(byCause.values(), (lines) => `${lines.join('\n')}\n`);
@@ -169,7 +169,7 @@ function verboseLines(report: CampaignReport): string[] {
 function failureLines({ unit, ...detail }: DetailedFailure, index: number): string {
   if (index < FAILURES_IN_FULL) return `${failureText({ ...unit, ...detail }, true)}\n`;
   const { rule, check, verdict, scenario, seed } = unit;
-  return `${pc.red('also failed:')} ${sanitizeLine(`${check ?? rule ?? verdict} ${scenario}, seed ${seed}`)}: ${detail.replay}`;
+  return `${red('also failed:')} ${sanitizeLine(`${check ?? rule ?? verdict} ${scenario}, seed ${seed}`)}: ${detail.replay}`;
 }
 
 function seedsText(report: CampaignReport): string {
@@ -191,7 +191,7 @@ function statisticsLines(result: CampaignReport['result'], failed: number): stri
   const known = tally.known > 0 ? `, ${tally.known} known` : '';
   const inYears = years < 0.01 ? '' : ` (${years.toFixed(2)} years)`;
   return [
-    `${pc.green(`${tally.passed} passed`)}, ${failed > 0 ? pc.red(`${failed} failed`) : '0 failed'}${known}, ${tally.inconclusive} inconclusive (${share} %); ${tally.twice} repeated and compared`,
+    `${green(`${tally.passed} passed`)}, ${failed > 0 ? red(`${failed} failed`) : '0 failed'}${known}, ${tally.inconclusive} inconclusive (${share} %); ${tally.twice} repeated and compared`,
     `${plural(tally.events, 'event')}, ${number(perSecond)} a second on ${plural(workers, 'worker')}; ` +
       `${plural(seconds, 'simulated second')}${inYears} in ${wallSeconds.toFixed(1)} s; ${plural(tally.acknowledged, 'acknowledged operation')}`,
   ];

@@ -4,7 +4,6 @@
  * them.
  */
 
-import pc from 'picocolors';
 import {
   causalPast,
   type RecordedEvent,
@@ -15,6 +14,7 @@ import {
   type Waiting,
   whoWaits,
 } from '#simulator';
+import { bold, dim } from '#support/colours';
 import { sanitize, sanitizeLine } from '#support/escape';
 import { maskedValue } from '#support/secrets/masked';
 import { checkJson, recordedRule } from '../rules.ts';
@@ -59,8 +59,7 @@ export function explanationText(explanation: Explanation, isVerbose = false): st
   const { scenario, seed, rule, check, diagnosis } = header;
   const width = terminalWidth(process.stdout, WIDTH);
   const sections = [causeLines(header).join('\n')];
-  const add = (title: string, body: string): void =>
-    void sections.push(`${pc.bold(title)}\n${body}`);
+  const add = (title: string, body: string): void => void sections.push(`${bold(title)}\n${body}`);
 
   if (isVerbose) {
     const summary = withCode(sanitize(paragraph(explanation)), header.sentence);
@@ -111,7 +110,7 @@ interface StepRow {
 function stepTable(steps: readonly StepRow[], width: number, hasInputs: boolean): string {
   const rows = steps.map(({ event: { number, time, what }, why }) => {
     const reason = why === undefined ? [] : [withCode(sanitizeLine(why))];
-    const input = why === undefined || hasInputs ? [pc.dim(sanitizeLine(what))] : [];
+    const input = why === undefined || hasInputs ? [dim(sanitizeLine(what))] : [];
     return [`#${number}`, seconds(time), [...input, ...reason].join('\n')];
   });
   return table(['event', 't (s)', 'what happened'], rows, width);

@@ -3,7 +3,6 @@
  * a schedule.
  */
 
-import pc from 'picocolors';
 import {
   type Exploration,
   type ExplorationStatus,
@@ -11,6 +10,7 @@ import {
   type Found,
   formatStep,
 } from '#simulator';
+import { bold, green, red, yellow } from '#support/colours';
 import { brokenRule, checkJson } from '../rules.ts';
 import { number } from './layout.ts';
 
@@ -80,10 +80,10 @@ function verdictLines({ ended, status, exploration }: Explored): string[] {
     .filter(([, value]) => value !== 0 && value !== false)
     .map(([name, value]) => (value === true ? name : `${name} ${value}`))
     .join(', ');
-  if (ended === 'complete') return [`${pc.green('pass')}  every state within ${bounds}`];
+  if (ended === 'complete') return [`${green('pass')}  every state within ${bounds}`];
   const why = { time: 'The time is up', memory: 'The memory is full', interrupted: 'Interrupted' };
   return [
-    `${pc.yellow('inconclusive')}  ${bounds}`,
+    `${yellow('inconclusive')}  ${bounds}`,
     `${why[ended]}: no rule is broken in any state up to depth ${Math.max(0, status.depth - 1)}; ${number(status.frontier)} states were not explored.`,
   ];
 }
@@ -95,20 +95,20 @@ function foundLines(exploration: Exploration, found: Found): string[] {
   const width = Math.max(...steps.map((step) => step.length));
   const table = lines.flatMap(({ happened, state }, at) => {
     const [first = '', ...more] = [...happened, ...(state === '' ? [] : [`= ${state}`])];
-    const head = `${String(at + 1).padStart(3)}  ${pc.bold((steps[at] ?? '').padEnd(width))}  ${first}`;
+    const head = `${String(at + 1).padStart(3)}  ${bold((steps[at] ?? '').padEnd(width))}  ${first}`;
     return [head, ...more.map((what) => `${' '.repeat(width + 7)}${what}`)];
   });
 
   return [
-    pc.red(pc.bold(`SAFETY VIOLATION after ${lines.length} steps (the shortest counterexample)`)),
+    red(bold(`SAFETY VIOLATION after ${lines.length} steps (the shortest counterexample)`)),
     found.sentence,
     '',
     ...(definition === undefined
       ? []
-      : [`${pc.bold(`${definition.id} ${definition.name}`)}: ${definition.definition}`, '']),
+      : [`${bold(`${definition.id} ${definition.name}`)}: ${definition.definition}`, '']),
     ...table,
     '',
-    pc.bold('As a schedule:'),
+    bold('As a schedule:'),
     'schedule:',
     ...lines.flatMap(({ steps: words }) => words.map((step) => `  - ${formatStep(step)}`)),
     '',

@@ -3,8 +3,8 @@
  * adds the rule's own message, its definition and the events before it.
  */
 
-import pc from 'picocolors';
 import type { Diagnosis, Divergence, OperationOutcomes } from '#simulator';
+import { bold, red } from '#support/colours';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
 import { shellWord } from '#support/shell';
 import { isFinding } from '../campaign/unit.ts';
@@ -68,18 +68,16 @@ export function failureText(report: FailureReport, isVerbose: boolean): string {
   const hasCause = isFinding(report);
   const lines = hasCause ? causeLines(report) : [];
   if (isVerbose) lines.push(...(hasCause ? [''] : []), ...detailLines(report), '');
-  else if (hasCause)
-    lines.push(`${pc.bold('Rule:')}       ${ruleText(report)}, in ${runsOf(report)}`);
+  else if (hasCause) lines.push(`${bold('Rule:')}       ${ruleText(report)}, in ${runsOf(report)}`);
   else lines.push(headingLine(report), `  ${sanitizeBlock(report.sentence ?? NO_REASON)}`);
   if (verdict === 'inconclusive') lines.push(...outcomeLines(report.outcomes ?? [], isVerbose));
 
-  if (isVerbose && folder !== null) lines.push(`${pc.bold('Run folder:')} ${shellWord(folder)}`);
-  if (note) lines.push(`${pc.bold('No run folder:')} ${sanitizeBlock(note)}`);
-  lines.push(`${pc.bold('Replay it:')}  ${report.replay}`, ...nextCommands(report));
-  if (picture) lines.push(`${pc.bold('See it:')}     ${sanitizeLine(picture)}`);
+  if (isVerbose && folder !== null) lines.push(`${bold('Run folder:')} ${shellWord(folder)}`);
+  if (note) lines.push(`${bold('No run folder:')} ${sanitizeBlock(note)}`);
+  lines.push(`${bold('Replay it:')}  ${report.replay}`, ...nextCommands(report));
+  if (picture) lines.push(`${bold('See it:')}     ${sanitizeLine(picture)}`);
   if (hasCause && report.setAside) lines.push(report.setAside);
-  if (report.test)
-    lines.push('', pc.bold('Keep it as a test:'), '', unwrapped(report.test.trimEnd()));
+  if (report.test) lines.push('', bold('Keep it as a test:'), '', unwrapped(report.test.trimEnd()));
   return lines.join('\n');
 }
 
@@ -95,7 +93,7 @@ export function causeLines({
   const first =
     headline === sentence ? sanitizeBlock(headline) : withCode(sanitizeBlock(headline), sentence);
   return [
-    `${pc.red(pc.bold('FAIL'))} ${first}`,
+    `${red(bold('FAIL'))} ${first}`,
     ...calls.map(indented),
     ...details.map((detail) => `  ${withCode(sanitizeBlock(detail), sentence)}`),
   ];
@@ -112,7 +110,7 @@ function runsOf({ scenario, seed, others = 0 }: FailureReport): string {
 }
 
 const headingLine = (report: FailureReport): string =>
-  pc.red(pc.bold(`${headingOf(report)}: ${runsOf(report)}`));
+  red(bold(`${headingOf(report)}: ${runsOf(report)}`));
 
 function detailLines(report: FailureReport): string[] {
   const { sentence, divergence, verdict, story } = report;
@@ -122,14 +120,14 @@ function detailLines(report: FailureReport): string[] {
     `At ${lastEvent(report)}: ${sanitizeBlock(sentence ?? NO_REASON)}`,
   ];
   if (definition !== undefined) {
-    lines.push('', `${pc.bold(ruleText(report))}: ${sanitizeBlock(definition.definition)}`);
+    lines.push('', `${bold(ruleText(report))}: ${sanitizeBlock(definition.definition)}`);
   }
   if (divergence && verdict === 'nondeterminism') lines.push('', ...divergenceLines(divergence));
   return [...lines, ...storyLines(story)];
 }
 
 export const storyLines = (story: readonly string[]): string[] =>
-  story.length === 0 ? [] : ['', pc.bold('Events before it:'), ...story.map(indented)];
+  story.length === 0 ? [] : ['', bold('Events before it:'), ...story.map(indented)];
 
 const indented = (line: string): string => `  ${sanitizeLine(line)}`;
 
@@ -140,9 +138,9 @@ function nextCommands({ folder, verdict, replay, rule, diagnosis }: FailureRepor
   if (folder === null || (verdict !== 'violation' && verdict !== 'liveness')) return [];
   const line = (command: string): string => replay.replace(' replay ', ` ${command} `);
   return [
-    `${pc.bold('Explain it:')} ${line('explain')}`,
+    `${bold('Explain it:')} ${line('explain')}`,
     // A race has two requests and no fault.
-    ...(rule === 'RACE' ? [] : [`${pc.bold('Shrink it:')}  ${line('shrink')}`]),
+    ...(rule === 'RACE' ? [] : [`${bold('Shrink it:')}  ${line('shrink')}`]),
   ];
 }
 
@@ -157,9 +155,7 @@ function divergenceLines({ traces: [first, second] }: Divergence): string[] {
     ['then in one:', side(first)],
     ['and in the other:', side(second)],
   ];
-  return lists.flatMap(([heading, lines]) =>
-    lines.length === 0 ? [] : [pc.bold(heading), ...lines],
-  );
+  return lists.flatMap(([heading, lines]) => (lines.length === 0 ? [] : [bold(heading), ...lines]));
 }
 
 const CONTEXT_LINES = 6;

@@ -6,10 +6,8 @@
  */
 
 import { stripVTControlCharacters } from 'node:util';
-import { create, type XMLElement } from 'xmlbuilder';
 import { identityText } from '#simulator';
 import { EXIT } from '#support/exit-codes';
-import { masked } from '#support/secrets/masked';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import type { ScenarioCounts } from '../campaign/tally.ts';
 import { isFinding, kindOf } from '../campaign/unit.ts';
@@ -18,6 +16,7 @@ import { failureText } from './failure.ts';
 import { knownCounts, knownText } from './known.ts';
 import { wrap } from './layout.ts';
 import { untestedText, waiverLines } from './untested.ts';
+import { XmlElement } from './xml.ts';
 
 /** Exit codes with which a campaign can fail although no single run failed. */
 const CAMPAIGN_FAILURES = [
@@ -27,46 +26,26 @@ const CAMPAIGN_FAILURES = [
   EXIT.nondeterminism,
 ] as const;
 
-const NOT_IN_XML = /[^\t\n\r -\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/gu;
-
-/** Methods of xmlbuilder's stringifier. */
-type Escapes = Record<'textEscape' | 'attEscape', (text: string) => string>;
-
-export function testSuites(): XMLElement {
-  // With half a surrogate pair, xmlbuilder's `invalidCharReplacement` also replaces the character
-  // before it, which may be the semicolon of an entity.
-  const assertLegalChar = (text: string): string => text.replace(NOT_IN_XML, '\uFFFD');
-  // Secrets are masked before they are escaped.
-  const stringify = {
-    assertLegalChar,
-    text(this: Escapes, value: unknown): string {
-      return assertLegalChar(this.textEscape(masked(String(value))));
-    },
-    attValue(this: Escapes, value: unknown): string {
-      return assertLegalChar(this.attEscape(masked(String(value))));
-    },
-  };
-  const options: object = { stringify };
-  return create('testsuites', { encoding: 'UTF-8' }, {}, options).att({ name: 'seedraft' });
-}
-
 export function junitXml(report: CampaignReport): string {
   const { result, failures } = report;
   const names = new Set([
     ...Object.keys(result.tally.scenarios),
     ...failures.map(({ unit }) => unit.scenario),
   ]);
-  const root = testSuites().att({ time: result.wallSeconds.toFixed(3) });
+  const root = new XmlElement('testsuites', {
+    name: 'seedraft',
+    time: result.wallSeconds.toFixed(3),
+  });
   for (const name of [...names].sort()) {
     const failed = failures.filter(({ unit }) => unit.scenario === name);
     addScenarioSuite(root, name, result.tally.scenarios[name], failed, report);
   }
   addCampaignSuite(root, report);
-  return `${root.end({ pretty: true })}\n`;
+  return root.toDocument();
 }
 
 function addScenarioSuite(
-  root: XMLElement,
+  root: XmlElement,
   name: string,
   counts: ScenarioCounts = { runs: 0, inconclusive: 0, simulatedMicros: 0 },
   failed: readonly DetailedFailure[],
@@ -79,14 +58,14 @@ function addScenarioSuite(
   const passed = counts.runs - counts.inconclusive - (counts.known ?? 0) - counted;
   const skipped = counts.inconclusive > 0 ? 1 : 0;
   const tests = (passed > 0 ? 1 : 0) + skipped + failed.length;
-  const node = root.ele('testsuite', { name, tests, failures: failed.length, errors: 0, skipped });
+  const node = root.add('testsuite', { name, tests, failures: failed.length, errors: 0, skipped });
 
-  const test = (title: string): XMLElement =>
-    node.ele('testcase', { classname: `seedraft.${name}`, name: title });
+  const test = (title: string): XmlElement =>
+    node.add('testcase', { classname: `seedraft.${name}`, name: title });
   if (passed > 0) test(`seeds ${seeds}: ${passed} of ${counts.runs} runs passed`);
   if (skipped > 0) {
     const message = `${counts.inconclusive} runs were inconclusive`;
-    test(`seeds ${seeds}: ${counts.inconclusive} inconclusive`).ele('skipped', { message });
+    test(`seeds ${seeds}: ${counts.inconclusive} inconclusive`).add('skipped', { message });
   }
   for (const failure of failed) {
     const { unit } = failure;
@@ -96,12 +75,12 @@ function addScenarioSuite(
       wrap(failureText({ ...unit, ...failure }, true), Infinity),
     );
     const finding = isFinding(unit) ? `: ${kindOf(unit)}` : '';
-    test(`seed ${unit.seed}${finding}`).ele('failure', { type, message }, text);
+    test(`seed ${unit.seed}${finding}`).add('failure', { type, message }, text);
   }
 }
 
 /** Adds a suite for the campaign itself. Without it, a campaign-level failure would look green. */
-function addCampaignSuite(root: XMLElement, report: CampaignReport): void {
+function addCampaignSuite(root: XmlElement, report: CampaignReport): void {
   const { verdict, failures, result } = report;
   const hasFailed =
     CAMPAIGN_FAILURES.some((code) => code === verdict.exit) && failures.length === 0;
@@ -113,20 +92,20 @@ function addCampaignSuite(root: XMLElement, report: CampaignReport): void {
       message: knownText(one),
     })),
   ];
-  const node = root.ele('testsuite', {
+  const node = root.add('testsuite', {
     name: 'campaign',
     tests: 1 + skipped.length,
     failures: hasFailed ? 1 : 0,
     errors: 0,
     skipped: skipped.length,
   });
-  const test = node.ele('testcase', {
+  const test = node.add('testcase', {
     classname: 'seedraft.campaign',
     name: `campaign hash ${result.tally.hash}`,
   });
   for (const { name, message } of skipped)
-    node.ele('testcase', { classname: 'seedraft.campaign', name }).ele('skipped', { message });
+    node.add('testcase', { classname: 'seedraft.campaign', name }).add('skipped', { message });
   if (!hasFailed) return;
   const text = [...untested.map(untestedText), ...waiverLines(untested)].join('\n');
-  test.ele('failure', { type: `exit ${verdict.exit}`, message: verdict.message }, text);
+  test.add('failure', { type: `exit ${verdict.exit}`, message: verdict.message }, text);
 }

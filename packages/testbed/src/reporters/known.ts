@@ -1,7 +1,8 @@
 /** Output about known findings: how to list a finding as known, and which have occurred. */
-import pc from 'picocolors';
+
 import type { FindingIdentity, KnownFinding, RunResult } from '#simulator';
 import { entryFor, identityText, knownEntryOf } from '#simulator';
+import { bold, yellow } from '#support/colours';
 import { sanitizeLine } from '#support/escape';
 import { type Tolerated, withKnown } from '../campaign/tolerated.ts';
 import { sourceOf } from '../machine/findings/source.ts';
@@ -43,10 +44,10 @@ const entrySource = (identity: FindingIdentity, reason: string): string =>
 export function knownLines(report: Report): string[] {
   return [
     ...knownCounts(report).flatMap((count) => [
-      `${pc.yellow('known:')} ${sanitizeLine(knownText(count))}`,
+      `${yellow('known:')} ${sanitizeLine(knownText(count))}`,
       ...(count.example ? [`  ${report.lineOf(count.example)}`] : []),
     ]),
-    ...unusedEntries(report).map((one) => `${pc.yellow('note:')} ${sanitizeLine(unusedText(one))}`),
+    ...unusedEntries(report).map((one) => `${yellow('note:')} ${sanitizeLine(unusedText(one))}`),
   ];
 }
 
@@ -57,7 +58,7 @@ export function knownLines(report: Report): string[] {
 export function setAsideLine(identity: FindingIdentity, hasList: boolean): string {
   const entry = entrySource(identity, 'not fixed yet');
   return unwrapped(
-    `${pc.bold('Set aside:')}  ${hasList ? `add to known: ${entry}` : `known: [${entry}]`}`,
+    `${bold('Set aside:')}  ${hasList ? `add to known: ${entry}` : `known: [${entry}]`}`,
   );
 }
 

@@ -1,6 +1,6 @@
 /** Fits text to the width of the terminal. Output to a file or a pipe is not wrapped. */
 import { stripVTControlCharacters } from 'node:util';
-import pc from 'picocolors';
+import { cyan } from '#support/colours';
 import { commandLine } from '#support/shell';
 
 const MIN_WIDTH = 30;
@@ -124,7 +124,7 @@ export function withCode(text: string, message: string | null = null): string {
     text.replaceAll(QUOTED_OR_CODE, (whole, code?: string) =>
       code === undefined || message?.includes(whole) ? whole : style(code),
     );
-  return /(^|\s)::|##\[/.test(replaced(String)) ? text : replaced(pc.cyan);
+  return /(^|\s)::|##\[/.test(replaced(String)) ? text : replaced(cyan);
 }
 
 const QUOTED_OR_CODE = /"(?:[^"\\]|\\.)*"|`([^`]+)`/g;

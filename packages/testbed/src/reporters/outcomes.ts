@@ -1,7 +1,8 @@
 /** How the operations of programs ended, and what was not simulated. */
-import pc from 'picocolors';
+
 import type { OperationOutcomes, RunResult } from '#simulator';
 import { CLASS_COUNTS } from '#simulator/results';
+import { yellow } from '#support/colours';
 import { sanitizeLine } from '#support/escape';
 import { haveMostlyFailed } from '../campaign/untested.ts';
 import { number, plural } from './layout.ts';
@@ -49,7 +50,7 @@ export function outcomeLines(outcomes: readonly OperationOutcomes[], isVerbose: 
   const sorted = outcomes.toSorted((one, other) => share(one) - share(other));
   const shown = isVerbose ? sorted : sorted.slice(0, OPERATIONS_SHOWN);
   const lines = shown.flatMap((one) =>
-    linesOfOutcome(one, isVerbose).map((line) => (one.ok === 0 ? pc.yellow(line) : line)),
+    linesOfOutcome(one, isVerbose).map((line) => (one.ok === 0 ? yellow(line) : line)),
   );
   const more = sorted.length - shown.length;
   if (more > 0) lines.push(`and ${plural(more, 'other operation')} (--verbose)`);
@@ -89,5 +90,5 @@ export function caveatLines({
     ...shortened(warnings, WARNINGS_SHOWN),
     ...(sharedChanges.length > 0 ? [changes] : []),
   ];
-  return texts.map((text) => `${pc.yellow('note:')} ${sanitizeLine(text)}`);
+  return texts.map((text) => `${yellow('note:')} ${sanitizeLine(text)}`);
 }

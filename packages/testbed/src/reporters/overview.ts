@@ -1,5 +1,5 @@
 /** Formats the summary of what a passing campaign has tested. */
-import pc from 'picocolors';
+import { bold } from '#support/colours';
 import { sanitizeLine } from '#support/escape';
 import type { CampaignTally } from '../campaign/tally.ts';
 import { mostFrequent, plural } from './layout.ts';
@@ -44,5 +44,5 @@ export function triedLines({ exercised: { tried }, units }: CampaignTally): stri
   return [row('Tried:', parts.join(', '))];
 }
 
-const label = (text: string): string => pc.bold(text.padEnd(13));
+const label = (text: string): string => bold(text.padEnd(13));
 const row = (name: string, text: string): string => label(name) + sanitizeLine(text);

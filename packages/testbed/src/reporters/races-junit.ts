@@ -5,8 +5,8 @@ import { stripVTControlCharacters } from 'node:util';
 import type { RunResult } from '#simulator';
 import type { Untested } from '../campaign/untested.ts';
 import type { SavedRace } from '../programs/saved-races.ts';
-import { testSuites } from './junit.ts';
 import { raceText } from './races.ts';
+import { XmlElement } from './xml.ts';
 
 /** `untested` holds the steps that could not be tried, and have no waiver. */
 export function racesXml(
@@ -16,30 +16,30 @@ export function racesXml(
 ): string {
   const { notTried = [], orders = 0 } = races ?? {};
   const hasEndedEarly = verdict !== 'pass' && rule !== 'RACE';
-  const root = testSuites();
-  const suite = root.ele('testsuite', {
+  const root = new XmlElement('testsuites', { name: 'seedraft' });
+  const suite = root.add('testsuite', {
     name: 'races',
     tests: 1 + saved.length + untested.length + notTried.length,
     failures: saved.length + untested.length + Number(hasEndedEarly),
     errors: 0,
     skipped: notTried.length,
   });
-  const test = (name: string): typeof suite =>
-    suite.ele('testcase', { classname: 'seedraft.races', name });
+  const test = (name: string): XmlElement =>
+    suite.add('testcase', { classname: 'seedraft.races', name });
 
   const whole = test(`${orders} orders of statements`);
-  if (hasEndedEarly) whole.ele('failure', { type: rule ?? verdict, message: sentence ?? reason });
+  if (hasEndedEarly) whole.add('failure', { type: rule ?? verdict, message: sentence ?? reason });
   for (const { finding, replay } of saved) {
     const text = `${stripVTControlCharacters(raceText(finding))}\nReplay it:  ${replay}`;
-    test(`${finding.name}, ${finding.race.kind}`).ele(
+    test(`${finding.name}, ${finding.race.kind}`).add(
       'failure',
       { type: 'RACE', message: finding.headline },
       text,
     );
   }
   for (const { name, sentence: message } of untested)
-    test(`${name}, untested`).ele('failure', { type: 'untested', message });
+    test(`${name}, untested`).add('failure', { type: 'untested', message });
   for (const { name, kind, reason: message } of notTried)
-    test(`${name}, ${kind}`).ele('skipped', { message });
-  return `${root.end({ pretty: true })}\n`;
+    test(`${name}, ${kind}`).add('skipped', { message });
+  return root.toDocument();
 }

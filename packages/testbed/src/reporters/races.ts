@@ -1,6 +1,7 @@
 /** Describes the findings of a search for races, and what it has tried. */
-import pc from 'picocolors';
+
 import type { RaceFinding, RaceKind, RaceReport, RaceStatement } from '#simulator';
+import { bold, dim, red } from '#support/colours';
 import { sanitizeLine } from '#support/escape';
 import { plural, terminalWidth, widthOf, wrap } from './layout.ts';
 
@@ -38,11 +39,11 @@ export function raceText(finding: RaceFinding): string {
   const { headline, differences, ignoreEntries } = finding;
   const details = [...differences, ...alsoInLines(finding)];
   const lines = [
-    `${pc.red(pc.bold('FAIL'))} ${sanitizeLine(headline)}`,
+    `${red(bold('FAIL'))} ${sanitizeLine(headline)}`,
     ...details.map((line) => `  ${sanitizeLine(line)}`),
   ];
-  const allowing = `${pc.bold('Intended?')}   ${sanitizeLine(allowingLine(finding))}`;
-  const ignoring = `${pc.bold('Irrelevant?')} ${sanitizeLine(optionLine('ignore', ignoreEntries))}`;
+  const allowing = `${bold('Intended?')}   ${sanitizeLine(allowingLine(finding))}`;
+  const ignoring = `${bold('Irrelevant?')} ${sanitizeLine(optionLine('ignore', ignoreEntries))}`;
   const advice = ignoreEntries.length === 0 ? [allowing] : [allowing, ignoring];
   return [wrap(lines.join('\n')), '', sideBySide(finding), '', ...advice].join('\n');
 }
@@ -53,7 +54,7 @@ function cellOf(
 ): string[] {
   const outcome = `${hasWaited ? ' waits for the other' : ''}${result && ` → ${result}`}`;
   const whole = sanitizeLine(`${line === null ? '' : `${line}: `}${text}${outcome}`);
-  const gap = leftOut === 0 ? [] : [pc.dim(`(${plural(leftOut, 'other statement')})`)];
+  const gap = leftOut === 0 ? [] : [dim(`(${plural(leftOut, 'other statement')})`)];
   return [...gap, ...wrap(whole, width).split('\n')];
 }
 
@@ -62,7 +63,7 @@ function sideBySide({ requests, statements }: RaceFinding): string {
   const titles = requests.map(sanitizeLine);
   if (width < MIN_WIDTH) {
     const lines = statements.flatMap((one, at) => [
-      ...(statements[at - 1]?.request === one.request ? [] : [`  ${pc.bold(titles[one.request])}`]),
+      ...(statements[at - 1]?.request === one.request ? [] : [`  ${bold(titles[one.request]!)}`]),
       ...cellOf(one, width - 4).map((line) => `    ${line}`),
     ]);
     return lines.join('\n');
@@ -72,7 +73,7 @@ function sideBySide({ requests, statements }: RaceFinding): string {
   const rows = statements.flatMap((one) =>
     cellOf(one, half).map((line) => (one.request === 0 ? [line, ''] : ['', line])),
   );
-  const all = [titles.map((title) => pc.bold(title)), ...rows];
+  const all = [titles.map((title) => bold(title)), ...rows];
   const left = Math.max(...all.map(([line]) => widthOf(line!)));
   return all
     .map(([one, other]) => `  ${one}${' '.repeat(left - widthOf(one!))} | ${other}`.trimEnd())

@@ -1,8 +1,8 @@
 /** The output of `run` and `replay`. */
 
-import pc from 'picocolors';
 import type { Plan, RunResult } from '#simulator';
 import { seriesSeed } from '#simulator';
+import { green, red } from '#support/colours';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
 import { shellWord } from '#support/shell';
 import type { JudgedResult } from '../campaign/untested.ts';
@@ -100,7 +100,7 @@ function passText(report: RunReport, isVerbose: boolean): string {
     ...(isVerbose ? [plural(checks, 'rule check')] : []),
   ];
   return [
-    `${isIncomplete ? pc.red('FAIL') : pc.green('PASS')} ${sanitizeLine(`${plan.scenario}, seed ${seed}, ${plan.bare ? 'bare cores' : subject}`)}`,
+    `${isIncomplete ? red('FAIL') : green('PASS')} ${sanitizeLine(`${plan.scenario}, seed ${seed}, ${plan.bare ? 'bare cores' : subject}`)}`,
     ...depthLines(result).map((line) => `  ${line}`),
     ...((sentence === null && !result.search) || isVerbose ? [`  ${counts.join(', ')}`] : []),
     ...outcomeLines(result.outcomes ?? [], isVerbose),

@@ -1,7 +1,7 @@
 /** What is printed about the search without a cluster: its depth, and the test of a finding. */
 import path from 'node:path';
-import pc from 'picocolors';
 import type { Diagnosis, HandlerCount } from '#simulator';
+import { yellow } from '#support/colours';
 import { sanitizeLine } from '#support/escape';
 import type { Exercised } from '../campaign/untested.ts';
 import { quoted } from '../machine/findings/source.ts';
@@ -16,7 +16,7 @@ export const hardlyRan = ({ accepted, rejected }: HandlerCount, operations: numb
   accepted < FEW_SUCCESSES && (rejected >= 20 * accepted || operations >= 2000 * accepted);
 
 const warningLine = ({ name, accepted, rejected }: HandlerCount): string =>
-  pc.yellow(
+  yellow(
     `warning: the command ${sanitizeLine(name)} succeeded in only ${accepted} of ${plural(accepted + rejected, 'call')}, so it was hardly tested. Run more seeds, or give it inputs that it accepts: examples: [...]`,
   );
 

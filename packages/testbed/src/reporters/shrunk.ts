@@ -3,7 +3,7 @@
  * that replay and explain the result.
  */
 
-import pc from 'picocolors';
+import { bold, yellow } from '#support/colours';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
 import { shellWord } from '#support/shell';
 import { brokenRule, checkJson } from '../rules.ts';
@@ -69,7 +69,7 @@ export function shrunkText(
   const isSmaller = result.events < rawEvents;
   const lines = [
     ...(isTold ? [''] : causeLines({ sentence: result.sentence, diagnosis })),
-    `${isSmaller ? `${pc.bold('Shrunk:')}    ` : pc.bold('Not shrunk:')} ${ruleText(result)}, in ${result.events} events (before: ${rawEvents})`,
+    `${isSmaller ? `${bold('Shrunk:')}    ` : bold('Not shrunk:')} ${ruleText(result)}, in ${result.events} events (before: ${rawEvents})`,
     `            ${sizeOf(shrunk)}; ${plural(runs, 'run')} in ${seconds.toFixed(1)} s${earlyStopNote(report)}`,
   ];
   return wrap(
@@ -95,7 +95,7 @@ function detailLines({ shrunk: { result, story, artifacts }, folder }: ShrunkRep
     sanitizeBlock(brokenRule(result)?.definition ?? ''),
     ...storyLines(story),
     '',
-    pc.bold(`As a scenario${named}, which fails in the same way:`),
+    bold(`As a scenario${named}, which fails in the same way:`),
     `  ${sanitizeBlock(artifacts.scenario.trimEnd())}`,
     '',
   ];
@@ -107,13 +107,13 @@ function fileLines({ shrunk, raw, folder, replay, picture }: ShrunkReport): stri
   const test = shellWord(`${folder}/${savedTestName(shrunk.artifacts)}`);
   const copy = shellWord(`./${shrunk.artifacts.testFile}`);
   return [
-    `${pc.bold('As a test:')}  ${test} (copy it to ${copy} for vitest; fails until the bug is gone)`,
-    ...(weakness === null ? [] : [`${pc.yellow('warning:')} ${weakness}`]),
-    `${pc.bold('Replay it:')}  ${replay}`,
-    `${pc.bold('Explain it:')} ${replay.replace(' replay ', ' explain ')}`,
+    `${bold('As a test:')}  ${test} (copy it to ${copy} for vitest; fails until the bug is gone)`,
+    ...(weakness === null ? [] : [`${yellow('warning:')} ${weakness}`]),
+    `${bold('Replay it:')}  ${replay}`,
+    `${bold('Explain it:')} ${replay.replace(' replay ', ' explain ')}`,
     ...(picture === null
       ? []
-      : [`${pc.bold('Report:')}     ${sanitizeLine(picture)} (before and after shrinking)`]),
+      : [`${bold('Report:')}     ${sanitizeLine(picture)} (before and after shrinking)`]),
   ];
 }
 

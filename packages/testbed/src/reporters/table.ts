@@ -1,5 +1,5 @@
 /** Aligned columns for terminal output. */
-import pc from 'picocolors';
+import { bold } from '#support/colours';
 import { terminalWidth, widthOf, wrap } from './layout.ts';
 
 type Row = readonly string[];
@@ -32,7 +32,7 @@ export function table(head: Row, rows: readonly Row[], width = terminalWidth()):
     const padded = widths.slice(0, last).map((one, at) => padEnd(cells[at] ?? '', one) + GAP);
     return beside(padded.join(''), cells[last] ?? '', width);
   };
-  return [pc.bold(line(head)), ...rows.map(line)].join('\n');
+  return [bold(line(head)), ...rows.map(line)].join('\n');
 }
 
 const padEnd = (text: string, width: number): string => text + ' '.repeat(width - widthOf(text));

@@ -1,6 +1,7 @@
 /** What a verdict says about the parts that were not tested, and about those that were. */
-import pc from 'picocolors';
+
 import { formatDuration } from '#simulator';
+import { yellow } from '#support/colours';
 import { sanitizeLine } from '#support/escape';
 import type { Exercised, Untested } from '../campaign/untested.ts';
 import { failing } from '../campaign/waivers.ts';
@@ -21,7 +22,7 @@ export function untestedLines(parts: readonly Untested[], isVerbose: boolean): s
   const more = untested.length - shown.length;
   const lines = shown.map(untestedText);
   if (more > 0) lines.push(`not tested: ${plural(more, 'other part')} (--verbose)`);
-  return [...lines.map((line) => pc.yellow(line)), ...waiverLines(parts).map(unwrapped)];
+  return [...lines.map((line) => yellow(line)), ...waiverLines(parts).map(unwrapped)];
 }
 
 /** Tells how to waive the parts that fail. The printed line is valid in TypeScript and in YAML. */

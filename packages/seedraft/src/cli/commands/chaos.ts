@@ -6,7 +6,6 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
-import pc from 'picocolors';
 import { CHAOS_APIS, type ChaosApi } from '#chaos/apis';
 import {
   CHAOS_CLASS_NAMES,
@@ -24,6 +23,7 @@ import { didYouMean } from '#nearest';
 import type { LoadedMachine } from '#server/load-machine';
 import type { NetworkKnobs, Plan, Scenario } from '#simulator';
 import { UserMistake } from '#simulator';
+import { dim } from '#support/colours';
 import { sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { learnWhileLoading } from '#support/secrets/learn';
@@ -175,7 +175,7 @@ async function execute(
       hasSlowCallers,
       folder,
       signal,
-      onEvent: (line) => isQuiet || status.print(pc.dim(sanitizeLine(line))),
+      onEvent: (line) => isQuiet || status.print(dim(sanitizeLine(line))),
       onProgress: (now) => status.update(() => chaosProgress(now, plan.duration / 1e6)),
     });
   } catch (error) {

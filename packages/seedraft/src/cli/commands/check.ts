@@ -1,8 +1,8 @@
 /** `seedraft check`: checks a history file of any system against a model. */
 
 import { Option } from 'commander';
-import pc from 'picocolors';
 import { explain, plain, readEdn, type Verdict } from '#check';
+import { green, red, yellow } from '#support/colours';
 import { sanitize } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
 import {
@@ -111,8 +111,8 @@ async function check(given: string, flags: CheckFlags): Promise<number> {
 }
 
 function verdictLabel({ verdict }: Verdict): string {
-  if (verdict === 'ok') return pc.green('linearizable');
-  return verdict === 'illegal' ? pc.red('ILLEGAL') : pc.yellow('UNDECIDED');
+  if (verdict === 'ok') return green('linearizable');
+  return verdict === 'illegal' ? red('ILLEGAL') : yellow('UNDECIDED');
 }
 
 function verdictExit({ verdict }: Verdict): number {

@@ -4,7 +4,6 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Option } from 'commander';
-import pc from 'picocolors';
 import { quorumSize } from '#core';
 import { parseAddress } from '#node';
 import { whySchemasRefused } from '#replica';
@@ -28,6 +27,7 @@ import { withPaused } from '#server/pause-backup';
 import { API_NAMES, unfitApi } from '#server/serve/api-names';
 import { type ApiSetting, parseApi } from '#server/serve/setting-kinds';
 import type { BackupFile } from '#store/level';
+import { blue, bold, cyan, green, magenta, red, yellow } from '#support/colours';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';
 import { wholeNumber } from '#support/whole-number';
@@ -66,7 +66,7 @@ const DEFAULT_MEMBERS = 3;
 const MAX_MEMBERS = 15;
 /** Not imported from the loader of configs, which would load the simulator. */
 const CONFIG_FILE = 'seedraft.config.ts';
-const COLOURS = [pc.cyan, pc.magenta, pc.yellow, pc.green, pc.blue, pc.red] as const;
+const COLOURS = [cyan, magenta, yellow, green, blue, red] as const;
 
 export function addCluster(program: CliCommand): void {
   const cluster = program.command('cluster');
@@ -204,7 +204,7 @@ async function start(
     try {
       await Promise.race([Promise.all(ready), stopped]);
     } catch (error) {
-      note(`${pc.red('error:')} ${(error as Error).message}\nThe others are stopped too.`);
+      note(`${red('error:')} ${(error as Error).message}\nThe others are stopped too.`);
       return startFailureCode(firstExit);
     }
 
@@ -333,7 +333,7 @@ function startupBanner(
       : `The data is kept in ${shownPath(kept)}.`;
   return [
     '',
-    pc.bold(`A cluster of ${cluster.members.length} runs. Ctrl-C stops it. ${data}`),
+    bold(`A cluster of ${cluster.members.length} runs. Ctrl-C stops it. ${data}`),
     ...rows,
     `In another terminal, in ${directory === process.cwd() ? 'this directory' : directory}:`,
     `  ${machine === null ? commandLine('kv', 'put', 'greeting', 'hello') : commandLine('call')}`,

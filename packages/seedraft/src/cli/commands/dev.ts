@@ -1,8 +1,8 @@
 /** `seedraft dev`: one member for development, which reloads and fuzzes each save. */
 import { existsSync } from 'node:fs';
 import { Option } from 'commander';
-import pc from 'picocolors';
 import { claimDirectory } from '#server/local-cluster/cluster-file';
+import { bold } from '#support/colours';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { readText } from '#support/read-text';
 import { commandLine, shownPath } from '#support/shell';
@@ -86,7 +86,7 @@ async function dev(written: string | undefined, flags: DevFlags): Promise<number
       },
       onReady(places) {
         const lines = Object.entries(places).map(
-          ([name, place]) => `  ${pc.bold(name.padEnd(8))} ${place}`,
+          ([name, place]) => `  ${bold(name.padEnd(8))} ${place}`,
         );
         out(`\n${lines.join('\n')}\n\nEach save is reloaded. Ctrl-C stops.`);
       },

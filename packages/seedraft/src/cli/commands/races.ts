@@ -1,7 +1,7 @@
 /** `seedraft races`: finds races between the requests of the user's client. */
 
-import pc from 'picocolors';
 import { type Plan, type RaceFinding, type RunResult, run, scenarioToPlan } from '#simulator';
+import { bold, green, red } from '#support/colours';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
 import { UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
@@ -149,16 +149,16 @@ function savedText(
   const seeded = seed === DEFAULT_SEED ? [] : ['--seed', seed];
   const ofFolder =
     folder === null
-      ? [`${pc.bold('Note:')}       ${sanitizeBlock(why!)}`]
+      ? [`${bold('Note:')}       ${sanitizeBlock(why!)}`]
       : [
-          `${pc.bold('Explain it:')} ${commandLine('explain', folder, ...words)}`,
-          `${pc.bold('See it:')}     ${commandLine('report', folder, ...words)}`,
+          `${bold('Explain it:')} ${commandLine('explain', folder, ...words)}`,
+          `${bold('See it:')}     ${commandLine('report', folder, ...words)}`,
         ];
   return [
     ...[finding.headline, ...alsoInLines(finding)].map((line) => wrap(sanitizeLine(line))),
-    `${pc.bold('Replay it:')}  ${replay}`,
+    `${bold('Replay it:')}  ${replay}`,
     ...ofFolder,
-    `${pc.bold('Fixed it?')}   ${sanitizeLine(commandLine('races', '--step', step.name, ...seeded, ...words))}`,
+    `${bold('Fixed it?')}   ${sanitizeLine(commandLine('races', '--step', step.name, ...seeded, ...words))}`,
   ].join('\n');
 }
 
@@ -175,17 +175,17 @@ function verdictLines(result: JudgedResult, explain: string): string[] {
     const gap = `${plural(untested.length, 'step')} could not be fully tested`;
     const headline =
       failing(untested).length > 0
-        ? `${pc.red(pc.bold('FAIL'))} ${gap}; ${found}`
-        : `${pc.green(pc.bold('PASS'))} ${found}${untested.length === 0 ? '' : `; ${gap}`}`;
+        ? `${red(bold('FAIL'))} ${gap}; ${found}`
+        : `${green(bold('PASS'))} ${found}${untested.length === 0 ? '' : `; ${gap}`}`;
     return [headline, ...tried, ...caveats];
   }
   if (rule === 'RACE')
-    return [`${pc.red(pc.bold('FAIL'))} ${plural(length, 'race')} found`, ...tried, ...caveats];
+    return [`${red(bold('FAIL'))} ${plural(length, 'race')} found`, ...tried, ...caveats];
 
   const heading = rule === null ? (HEADINGS[verdict] ?? 'INCONCLUSIVE') : 'FAIL';
   return [
-    `${pc.red(pc.bold(heading))} ${sanitizeBlock(sentence ?? reason ?? '')}`,
-    ...(rule === null ? [] : [`${pc.bold('Explain it:')} ${explain}`]),
+    `${red(bold(heading))} ${sanitizeBlock(sentence ?? reason ?? '')}`,
+    ...(rule === null ? [] : [`${bold('Explain it:')} ${explain}`]),
     ...tried,
     ...caveats,
   ];

@@ -3,8 +3,8 @@
  * recording.
  */
 
-import pc from 'picocolors';
 import { withEveryCheck } from '#simulator';
+import { green, red } from '#support/colours';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';
 import { wholeNumber } from '#support/whole-number';
@@ -104,8 +104,8 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
     const shown =
       result.verdict === 'pass' ? { ...report, folder: null } : { ...report, diagnosis };
     out(runText(shown, isVerbose));
-    if (!agrees) out(wrap(pc.red(`NOT the recorded run: ${message}`)));
-    else if (isVerbose || result.verdict !== 'pass') out(wrap(pc.green(`replayed: ${message}`)));
+    if (!agrees) out(wrap(red(`NOT the recorded run: ${message}`)));
+    else if (isVerbose || result.verdict !== 'pass') out(wrap(green(`replayed: ${message}`)));
     if (!agrees && isChanged && CONFIG_FILE in kept.record.files)
       out(
         `The code has changed. To replay the run with the recorded code: ${commandLine('replay', folder, '--config', `${folder}/${CONFIG_FILE}`)}`,
