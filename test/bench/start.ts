@@ -10,8 +10,8 @@ import { inTemporaryFolder } from './campaigns/command.ts';
 import { folderOf } from './campaigns/report.ts';
 import { interleaveAsync } from './rounds.ts';
 
-/** The commit of 0.9.0. */
-const BASELINE = '02d1d32a';
+/** The commit of 0.10.0. */
+const BASELINE = 'e2c6296a';
 
 type Side = 'before' | 'after';
 
@@ -86,7 +86,7 @@ export async function benchStart(
       after: () => costOf((folder) => start('after', folder)),
     });
     say(
-      `  ${part}: ${after.toFixed(2)}, 0.9.0 ${before.toFixed(2)}: ${(after / before).toFixed(2)} of its time`,
+      `  ${part}: ${after.toFixed(2)}, 0.10.0 ${before.toFixed(2)}: ${(after / before).toFixed(2)} of its time`,
     );
     report[part] = { before, after };
   }

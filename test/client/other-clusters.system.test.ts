@@ -7,9 +7,10 @@ import { cpSync, renameSync } from 'node:fs';
 import path from 'node:path';
 import { createNode, defineMachine, table } from 'seedraft';
 import { connect } from 'seedraft/client';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { becomeVoter } from '../../packages/node/src/join/become-voter.ts';
 import { leaderAsker } from '../../packages/server/src/serve/ask-leader.ts';
+import { RAISE_LEVEL } from '../released/below-level.ts';
 import { importReleased, releasedBuild } from '../released/build.ts';
 import { terminal, terminalWithMember } from '../seedraft/cli/commands/terminal.ts';
 import {
@@ -154,6 +155,13 @@ describe.each([
     raiseLevelAfter: hasHistory ? 1 : Infinity,
   };
   const start = (options) => startMember({ ...shared, ...options }, create);
+
+  beforeEach(async () => {
+    if (hasHistory || build === null) return;
+    const { RaiseLevel } = await importReleased(build, RAISE_LEVEL);
+    const keepsLevel = vi.spyOn(RaiseLevel.prototype, 'dueAt', 'get').mockReturnValue(Infinity);
+    return () => keepsLevel.mockRestore();
+  });
 
   /** A cluster of one. Its client has written a key, and also knows the address of a successor. */
   async function started() {

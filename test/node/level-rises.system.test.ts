@@ -1,7 +1,7 @@
 /**
  * Proves on real members that a new cluster starts at the newest feature level, and that a cluster
- * of 0.9.0 is upgraded under transfers that fail halfway: it can be rolled back below level 6, where
- * such a transfer is an error, and at level 6 the transfer is undone.
+ * of the previous release at level 1 is upgraded under transfers that fail halfway. Below level 6
+ * such a transfer is an error, and at level 6 it is undone.
  */
 import path from 'node:path';
 import { connect } from 'seedraft/client';
@@ -9,13 +9,14 @@ import { expect, onTestFinished, test } from 'vitest';
 import { HIGHEST_LEVEL } from '#replica';
 import { LocalCluster } from '../../packages/server/src/local-cluster/local-cluster.ts';
 import { ROOT } from '../mutants/root.ts';
+import { programThatKeepsLevel } from '../released/below-level.ts';
 import { releasedBuild } from '../released/build.ts';
 import { NodeCluster, temporaryFolder } from '../tools/members.ts';
 import { memberPorts } from './free-ports.ts';
 
 const BIN = 'packages/seedraft/bin/seedraft.js';
 const DAY = 86_400_000;
-const released = await releasedBuild('0.9.0');
+const released = await releasedBuild();
 
 test.each([{}, { raiseLevelAfter: DAY }])(
   'a new cluster with the options %j starts at the newest level',
@@ -34,9 +35,9 @@ test.each([{}, { raiseLevelAfter: DAY }])(
   },
 );
 
-/** A cluster of 0.9.0, in which a client of this version transfers between two accounts. */
+/** An old cluster at level 1, in which a client of this version transfers between two accounts. */
 async function releasedBank(flags: readonly string[]) {
-  let program = path.join(released!, BIN);
+  let program = programThatKeepsLevel(released!);
   const lines: string[] = [];
   const cluster = await LocalCluster.plan({
     cluster: 'rising',
@@ -118,7 +119,7 @@ async function releasedBank(flags: readonly string[]) {
 }
 
 test.skipIf(released === null)(
-  'a cluster of 0.9.0 rises to level 5 at once, and can be rolled back',
+  'a cluster at level 1 rises to level 5 at once, and can be rolled back',
   async () => {
     const bank = await releasedBank([]);
     expect(await bank.levels()).toEqual([1, 1, 1]);

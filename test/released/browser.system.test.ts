@@ -38,7 +38,6 @@ test.skipIf(build === null).each(['page', 'member'])(
     expect((await client.live.list().next()).value).toEqual([0, 1, 2]);
     expect((await count.next()).value).toBe(3);
     await expect(client.live.missing().next()).rejects.toMatchObject({ code: 'UNKNOWN_OPERATION' });
-    if (old === 'page') return;
 
     const calls = [client.commands.refused().catch(({ code }) => code), client.commands.add()];
     expect(await Promise.all(calls)).toEqual(['TRY_AGAIN', 4]);

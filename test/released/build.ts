@@ -11,7 +11,7 @@ import { ROOT } from '../mutants/root.ts';
 const TOOL = path.join(ROOT, 'test/tools/released.mjs');
 
 /** The latest release, and the only one that tests build. Older ones have fixtures instead. */
-export const PREVIOUS = '0.9.0';
+export const PREVIOUS = '0.10.0';
 
 /** Returns the folder of the build, or null if this machine cannot make it. */
 export async function releasedBuild(version = PREVIOUS): Promise<string | null> {

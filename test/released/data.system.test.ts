@@ -17,11 +17,12 @@ import { runProgram } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder, untilBound } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
-import { fixturesOf, RECORDED_RELEASES, unpack } from './fixtures.mjs';
-import { MACHINES, sharedObjects, shop, toJson } from './machines.mjs';
+import { compareVersions, fixturesOf, RECORDED_RELEASES, unpack } from './fixtures.mjs';
+import { MACHINES, notes, sharedObjects, shop, toJson } from './machines.mjs';
 
 /** Two commits before 0.2.0, each of which had its own layout of keys on disk. */
 const OLD_LAYOUTS = ['1d06e8b', 'd32d940'];
+const WITH_TABLES = /^(tables|multi-index|unused-table|bounded-effects)/;
 const realNow = Date.now;
 
 /** Also sets the date back to that of the recording, since idempotency keys expire after a day. */
@@ -79,14 +80,15 @@ async function restore(backup) {
   return place;
 }
 
-/** The rows of a backup of tables. In the catalog, this version adds the hashes of index sources. */
-function rowsIn(backup) {
+/** The rows of a backup of tables. Releases before 0.10.0 wrote no hashes of index sources. */
+function rowsIn(backup, writer) {
   const pieces = [...readPieces(readBackup(backup).readChunk(0))];
   const chunks = pieces.filter(({ kind }) => kind === MACHINE).slice(1);
   const rows = new Map(chunks.flatMap(({ value }) => [...rowsInChunk(value)]));
   const catalog = decodeCatalog(rows.get(CATALOG));
   expect(catalog.tables).not.toEqual([]);
-  for (const { indexes } of catalog.tables) for (const index of indexes) delete index.sourceHash;
+  if (compareVersions(writer, '0.10.0') < 0)
+    for (const { indexes } of catalog.tables) for (const index of indexes) delete index.sourceHash;
   return rows.set(CATALOG, catalog);
 }
 
@@ -153,7 +155,7 @@ describe.each([...RECORDED_RELEASES, ...OLD_LAYOUTS])('%s', (writer) => {
     const { file, level, stateDigest, paused } = fixture;
     const digests = watchDigests();
     const hasCheckedRows = watchCheckOfRows();
-    const hasRows = /^(keys-on-disk|tables|multi-index)/.test(name);
+    const hasRows = name.startsWith('keys-on-disk') || WITH_TABLES.test(name);
     const place = { ...(await freePlace()), data: file('data') };
     const restarted = await expectWhole(fixture, place, async (node) => {
       expect(digests).toContainEqual({ level, stateDigest });
@@ -175,7 +177,8 @@ describe.each([...RECORDED_RELEASES, ...OLD_LAYOUTS])('%s', (writer) => {
       await command('backup', '--check', fixture.file('backup'), '--json'),
     );
     expect(checked.whole).toBe(true);
-    if (/^(keys|tables|multi-index)/.test(name)) expect(checked.isDigestVerified).toBe(true);
+    if (name.startsWith('keys') || WITH_TABLES.test(name))
+      expect(checked.isDigestVerified).toBe(true);
     await expectWhole(fixture, await restore(fixture.file('backup')), async (node) => {
       // A restore pauses effects, since the old cluster may have run them.
       if (name.startsWith('tables'))
@@ -201,7 +204,33 @@ describe.each([...RECORDED_RELEASES, ...OLD_LAYOUTS])('%s', (writer) => {
     const node = await startMember({ ...options(seedraft), data: file('data') });
     await read(node);
     await command('backup', file('new'), '--at', node.clientAddress, '--timeout', '120s');
-    expect(rowsIn(file('new'))).toEqual(rowsIn(file('backup')));
+    expect(rowsIn(file('new'), writer)).toEqual(rowsIn(file('backup'), writer));
+  });
+
+  const withUnused = names.filter((name) => name.startsWith('unused-table'));
+  test.each(withUnused)('what %s has dropped is no conflict, and can return', async (name) => {
+    const { file, machine, paused } = fixtureOf(writer, name);
+    const place = { ...(await freePlace()), data: file('data') };
+    const withNew = notes(seedraft, () => ({ labels: seedraft.table(), count: 0 }));
+    const extended = await start({ ...place, machine: withNew });
+    await resume(extended, paused);
+    await MACHINES[machine].write(extended);
+    await extended.stop();
+
+    const node = await start({ ...place, ...MACHINES[machine].before.options(seedraft) });
+    const dropped = await node.queries.dropped(undefined, { timeout: 120_000 });
+    expect(dropped).toEqual([[[1, 'draft']], 'kept']);
+  });
+
+  const withBounds = names.filter((name) => name.startsWith('bounded-effects'));
+  test.each(withBounds)('the waiting effects of %s can be cancelled', async (name) => {
+    const { file, machine, paused, answers } = fixtureOf(writer, name);
+    const { options, write, read } = MACHINES[machine];
+    const node = await start({ ...options(seedraft), ...(await freePlace()), data: file('data') });
+    await resume(node, paused);
+    await write(node);
+    await write(node);
+    expect(await read(node)).toEqual([...answers, 1, 1]);
   });
 
   const withEffects = names.filter((name) => name.startsWith('tables'));

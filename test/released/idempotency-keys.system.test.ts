@@ -1,4 +1,4 @@
-/** Proves that a member of 0.9.0 refuses the idempotency key of a client, and never drops it. */
+/** Proves that a member of the previous release honours the idempotency key of a client. */
 import * as current from 'seedraft';
 import { connect } from 'seedraft/client';
 import { expect, onTestFinished, test } from 'vitest';
@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { importReleased, releasedBuild } from './build.ts';
 
-const build = await releasedBuild('0.9.0');
+const build = await releasedBuild();
 
 const machineOf = ({ defineMachine, table }) =>
   defineMachine({
@@ -17,7 +17,7 @@ const machineOf = ({ defineMachine, table }) =>
     },
   });
 
-test.skipIf(build === null)('a command with a key does not run on a member of 0.9.0', async () => {
+test.skipIf(build === null)('a repeated command with a key runs once', async () => {
   const old = await importReleased(build, 'packages/seedraft/dist/index.js');
   const place = { id: 1, address: await freeAddress(), clientAddress: await freeAddress() };
   const node = await startMember(
@@ -27,9 +27,10 @@ test.skipIf(build === null)('a command with a key does not run on a member of 0.
   const client = await connect({ endpoints: [node.clientAddress], machine: machineOf(current) });
   onTestFinished(() => client.close());
 
-  for (const user of [{}, { token: 'ada' }, { token: undefined }]) {
-    const paid = client.commands.pay(undefined, { idempotencyKey: crypto.randomUUID(), ...user });
-    await expect(paid).rejects.toThrow('members of 0.10.0 or later');
+  for (const [at, user] of [{}, { token: 'ada' }, { token: undefined }].entries()) {
+    const options = { idempotencyKey: crypto.randomUUID(), ...user };
+    const pay = () => client.commands.pay(undefined, options);
+    expect([await pay(), await pay()]).toEqual([at + 1, at + 1]);
   }
-  expect(await client.commands.pay()).toBe(1);
+  expect(await client.commands.pay()).toBe(4);
 });

@@ -5,6 +5,7 @@
  * - `since` is the first release that could run the machine.
  * - `pausesTimers` says that its commands can run while its timers are paused.
  * - `options(seedraft)` returns its options for the `createNode` of that module.
+ * - `before` has the `options` and `write` of an earlier deployment, which the recorder runs first.
  * - `write(node, round)` changes the state. Each round writes other values.
  * - `read(node, round, options)` asks for the whole state. `round` is the last one that was written.
  */
@@ -207,6 +208,79 @@ const users = ({ defineMachine }) =>
     queries: { roles: ({ users }) => users.map(({ roles }) => roles.join()) },
   });
 
+/** From level 6, a failed transaction is undone, and a guard notices a key that came and went. */
+const transactions = {
+  async write(node, round) {
+    const transfer = (to) => [
+      'transact',
+      [['$atomic', '', ['absent']]],
+      [
+        ['increment', 'a', 'from', -round],
+        ['increment', 'a', to, round],
+      ],
+    ];
+    const commands = [
+      ['put', 'a', 'closed', 'no number'],
+      transfer('open'),
+      transfer('closed'),
+      ['put', 'a', `gone ${round}`, 1],
+      ['delete', 'a', `gone ${round}`],
+    ];
+    for (const command of commands) await node.propose(command, PATIENTLY);
+  },
+  async read(node) {
+    const guards = ['gone 1', 'gone 2', 'never'].map((key) => ['a', key, ['absentSince', 1]]);
+    return [
+      await node.query(['scan', 'a', '', 1000, null]),
+      ...(await Promise.all(guards.map((guard) => node.query(['meets', [guard]])))),
+    ];
+  },
+};
+
+/** `others` are further tables and fields. Those that a deployment drops are marked as unused. */
+export const notes = ({ defineMachine, table }, others = () => ({})) =>
+  defineMachine({
+    state: () => ({ notes: table().index('length', (text) => text.length), ...others() }),
+    commands: {
+      add: ({ notes }) => void notes.set(notes.size, 'x'.repeat(9 - notes.size)),
+      draft(state) {
+        state.drafts.set(1, 'draft');
+        state.motto = 'kept';
+      },
+    },
+    queries: {
+      all: ({ notes }) => [...notes.by.length],
+      dropped: ({ drafts, motto }) => [[...drafts], motto],
+    },
+  });
+
+/** Its effects have an owner and bounds, and never end. Each order cancels the last but one. */
+const reservations = ({ defineMachine, table }) =>
+  defineMachine({
+    state: () => ({ cancelled: table() }),
+    commands: {
+      order({ cancelled }, _, { emit, cancel }) {
+        const id = cancelled.size + 1;
+        emit.reserve(id);
+        cancelled.set(id, cancel.reserve(id - 2));
+      },
+      abandoned: { internal: true, input: z.unknown(), run() {} },
+    },
+    queries: { cancelled: ({ cancelled }) => [...cancelled.values()] },
+    effects: {
+      reserve: {
+        input: z.number(),
+        timeout: 600_000,
+        run: () => new Promise(() => {}),
+        owner: (id) => `owner ${id}`,
+        maxAttempts: 100,
+        maxAge: YEAR,
+        cancelBy: (id) => id,
+        onAbandoned: 'abandoned',
+      },
+    },
+  });
+
 export const MACHINES = {
   'keys-in-memory': { since: '0.1.0', options: () => ({}), ...keyValueStore },
   'keys-on-disk': { since: '0.2.0', options: () => ({ state: 'disk' }), ...keyValueStore },
@@ -263,6 +337,29 @@ export const MACHINES = {
       for (const name of ['add', 'add', 'promote']) await node.commands[name](undefined, PATIENTLY);
     },
     read: (node) => node.queries.roles(undefined, PATIENTLY),
+  },
+  'keys-on-disk-in-transactions': {
+    since: '0.10.0',
+    options: () => ({ state: 'disk' }),
+    ...transactions,
+  },
+  'unused-table': {
+    since: '0.10.0',
+    before: {
+      options: (seedraft) => ({
+        machine: notes(seedraft, () => ({ drafts: seedraft.table(), motto: '' })),
+      }),
+      write: (node) => node.commands.draft(undefined, PATIENTLY),
+    },
+    options: (seedraft) => ({ machine: notes(seedraft) }),
+    write: (node) => node.commands.add(undefined, PATIENTLY),
+    read: (node) => node.queries.all(undefined, PATIENTLY),
+  },
+  'bounded-effects': {
+    since: '0.10.0',
+    options: (seedraft) => ({ machine: reservations(seedraft) }),
+    write: (node) => node.commands.order(undefined, PATIENTLY),
+    read: (node) => node.queries.cancelled(undefined, PATIENTLY),
   },
 };
 

@@ -9,11 +9,7 @@ import { crc32c } from 'seedraft/codec';
 import { expect, test } from 'vitest';
 import { atomic, KvMachine, meets, transact } from '#kv';
 import { encodeRaise, encodeRequest } from '../../packages/replica/src/contract/envelope.ts';
-import {
-  HISTORY_LEVEL,
-  LEVELS,
-  ROLLBACK_LEVEL,
-} from '../../packages/replica/src/contract/levels.ts';
+import { HISTORY_LEVEL, LEVELS } from '../../packages/replica/src/contract/levels.ts';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
 import { command, MALFORMED, single } from '../kv/commands.ts';
@@ -119,7 +115,7 @@ function entryOf(index: number, data: Uint8Array) {
   return { index, term: 1, kind: 'command', configuration: null, data, checksum } as const;
 }
 
-const levels = LEVELS.map(({ level }) => level).filter((level) => level <= ROLLBACK_LEVEL);
+const levels = LEVELS.map(({ level }) => level);
 
 test.for(levels)('the same log gives the same state at level %i', async (level, { skip }) => {
   const released = await releasedBuild();

@@ -5,11 +5,12 @@
  */
 import path from 'node:path';
 import * as current from 'seedraft';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { z } from 'zod';
 import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
+import { RAISE_LEVEL } from './below-level.ts';
 import { importReleased, releasedBuild } from './build.ts';
 
 const build = await releasedBuild();
@@ -200,9 +201,13 @@ withRelease(
       );
     };
 
+    // The cluster is founded below level 6, where effects have no owners.
+    const { RaiseLevel } = await importReleased(build, RAISE_LEVEL);
+    const keepsLevel = vi.spyOn(RaiseLevel.prototype, 'dueAt', 'get').mockReturnValue(Infinity);
     for (const [at, version] of [old, current, old].entries()) {
       const node = await start(version, at + 1);
       await check(node, at + 1);
+      keepsLevel.mockRestore();
       if (at === 2) await seedraft('backup', 'old.backup', '--timeout', '60s');
       await node.stop();
     }

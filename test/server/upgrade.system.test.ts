@@ -19,8 +19,8 @@ import {
   type LocalMember,
 } from '../../packages/server/src/local-cluster/local-cluster.ts';
 import { memberPorts } from '../node/free-ports.ts';
+import { programThatKeepsLevel } from '../released/below-level.ts';
 import { importReleased, PREVIOUS, releasedBuild } from '../released/build.ts';
-import { until } from '../tools/until.ts';
 
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-upgrade-'));
 const BIN = 'packages/seedraft/bin/seedraft.js';
@@ -132,22 +132,20 @@ async function statusOf(address: string): Promise<MemberStatus> {
   }
 }
 
-/**
- * The key-value store of 0.9.0 begins at level 1, and can only be raised to 5. A definition begins
- * at level 4.
- */
+/** Without a raise, the key-value store is at level 1, and tables are at level 4. */
 test.each([
   [1, 'keys'],
   [4, 'tables'],
-  [5, 'keys'],
+  [6, 'keys'],
+  [6, 'tables'],
 ])('a cluster at level %i, with %s, is upgraded and rolled back', async (level, kind) => {
   const hasTables = kind === 'tables';
-  const old = path.join(released!, BIN);
+  const old = level === 6 ? path.join(released!, BIN) : programThatKeepsLevel(released!);
   const versions = new Map<LocalMember, string>();
   const lines: string[] = [];
   cluster = await LocalCluster.plan({
     cluster: 'rolling',
-    folder: path.join(root, `rolling-${level}`),
+    folder: path.join(root, `rolling-${level}-${kind}`),
     size: 3,
     ports: await memberPorts(3),
     flags: [...TIMING, '--snapshot-entries', '50', ...(hasTables ? ['--machine', MACHINE] : [])],
@@ -160,16 +158,6 @@ test.each([
   await Promise.all(members.map((member) => cluster!.start(member).ready));
   const endpoints = members.map(({ client }) => client);
   const earlier = await importReleased(released!, 'packages/client/dist/index.js');
-  if (level === 5) {
-    const client = await earlier.connect({ endpoints });
-    await until('the level', () =>
-      client.raiseLevel().then(
-        (now) => now === 5,
-        () => false,
-      ),
-    );
-    await client.close();
-  }
   const load = new Load(hasTables ? rowsOf : keysOf);
   for (const key of ['a', 'b']) {
     load.begin(connect, endpoints, key);

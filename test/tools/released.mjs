@@ -10,14 +10,12 @@ import {
   readFileSync,
   renameSync,
   rmSync,
-  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { homedir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { link } from '../../scripts/link/link.mjs';
 
 const RELEASES = {
   '0.1.0': 'cd545c33b1da1215e9a00adf64385cf3db92e858',
@@ -29,6 +27,7 @@ const RELEASES = {
   '0.7.0': '8c0dcaffec90398deec9438f4289fdd7c0d64482',
   '0.8.0': 'b69cd51360bcaae477f06a34d2a73e456ebded82',
   '0.9.0': '02d1d32a2aa1de76cf959e2a738b7b4e866b9209',
+  '0.10.0': 'e2c6296a84d3cef0e65722e30f5185e651b04a86',
 };
 const asked = process.argv[2] ?? Object.keys(RELEASES).at(-1);
 const COMMIT = /^[0-9a-f]{7,40}$/.test(asked) ? asked : RELEASES[asked];
@@ -97,25 +96,15 @@ function archive() {
   return run(root, 'git', 'archive', COMMIT);
 }
 
-async function build() {
+/** A release builds itself with its own tools, so that no change to this checkout can break it. */
+function build() {
   const partial = mkdtempSync(`${folder}.part-`);
   try {
     execFileSync('tar', ['-x'], { cwd: partial, input: archive() });
     const quietly = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'];
-    run(partial, 'npm', 'ci', '--omit=dev', ...quietly);
-    // This checkout's compiler will do, because a release needs no second type check. But its
-    // declarations can be written only with the types of Node that the release was made for.
-    const { devDependencies } = JSON.parse(readFileSync(path.join(partial, 'package.json')));
-    const nodeTypes = `@types/node@${devDependencies['@types/node']}`;
-    run(partial, 'npm', 'install', '--prefix', '.types', nodeTypes, ...quietly);
-    const types = path.join(partial, 'node_modules/@types');
-    rmSync(types, { recursive: true, force: true });
-    symlinkSync(path.join(partial, '.types/node_modules/@types'), types);
-    const compiler = path.join(root, 'node_modules/@typescript/native/bin/tsc');
-    run(partial, process.execPath, compiler, '-b', '--noCheck', 'packages/seedraft');
-    rmSync(types);
-    // Up to 0.5.0, the compiler's output ran as it was.
-    if (existsSync(path.join(partial, 'sim/dist/tsc'))) await link(partial);
+    run(partial, 'npm', 'ci', '--include=dev', ...quietly);
+    const { scripts } = JSON.parse(readFileSync(path.join(partial, 'package.json')));
+    run(partial, 'npm', 'run', 'prepare' in scripts ? 'prepare' : 'build');
     renameSync(partial, folder);
   } finally {
     rmSync(partial, { recursive: true, force: true });
@@ -130,7 +119,7 @@ try {
       continue;
     }
     try {
-      if (!existsSync(folder)) await build();
+      if (!existsSync(folder)) build();
     } finally {
       rmSync(lock, { force: true });
     }

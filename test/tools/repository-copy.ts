@@ -30,8 +30,8 @@ export function copyRepository(copy: string): void {
   symlinkSync(path.join(ROOT, '.git'), path.join(copy, '.git'));
 }
 
-/** Makes the changes to the modules in a copy's `dist/tsc` take effect. */
+/** Makes the changes to the modules in a copy's `dist/tsc` take effect, with its own linker. */
 export async function linkCopy(copy: string): Promise<void> {
-  const linker = pathToFileURL(path.join(ROOT, 'scripts/link/link.mjs')).href;
+  const linker = pathToFileURL(path.join(copy, 'scripts/link/link.mjs')).href;
   await ((await import(linker)) as { link(root: string): Promise<void> }).link(copy);
 }

@@ -1,5 +1,5 @@
 /** The CPU time from the start of `fuzz swarm` until a run breaks the rule of a planted bug. */
-import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { buildSync, transformSync } from 'esbuild';
 import { applyMutant, type Mutant, patchesOf } from '../../mutants/mutant.ts';
@@ -109,29 +109,26 @@ async function bugOf(build: string, id: string): Promise<Mutant> {
 /** Copies a build into `copy`, with the bug in it and with a `run` that reports to the probe. */
 async function plant(build: string, bug: Mutant, copy: string): Promise<string> {
   const filter = (file: string): boolean => !/(\.d\.ts|\.tsbuildinfo)$/.test(file);
-  for (const name of ['package.json', 'packages', 'sim', 'scenarios']) {
+  for (const name of ['package.json', 'packages', 'sim', 'scenarios', 'scripts']) {
     cpSync(path.join(build, name), path.join(copy, name), { recursive: true, filter });
   }
   symlinkSync(path.join(build, 'node_modules'), path.join(copy, 'node_modules'));
-  // Up to 0.5.0, the compiler's output ran as it was.
-  const isLinked = existsSync(path.join(copy, 'sim/dist/tsc'));
-  const dist = isLinked ? 'dist/tsc' : 'dist';
 
   for (const file of new Set(patchesOf(bug).map((patch) => patch.file))) {
     const source = applyMutant(bug, file, readFileSync(path.join(build, file), 'utf8'));
     const tsconfigRaw = { compilerOptions: { verbatimModuleSyntax: true } };
     const { code } = transformSync(source, { loader: 'ts', target: 'es2023', tsconfigRaw });
-    const compiled = file.replace('/src/', `/${dist}/`).replace(/\.ts$/, '.js');
+    const compiled = file.replace('/src/', '/dist/tsc/').replace(/\.ts$/, '.js');
     writeFileSync(path.join(copy, compiled), code.replace(/(from "\.[^"]*)\.ts"/g, '$1.js"'));
   }
 
-  const file = path.join(copy, 'sim', dist, 'run/run.js');
+  const file = path.join(copy, 'sim/dist/tsc/run/run.js');
   const find = 'export function run(';
   const replace = `import { report as reportToProbe } from '${PROBE}';
 export function run(...args) { const result = unreported(...args); reportToProbe(result); return result; }
 function unreported(`;
   const probe = { id: 'the probe', title: '', file, find, replace };
   writeFileSync(file, applyMutant(probe, file, readFileSync(file, 'utf8')));
-  if (isLinked) await linkCopy(copy);
+  await linkCopy(copy);
   return copy;
 }

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { ROOT } from '../../mutants/root.ts';
+import { PREVIOUS } from '../../released/build.ts';
 import { median } from '../rounds.ts';
 import { BUGS, type BugTimes, benchBug, CAP, ROOTS, type Search } from './bugs.ts';
 import { benchGrowth, type Growth } from './growth.ts';
@@ -16,7 +17,6 @@ export interface CampaignFlags {
   readonly jobs?: string;
 }
 
-const BASELINE = '0.3.0';
 const PARTS = [...SUBJECTS, 'bugs', 'growth'];
 
 const whole = (value: number): string => Math.round(value).toLocaleString('en');
@@ -39,10 +39,10 @@ export async function benchCampaigns(
   }
   if (!(scale > 0 && jobs >= 1)) throw new Error('--scale and --jobs take a positive number');
 
-  const builds = { baseline: folderOf(BASELINE), measured: folderOf(flags.build ?? ROOT) };
+  const builds = { baseline: folderOf(PREVIOUS), measured: folderOf(flags.build ?? ROOT) };
   const report: Record<string, unknown> = { build: flags.build ?? null, scale };
   say(
-    `\ncampaigns of ${flags.build ?? 'this build'} against ${BASELINE}: cold, one worker, by CPU time`,
+    `\ncampaigns of ${flags.build ?? 'this build'} against ${PREVIOUS}: cold, one worker, by CPU time`,
   );
 
   for (const subject of SUBJECTS.filter((part) => only.includes(part))) {
@@ -83,8 +83,8 @@ export async function reportServices(
   { build }: CampaignFlags,
   say: (line: string) => void,
 ): Promise<Pair[]> {
-  const builds = { baseline: folderOf(BASELINE), measured: folderOf(build ?? ROOT) };
-  say(`\nservices of ${build ?? 'this build'} against ${BASELINE}: warm, one worker`);
+  const builds = { baseline: folderOf(PREVIOUS), measured: folderOf(build ?? ROOT) };
+  say(`\nservices of ${build ?? 'this build'} against ${PREVIOUS}: warm, one worker`);
   const pairs: Pair[] = [];
   await benchServices(builds, (pair) => {
     const { what, measured, baseline } = pair;
@@ -105,7 +105,7 @@ function throughputLines(subject: string, { baseline, measured, ratios }: Throug
     ratios && `${ratios.events.toFixed(2)}x the events, ${ratios.ops.toFixed(2)}x the operations`;
   return [
     `  ${subject}: ${head ?? 'no ratio'}`,
-    line(BASELINE, baseline),
+    line(PREVIOUS, baseline),
     line('measured', measured),
   ].join('\n');
 }
@@ -117,7 +117,7 @@ function bugLine({ id, rule, baseline, measured, ratio }: BugTimes): string {
   const cell = ({ seconds, runs, others }: Search): string =>
     `${seconds?.toFixed(1) ?? 'missed'} (${[runs, ...others.map((other) => `also ${other}`)].join(', ')})`;
   const cells = (searches: readonly Search[]): string => searches.map(cell).join(' ');
-  return `    ${id} by ${rule}: ${shareOf(ratio)}; ${cells(measured)}; ${BASELINE}: ${cells(baseline)}`;
+  return `    ${id} by ${rule}: ${shareOf(ratio)}; ${cells(measured)}; ${PREVIOUS}: ${cells(baseline)}`;
 }
 
 function growthLine({ what, seconds, events, megabytes, problem }: Growth): string {

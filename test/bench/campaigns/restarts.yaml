@@ -1,4 +1,4 @@
-# Random faults would not do: 0.3.0 fails a service that ends because its database is down.
+# The faults are fixed, so that both builds do the same work.
 name: restarts
 workload: { for: 4s, clients: 3, rate: 10 }
 faults:

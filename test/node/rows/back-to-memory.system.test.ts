@@ -63,7 +63,7 @@ test('back to the previous release, and to disk again', async (context) => {
   const name = 'back';
   const earlier = await previousRelease();
   if (earlier === null) context.skip('the released version is not here');
-  // A cluster that this version has founded is at a level which the earlier one cannot read.
+  // A cluster that this version founds may be at a level which the earlier one cannot read.
   await (await start(earlier, name)).node.stop();
   await fillOnDisk(TODAY, name);
   const moving = await start(TODAY, name);

@@ -17,7 +17,7 @@ import { recordArchive, recordProtocol, recordWrites } from './other-formats.mjs
 const OLD_LAYOUTS = ['1d06e8b', 'd32d940'];
 
 const [, , version] = process.argv;
-if (version === undefined) throw new Error('Name a release, such as 0.9.0.');
+if (version === undefined) throw new Error('Name a release, such as 0.10.0.');
 const build = await releasedBuild(version);
 if (build === null) process.exit(3);
 

@@ -65,22 +65,30 @@ export const recordMember = (release, machine, { raisesLevel = false, continues 
     const earlier = continues && unpack(...continues, folder);
     const data = earlier?.file('data') ?? path.join(folder, 'data');
     const round = (earlier?.round ?? 0) + 2;
-    const { write, read, pausesTimers } = MACHINES[machine];
+    const { before, write, read, pausesTimers } = MACHINES[machine];
+    if (before && !continues) {
+      const first = await startReleased(release, { ...before.options(release.seedraft), data });
+      await before.write(first);
+      await first.stop();
+    }
     const options = MACHINES[machine].options(release.seedraft);
-    const node = await startReleased(release, { ...options, data });
-    const pause = (...switches) =>
-      withClient(release, (client) => client.setSwitches({ type: 'Pause', switches }));
+    // From 0.10.0 on, the level of an older cluster would rise by itself.
+    const sameLevel = continues && release.isAtLeast('0.10.0') && { raiseLevelAfter: Infinity };
+    const node = await startReleased(release, { ...options, ...sameLevel, data });
+    const setSwitches = (type, ...switches) =>
+      withClient(release, (client) => client.setSwitches({ type, switches }));
 
     try {
+      if (earlier?.paused.length > 0) await setSwitches('Resume', ...earlier.paused);
       if (raisesLevel) await withClient(release, (client) => client.raiseLevel());
       await write(node, round - 1);
       const canPause = node.status().level >= 5;
       // One pause is in the snapshot, and one in the log behind it.
-      if (canPause && pausesTimers) await pause('timers');
+      if (canPause && pausesTimers) await setSwitches('Pause', 'timers');
       await node.snapshot();
       await write(node, round);
       const answers = toJson(await read(node, round, options));
-      if (canPause) await pause('commands');
+      if (canPause) await setSwitches('Pause', 'commands');
 
       const { level = 1 } = node.status();
       const name = `${machine}-at-level-${level}`;

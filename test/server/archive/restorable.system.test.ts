@@ -4,7 +4,8 @@
  */
 import { cpSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
-import { releasedBuild } from '../../released/build.ts';
+import { ROOT } from '../../mutants/root.ts';
+import { programThatKeepsLevel } from '../../released/below-level.ts';
 import { MemberProcess } from '../../tools/members.ts';
 import { until } from '../../tools/until.ts';
 import { deployment, PREFIX } from './deployment.ts';
@@ -62,7 +63,7 @@ test('failed or lost backups are reported, and --bootstrap is refused even if on
 
 test.for(['below feature level 5', 'with a history'])(
   'without an archive, %s, a copied cluster deletes no backup of the original, and restore --latest is refused once both have run',
-  async (kind, { skip }) => {
+  async (kind) => {
     const { store, members, list, start, file, text, seedraft, refuses } = await deployment(
       1,
       '--backup-every 1s --backup-keep 1 --raise-level-after 1d',
@@ -70,14 +71,8 @@ test.for(['below feature level 5', 'with a history'])(
     const [member] = members;
     const founding = '--bootstrap --cluster shop --data original';
     if (kind === 'below feature level 5') {
-      // Only 0.9.0 founds a cluster at level 1.
-      const released = await releasedBuild('0.9.0');
-      if (released === null) return skip('the released version is not here');
       const listen = `--peer-listen ${member.peerAddress} --client-listen ${member.clientAddress} --http-listen off`;
-      const args = [
-        `${released}/packages/seedraft/bin/seedraft.js`,
-        ...`serve ${founding} ${listen}`.split(' '),
-      ];
+      const args = [programThatKeepsLevel(ROOT), ...`serve ${founding} ${listen}`.split(' ')];
       const old = new MemberProcess({ file: process.execPath, args, cwd: file('.') }).start();
       onTestFinished(() => old.end('SIGKILL'));
       await until('a write', () => text('kv put key value').catch(() => null));

@@ -205,10 +205,10 @@ test.each(Object.keys(DEFINITIONS).slice(0, 2))(
   },
 );
 
-test('the rule holds on a follower of a leader of 0.9.0, and for a client of that leader', async ({
+test('the rule holds on a follower of an older leader, and for a client of that leader', async ({
   skip,
 }) => {
-  const build = await releasedBuild('0.9.0');
+  const build = await releasedBuild();
   if (build === null) skip();
   const old = await importReleased(build, 'packages/seedraft/dist/index.js');
   const definition = DEFINITIONS['only a caller'];

@@ -58,16 +58,19 @@ const FAILING = [
 ];
 
 /** Starts a member, whose `lines` are its log as `serve` writes it. */
-async function start(options) {
+async function start(options, createNode = current.createNode) {
   const lines = [];
   const write = (_, message) => lines.push(message);
-  const node = await startMember({
-    id: 1,
-    tokens: [{ token: OPERATOR, role: 'admin' }],
-    apis: { http: '127.0.0.1:0' },
-    log: eventWriter({ debug() {}, info() {}, warn: write, error: write }),
-    ...options,
-  });
+  const node = await startMember(
+    {
+      id: 1,
+      tokens: [{ token: OPERATOR, role: 'admin' }],
+      apis: { http: '127.0.0.1:0' },
+      log: eventWriter({ debug() {}, info() {}, warn: write, error: write }),
+      ...options,
+    },
+    createNode,
+  );
   return { node, lines };
 }
 
@@ -155,27 +158,27 @@ test('with tables, on each port', async () => {
   }
 });
 
-test('a follower hides the errors of a leader of 0.9.0, also stored ones', async ({ skip }) => {
-  const build = await releasedBuild('0.9.0');
+test('a follower hides the errors of an older leader, also stored ones', async ({ skip }) => {
+  const build = await releasedBuild();
   if (build === null) skip();
   const old = await importReleased(build, 'packages/seedraft/dist/index.js');
   const [one, two] = [
     { id: 1, address: await freeAddress() },
     { id: 2, address: await freeAddress() },
   ];
-  const apis = { http: '127.0.0.1:0' };
   const [leader, follower] = await Promise.all([
-    startMember({ ...one, peers: [two], apis, machine: define(old) }, old.createNode),
+    start({ ...one, peers: [two], machine: define(old) }, old.createNode),
     start({ ...two, peers: [one], machine: define(current) }),
   ]);
   await until('the old leader', async () => {
     if (follower.node.isLeader) await follower.node.transferLeader(1).catch(() => {});
-    return leader.isLeader;
+    return leader.node.isLeader;
   });
   await checkUsers(follower);
 
   const send = (node) => post(node, '/commands/throws', { 'idempotency-key': KEY });
-  expect((await send(leader)).error.message).toContain(MARKER);
+  const stored = await send(leader.node);
+  expectHidden(stored.error, 'MACHINE_ERROR', leader.lines);
   expectHidden((await send(follower.node)).error, 'MACHINE_ERROR', follower.lines);
 
   const page = await importReleased(build, 'packages/machine/dist/browser/index.js');

@@ -1,5 +1,5 @@
 /**
- * `node main.js [--states 5000] [--only log,rows,records] [--seed 1] [--build 0.9.0] [--json]`:
+ * `node main.js [--states 5000] [--only log,rows,records] [--seed 1] [--build 0.10.0] [--json]`:
  * starts a lone member from states that a power cut may leave, and compares what it serves with the
  * acknowledged writes. The method is that of ALICE (Pillai et al., OSDI 2014).
  *
