@@ -8,7 +8,7 @@ import { connect } from 'seedraft/client';
 import { describe, expect, test } from 'vitest';
 import { CATALOG, decodeCatalog } from '#machine';
 import { rowsInChunk } from '../../packages/machine/src/tables/rows/snapshot.ts';
-import { MACHINE, readPieces } from '../../packages/replica/src/contract/snapshot-stream.ts';
+import { MACHINE, PieceReader } from '../../packages/replica/src/contract/snapshot-stream.ts';
 import { Replica } from '../../packages/replica/src/replica.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
 import { readBackup } from '../../packages/store/src/level/backup-file.ts';
@@ -82,7 +82,7 @@ async function restore(backup) {
 
 /** The rows of a backup of tables. Releases before 0.10.0 wrote no hashes of index sources. */
 function rowsIn(backup, writer) {
-  const pieces = [...readPieces(readBackup(backup).readChunk(0))];
+  const pieces = [...new PieceReader().take(readBackup(backup).readChunk(0))];
   const chunks = pieces.filter(({ kind }) => kind === MACHINE).slice(1);
   const rows = new Map(chunks.flatMap(({ value }) => [...rowsInChunk(value)]));
   const catalog = decodeCatalog(rows.get(CATALOG));

@@ -35,7 +35,7 @@ function digestAfter({ about, size, checksum }: Capture, bytes: Uint8Array): str
   const { index, term, configuration, configurationIndex } = about;
   const state = new ReplicatedState(new Ledger(), new ClusterTime(0), configuration, undefined);
   const place = { lastIncludedIndex: index, lastIncludedTerm: term, configurationIndex };
-  state.restore({ id: 'b', ...place, configuration, size, checksum }, bytes, 0);
+  state.restore({ id: 'b', ...place, configuration, size, checksum }, [bytes], 0);
   const { hi, lo } = state.digest();
   return [hi, lo].map((word) => (word >>> 0).toString(16).padStart(8, '0')).join('');
 }

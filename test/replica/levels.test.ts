@@ -207,7 +207,8 @@ test('at level 1 entries, snapshots and digests are those of the first release',
   expect(applied.digest()).toEqual(FIRST.digest);
   const restored = state();
   const place = { lastIncludedIndex: 4, lastIncludedTerm: 1, configuration, configurationIndex: 0 };
-  restored.restore({ id: 's', ...place, size: 0, checksum: 0 }, bytes(FIRST.snapshot), 0);
+  const snapshot = bytes(FIRST.snapshot);
+  restored.restore({ id: 's', ...place, size: snapshot.length, checksum: 0 }, [snapshot], 0);
   expect(restored.digest()).toEqual(FIRST.digest);
   const command = { sessionId: 1, sequence: 1, firstIncomplete: 1, command: ['put', 'k'] };
   const encoded = encodeRequest({ type: 'Command', ...command }, 7)!;

@@ -11,7 +11,7 @@ import {
   encodePiece,
   HEADER,
   MACHINE,
-  readPieces,
+  PieceReader,
   SESSIONS,
   SnapshotWriter,
 } from '../../packages/replica/src/contract/snapshot-stream.ts';
@@ -49,7 +49,8 @@ property([fc.array(piece, { minLength: 1, maxLength: 20 }), fc.integer({ min: 1,
       at += chunk.length;
     }
     expect(crc32c(bytes)).toBe(writer.checksum);
-    expect([...readPieces(bytes)]).toEqual(pieces);
+    const reader = new PieceReader();
+    expect(chunks.flatMap((chunk) => [...reader.take(chunk)])).toEqual(pieces);
   },
 );
 
@@ -59,7 +60,7 @@ test.each([2 ** 8, 2 ** 16])(
     for (const length of [count - 1, count, count + 1]) {
       const list = Array.from({ length }, (_, n) => n);
       for (const value of [new Uint8Array(list), 'é'.repeat(length), list, { ...list }]) {
-        const [piece] = readPieces(encodePiece(MACHINE, value));
+        const [piece] = new PieceReader().take(encodePiece(MACHINE, value));
         expect(isDeepStrictEqual(piece.value, value), `${length}`).toBe(true);
       }
     }

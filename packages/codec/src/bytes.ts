@@ -58,7 +58,7 @@ export function offHeap(bytes: Uint8Array): Uint8Array {
  * Copies source[from, to) into a plain Uint8Array, whatever subclass `source` is: the `slice` of a
  * Buffer would be a view.
  */
-export function copyBytes(source: Uint8Array, from = 0, to = source.length): Uint8Array {
+export function copyBytes(source: Uint8Array, from = 0, to = source.byteLength): Uint8Array {
   const length = to - from;
   if (length > MAX_POOLED) {
     // Unlike `new Uint8Array(length)`, this does not zero the memory first.

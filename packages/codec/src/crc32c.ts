@@ -23,7 +23,7 @@ const [t0, t1, t2, t3, t4, t5, t6, t7] = tables as [
  * The CRC32C of bytes[from, to), an unsigned 32-bit integer. `seed` continues an earlier one:
  * crc32c(b, crc32c(a)) is the CRC of a followed by b.
  */
-export function crc32c(bytes: Uint8Array, seed = 0, from = 0, to = bytes.length): number {
+export function crc32c(bytes: Uint8Array, seed = 0, from = 0, to = bytes.byteLength): number {
   let crc = ~seed;
   let i = from;
 

@@ -47,19 +47,22 @@ function tryReadAll(bytes: Uint8Array, from: number, shared: boolean): Decoded {
 // it is never re-entered.
 const EMPTY = new Uint8Array(0);
 let source: Uint8Array = EMPTY;
+/** The `byteLength` of `source`. Node 26 computes wrongly with a `length` of 2 GiB or more. */
+let end = 0;
 let position = 0;
 let depth = 0;
 let sharing = false;
 
 function readAll(bytes: Uint8Array, from: number, shared: boolean): unknown {
   source = bytes;
+  end = bytes.byteLength;
   position = from;
   depth = 0;
   sharing = shared;
   try {
     const value = read();
-    if (position !== bytes.length) {
-      throw new CodecError('TRAILING', `${bytes.length - position} bytes follow the value`);
+    if (position !== end) {
+      throw new CodecError('TRAILING', `${end - position} bytes follow the value`);
     }
     return value;
   } finally {
@@ -94,19 +97,19 @@ function read(): unknown {
 }
 
 function byte(): number {
-  if (position >= source.length) throw truncated();
+  if (position >= end) throw truncated();
   return source[position++]!;
 }
 
 function consume(length: number): number {
   const at = position;
-  if (length > source.length - at) throw truncated();
+  if (length > end - at) throw truncated();
   position = at + length;
   return at;
 }
 
 function truncated(): CodecError {
-  return new CodecError('TRUNCATED', `the bytes end inside a value, at offset ${source.length}`);
+  return new CodecError('TRUNCATED', `the bytes end inside a value, at offset ${end}`);
 }
 
 /** Reads the number after the initial byte: a value, a length or a count. */
@@ -170,7 +173,7 @@ function readText(length: number): string {
  * at least one byte.
  */
 function enterContainer(count: number, bytesEach: number): void {
-  if (count * bytesEach > source.length - position) throw truncated();
+  if (count * bytesEach > end - position) throw truncated();
   if (++depth > MAX_DEPTH) {
     throw new CodecError('TOO_DEEP', `nested deeper than ${MAX_DEPTH} levels`);
   }

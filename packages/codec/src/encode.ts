@@ -53,10 +53,8 @@ export function encodeBy<T>(
   reserve(headroom);
   for (let i = 0; i < headroom; i += 1) target[i] = 0;
   writer(subject);
-  const slab = target;
-  const bytes = copyOut(slab, position);
-  // One huge value must not keep its memory allocated forever.
-  if (slab.length > SLAB_BYTES) target = new Uint8Array(SLAB_BYTES);
+  const bytes = copyOut(target, position);
+  shrink();
   return bytes;
 }
 
@@ -65,7 +63,7 @@ export function encodedLength(value: unknown): number {
   position = 0;
   depth = 0;
   putValue(value);
-  if (target.length > SLAB_BYTES) target = new Uint8Array(SLAB_BYTES);
+  shrink();
   return position;
 }
 
@@ -94,6 +92,8 @@ const SLAB_BYTES = 1 << 19;
 // Every value is written to this slab before its bytes are copied out. Encoding is synchronous. A
 // getter or Proxy of the caller that encodes while it is being encoded would corrupt the result.
 let target = new Uint8Array(SLAB_BYTES);
+/** The length of `target`. Node 26 computes wrongly with a `length` of 2 GiB or more. */
+let capacity = SLAB_BYTES;
 let position = 0;
 let depth = 0;
 
@@ -133,7 +133,7 @@ export function putValue(value: unknown): void {
 
 function reserve(length: number): number {
   const at = position;
-  if (at + length > target.length) grow(at + length);
+  if (at + length > capacity) grow(at + length);
   position = at + length;
   return at;
 }
@@ -145,9 +145,17 @@ function grow(needed: number): void {
   if (needed > MAX_ENCODED_BYTES) {
     throw new CodecError('UNSUPPORTED', 'the value has 4 GiB or more; split it into parts');
   }
-  const larger = new Uint8Array(Math.min(Math.max(needed, target.length * 2), MAX_ENCODED_BYTES));
+  const larger = new Uint8Array(Math.min(Math.max(needed, capacity * 2), MAX_ENCODED_BYTES));
   larger.set(target.subarray(0, position));
   target = larger;
+  capacity = larger.byteLength;
+}
+
+/** One huge value must not keep its memory allocated forever. */
+function shrink(): void {
+  if (capacity === SLAB_BYTES) return;
+  target = new Uint8Array(SLAB_BYTES);
+  capacity = SLAB_BYTES;
 }
 
 /**

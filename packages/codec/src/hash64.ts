@@ -77,7 +77,7 @@ export class Hash64 {
 
   /** Adds bytes: four per word, little-endian, then the length. */
   bytes(bytes: Uint8Array): this {
-    const length = bytes.length;
+    const length = bytes.byteLength;
     // Same as `word`, with the lanes in local variables, because inputs here are hundreds of bytes
     // long.
     let hi = this.#hi;

@@ -37,7 +37,7 @@ export function convertBackup(backup: BackupFile, machine: TableMachine): Conver
 
   const state = new ReplicatedState(converting, new ClusterTime(0), configuration, undefined);
   const place = { lastIncludedIndex: index, lastIncludedTerm: term, configurationIndex };
-  state.restore({ ...state.metadata, ...place }, Buffer.concat([...partsOf(backup)]), 0);
+  state.restore({ ...state.metadata, ...place, size: backup.chunks.size }, partsOf(backup), 0);
   state.level = Math.max(state.level, EVALUATION_LEVEL);
 
   function encode(): AsyncIterable<Uint8Array> {

@@ -24,7 +24,7 @@ export function restoreCopy(
   machine: StateMachine,
 ): ReplicatedState {
   const state = new ReplicatedState(machine, new ClusterTime(0), snapshot.configuration, undefined);
-  state.restore(snapshot, bytes, 0);
+  state.restore(snapshot, [bytes], 0);
   return state;
 }
 

@@ -68,7 +68,8 @@ async function backedUp(address: string, mode: 'linearizable' | 'stale') {
     about.configuration,
     undefined,
   );
-  state.restore(state.metadata, Buffer.concat(parts), 0);
+  const size = parts.reduce((sum, part) => sum + part.length, 0);
+  state.restore({ ...state.metadata, size }, parts, 0);
   const { hi, lo } = state.digest();
   expect(hexOf(hi) + hexOf(lo)).toBe(about.stateDigest);
   return about.index;

@@ -18,7 +18,7 @@ export function chunksOf(
 ): Iterator<unknown> {
   const { bytes, format } = encodeStateWithFormat(state, keepsOverlaps);
   const chunks: unknown[] = [[MARK, format, spec.name, spec.version, heapBytes]];
-  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
+  for (let at = 0; at < bytes.byteLength; at += CHUNK_BYTES) {
     chunks.push(bytes.subarray(at, at + CHUNK_BYTES));
   }
   return chunks.values();

@@ -32,7 +32,7 @@ function encode(value: unknown, { hasNegativeZero }: Traits): Uint8Array {
 
 /** Decodes bytes that this module has encoded. */
 export function decodeWritten(bytes: Uint8Array): unknown {
-  const { length } = bytes;
+  const length = bytes.byteLength;
   if (length <= scratch.length) {
     scratchViews[length] ??= scratch.subarray(0, length);
     const view = scratchViews[length];

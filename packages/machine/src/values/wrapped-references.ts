@@ -35,7 +35,7 @@ interface Reference {
 
 /** Returns the same bytes, unless they have wrapped ids. Throws AmbiguousReferences. */
 export function unwrapReferences(bytes: Uint8Array): Uint8Array {
-  const found = bytes.length > WRAP * MIN_BYTES ? narrowReferences(bytes) : null;
+  const found = bytes.byteLength > WRAP * MIN_BYTES ? narrowReferences(bytes) : null;
   if (found === null || found.shared <= WRAP) return bytes;
 
   const { references, shared } = found;
@@ -65,7 +65,7 @@ function resolve(run: readonly Reference[]): boolean {
 function narrowReferences(bytes: Uint8Array): { references: Reference[]; shared: number } | null {
   const references: Reference[] = [];
   let shared = 0;
-  for (let at = 0; at < bytes.length;) {
+  for (let at = 0; at < bytes.byteLength;) {
     const head = bytes[at]!;
     const short = head & 31;
     const next = at + 1 + (short < 24 ? 0 : 1 << (short - 24));
@@ -84,7 +84,7 @@ function narrowReferences(bytes: Uint8Array): { references: Reference[]; shared:
 }
 
 function widened(bytes: Uint8Array, references: readonly Reference[]): Uint8Array {
-  const wide = new Uint8Array(bytes.length + 2 * references.length);
+  const wide = new Uint8Array(bytes.byteLength + 2 * references.length);
   const view = new DataView(wide.buffer);
   let from = 0;
   let shift = 0;

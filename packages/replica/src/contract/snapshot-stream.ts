@@ -3,9 +3,13 @@
  * header (the feature level that a reader needs, and cluster time), then the session table, then
  * the chunks of the state machine. Pieces are produced one by one, so that a large state is written
  * in small steps. The chunks for store and network are cut independently of the pieces.
+ *
+ * One piece can have 2 GiB or more, and Node 26 computes wrongly with the `length` of such an array.
+ * So this file reads `byteLength`.
  */
 import { allocateOffHeap, crc32c, decodeOrThrow, encodeAfter } from '#codec';
 import type { SnapshotHeader } from './cluster-state.ts';
+import { MemberStopped } from './stopped.ts';
 
 export const HEADER = 1;
 export const SESSIONS = 2;
@@ -26,7 +30,7 @@ const FRAME = 5;
 /** Frames a value with its kind and length. Throws CodecError if it cannot be encoded. */
 export function encodePiece(kind: PieceKind, value: unknown): Uint8Array {
   const bytes = encodeAfter(FRAME, value);
-  const length = bytes.length - FRAME;
+  const length = bytes.byteLength - FRAME;
   bytes[0] = kind;
   bytes[1] = length >>> 24;
   bytes[2] = length >>> 16;
@@ -35,35 +39,21 @@ export function encodePiece(kind: PieceKind, value: unknown): Uint8Array {
   return bytes;
 }
 
-/** Decodes the pieces of a complete snapshot, whose checksum has been verified, one by one. */
-export function* readPieces(bytes: Uint8Array): Generator<Piece, undefined> {
-  let at = 0;
-  while (at < bytes.length) {
-    const kind = bytes[at]! as PieceKind;
-    const length =
-      ((bytes[at + 1]! << 24) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 8) | bytes[at + 4]!) >>>
-      0;
-    const from = at + FRAME;
-    at = from + length;
-    yield { kind, value: decodeOrThrow(bytes.subarray(from, at)) };
-  }
-}
-
 /** `beginning` must include the snapshot's header. */
 export function headerOfSnapshot(beginning: Uint8Array): SnapshotHeader {
-  return readPieces(beginning).next().value!.value as SnapshotHeader;
+  return new PieceReader().take(beginning).next().value!.value as SnapshotHeader;
 }
 
 /** Returns the beginning of a snapshot with another header, as that header and the rest. */
 export function replaceHeader(beginning: Uint8Array, header: SnapshotHeader): Uint8Array[] {
   const length = new DataView(beginning.buffer, beginning.byteOffset).getUint32(1);
   const parts = [encodePiece(HEADER, header), beginning.subarray(FRAME + length)];
-  return parts.filter((part) => part.length > 0);
+  return parts.filter((part) => part.byteLength > 0);
 }
 
 /** Returns the beginning of a snapshot, which includes the machine's first chunk, with another. */
 export function replaceFirstChunk(beginning: Uint8Array, chunk: unknown): Uint8Array[] {
-  const view = new DataView(beginning.buffer, beginning.byteOffset, beginning.length);
+  const view = new DataView(beginning.buffer, beginning.byteOffset, beginning.byteLength);
   const after = (at: number): number => at + FRAME + view.getUint32(at + 1);
   let at = 0;
   while (beginning[at] !== MACHINE) at = after(at);
@@ -73,54 +63,84 @@ export function replaceFirstChunk(beginning: Uint8Array, chunk: unknown): Uint8A
 /** Returns the feature level that a reader needs. */
 export const levelOfSnapshot = (beginning: Uint8Array): number => headerOfSnapshot(beginning)[0];
 
-/** Parses the pieces of a snapshot whose bytes arrive in parts. */
+/** Parses the pieces of a snapshot whose bytes arrive in parts. It never joins more than a piece. */
 export class PieceReader {
+  readonly #size: number | undefined;
+  #taken = 0;
+  #firstKind: number | undefined;
   /** The bytes after the last complete piece. A large piece is joined once, when it is complete. */
   #parts: Uint8Array[] = [];
   #length = 0;
   #needed = FRAME;
 
+  /** `size` is that of the whole snapshot, if it is known in advance. */
+  constructor(size?: number) {
+    this.#size = size;
+  }
+
   /** Adds bytes, and yields the pieces that they complete. */
   *take(bytes: Uint8Array): Generator<Piece, undefined> {
-    this.#length += bytes.length;
+    this.#firstKind ??= bytes[0];
+    this.#taken += bytes.byteLength;
+    this.#length += bytes.byteLength;
     if (this.#length < this.#needed) {
       // The caller may use its buffer again.
       this.#parts.push(new Uint8Array(bytes));
       return;
     }
+
     const all = new Uint8Array(this.#length);
     let at = 0;
-    for (const part of [...this.#parts, bytes]) {
+    for (const part of [...this.#parts.splice(0), bytes]) {
       all.set(part, at);
-      at += part.length;
+      at += part.byteLength;
     }
-    const whole = endOfPieces(all);
-    this.#parts = [all.subarray(whole)];
-    this.#length -= whole;
-    const hasFrame = this.#length >= FRAME;
-    this.#needed = FRAME + (hasFrame ? new DataView(all.buffer).getUint32(whole + 1) : 0);
-    yield* readPieces(all.subarray(0, whole));
+    const view = new DataView(all.buffer);
+    for (at = 0; ; ) {
+      this.#needed = FRAME + (this.#length >= FRAME ? view.getUint32(at + 1) : 0);
+      if (this.#length < this.#needed) break;
+      const from = at;
+      at += this.#needed;
+      const value = decodeOrThrow(all.subarray(from + FRAME, at));
+      this.#length -= this.#needed;
+      yield { kind: all[from] as PieceKind, value };
+    }
+    this.#parts.push(all.slice(at));
+  }
+
+  /** Yields the pieces in all parts of a snapshot, and then calls `end`. */
+  *takeAll(parts: Iterable<Uint8Array>): Generator<Piece, undefined> {
+    for (const part of parts) yield* this.take(part);
+    this.end();
+  }
+
+  /** Throws MemberStopped (SNAPSHOT_UNREADABLE) unless the pieces so far are a whole snapshot. */
+  end(): void {
+    const fault = this.#fault();
+    if (fault === null) return;
+    throw new MemberStopped(
+      'SNAPSHOT_UNREADABLE',
+      `the snapshot is not whole: ${fault}. If it is a backup, use another one. If it is a member's own, start that member with an empty directory and --join`,
+    );
+  }
+
+  #fault(): string | null {
+    if (this.#size !== undefined && this.#taken !== this.#size)
+      return `${this.#taken} bytes were read, and it must have ${this.#size}`;
+    if (this.#length > 0) return `its last ${this.#length} bytes are no complete piece`;
+    return this.#firstKind === HEADER ? null : 'it has no header';
   }
 }
 
 /** The state machine's chunks in a snapshot whose bytes are given in parts. */
 export function* machineChunksIn(parts: Iterable<Uint8Array>): Generator<unknown, undefined> {
-  const pieces = new PieceReader();
-  for (const part of parts) {
-    for (const { kind, value } of pieces.take(part)) if (kind === MACHINE) yield value;
-  }
+  for (const { kind, value } of new PieceReader().takeAll(parts)) if (kind === MACHINE) yield value;
 }
 
-/** Where the last complete piece ends. */
-function endOfPieces(bytes: Uint8Array): number {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  let end = 0;
-  while (end + FRAME <= bytes.length) {
-    const next = end + FRAME + view.getUint32(end + 1);
-    if (next > bytes.length) break;
-    end = next;
-  }
-  return end;
+/** Yields the parts of a list and empties it, so that each can be freed as soon as it is used. */
+export function* drain(parts: Uint8Array[]): Generator<Uint8Array, undefined> {
+  parts.reverse();
+  while (parts.length > 0) yield parts.pop()!;
 }
 
 /**
@@ -162,10 +182,10 @@ export class SnapshotWriter {
     while (filled < chunk.length) {
       const piece = this.#buffered[used]!;
       const free = chunk.length - filled;
-      if (piece.length <= free) {
+      if (piece.byteLength <= free) {
         chunk.set(piece, filled);
         used += 1;
-        filled += piece.length;
+        filled += piece.byteLength;
       } else {
         chunk.set(piece.subarray(0, free), filled);
         this.#buffered[used] = piece.subarray(free);
@@ -191,7 +211,7 @@ export class SnapshotWriter {
         return;
       } else {
         this.#buffered.push(pulled.value);
-        this.#bufferedBytes += pulled.value.length;
+        this.#bufferedBytes += pulled.value.byteLength;
       }
     }
   }

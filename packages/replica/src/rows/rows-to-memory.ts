@@ -6,7 +6,7 @@
 
 import type { RowStore, SavedState } from '../contract/ports.ts';
 import type { MachineOnDisk, Row } from '../contract/rows.ts';
-import { SnapshotWriter } from '../contract/snapshot-stream.ts';
+import { drain, SnapshotWriter } from '../contract/snapshot-stream.ts';
 import { MemberStopped } from '../contract/stopped.ts';
 import type { SnapshotMeter } from './capacity.ts';
 import { FrozenRows } from './frozen-rows.ts';
@@ -24,7 +24,7 @@ export class RowsToMemory {
   readonly #writer: SnapshotWriter;
   readonly #meter: SnapshotMeter;
   readonly #chunks: Uint8Array[] = [];
-  readonly #done: (bytes: Uint8Array) => void;
+  readonly #done: (parts: Iterable<Uint8Array>, size: number) => void;
 
   /** Calls `done` with all bytes, never before the first call of `read`. */
   constructor(
@@ -34,7 +34,7 @@ export class RowsToMemory {
     chunkBytes: number,
     meter: SnapshotMeter,
     isCheckable: boolean,
-    done: (bytes: Uint8Array) => void,
+    done: (parts: Iterable<Uint8Array>, size: number) => void,
   ) {
     this.#store = store;
     this.#reads = new RowReads(store);
@@ -73,12 +73,6 @@ export class RowsToMemory {
       this.#meter.addBytes(chunk.length);
       this.#chunks.push(chunk);
     }
-    const bytes = new Uint8Array(this.#writer.size);
-    let at = 0;
-    for (const chunk of this.#chunks.splice(0)) {
-      bytes.set(chunk, at);
-      at += chunk.length;
-    }
-    this.#done(bytes);
+    this.#done(drain(this.#chunks), this.#writer.size);
   }
 }

@@ -98,9 +98,9 @@ export class SnapshotLoader {
       snapshotChunkBytes,
       member.state.meter(),
       isCheckable,
-      (bytes) => {
+      (parts, size) => {
         this.#isMoving = false;
-        member.state.restore(saved.snapshot, bytes, member.now);
+        member.state.restore({ ...saved.snapshot, size }, parts, member.now);
         this.noteRestored(saved.snapshot);
       },
     );

@@ -1,5 +1,6 @@
 /** The ways in which the bytes of a durable snapshot replace the state. */
 import type { SnapshotMetadata } from '#core';
+import { drain } from '../contract/snapshot-stream.ts';
 import type { Member } from '../member.ts';
 import type { SnapshotSink } from './transfer.ts';
 
@@ -12,10 +13,11 @@ export function sinkFor(member: Member, snapshot: SnapshotMetadata): SnapshotSin
 
 function intoMemory(member: Member, snapshot: SnapshotMetadata): SnapshotSink {
   member.state.meter().addBytes(snapshot.size);
-  const all = new Uint8Array(snapshot.size);
+  const parts: Uint8Array[] = [];
   return {
-    take: (bytes, offset) => all.set(bytes, offset),
-    end: () => member.state.restore(snapshot, all, member.now),
+    // The store may use its buffer again.
+    take: (bytes) => void parts.push(new Uint8Array(bytes)),
+    end: () => member.state.restore(snapshot, drain(parts), member.now),
   };
 }
 
@@ -33,9 +35,9 @@ function intoRows(member: Member, snapshot: SnapshotMetadata): SnapshotSink {
 function fromFirstBytes(begin: () => SnapshotSink): SnapshotSink {
   let sink: SnapshotSink | null = null;
   return {
-    take: (bytes, offset) => {
+    take: (bytes) => {
       sink ??= begin();
-      sink.take(bytes, offset);
+      sink.take(bytes);
     },
     end: () => sink!.end(),
   };

@@ -207,7 +207,7 @@ export class IncomingSnapshot {
 
 /** Takes the bytes of a durable snapshot, to replace the state. */
 export interface SnapshotSink {
-  take(bytes: Uint8Array, offset: number): void;
+  take(bytes: Uint8Array): void;
   /** Called after the last bytes, once their checksum is verified. */
   end(): void;
 }
@@ -246,8 +246,7 @@ export class SnapshotReading {
    * Otherwise calls `readOn` before using them, so that the next read overlaps with the work.
    */
   add(bytes: Uint8Array, readOn: () => void): boolean {
-    const offset = this.#offset;
-    const remaining = this.metadata.size - offset;
+    const remaining = this.metadata.size - this.#offset;
     if (bytes.length === 0 || bytes.length > remaining)
       throw unreadable(this.metadata, 'its size is not the recorded one');
 
@@ -260,7 +259,7 @@ export class SnapshotReading {
 
     this.#offset += bytes.length;
     if (!isWhole) readOn();
-    this.#sink.take(bytes, offset);
+    this.#sink.take(bytes);
     if (isWhole) this.#sink.end();
     return isWhole;
   }

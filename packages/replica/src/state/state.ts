@@ -44,7 +44,6 @@ import {
   MACHINE,
   type Piece,
   PieceReader,
-  readPieces,
   SESSIONS,
 } from '../contract/snapshot-stream.ts';
 import { MemberStopped } from '../contract/stopped.ts';
@@ -450,7 +449,7 @@ export class ReplicatedState {
    * follow.
    */
   refill(snapshot: SnapshotMetadata, at: number): { take(bytes: Uint8Array): void; end(): void } {
-    const pieces = new PieceReader();
+    const pieces = new PieceReader(snapshot.size);
     const machine = this.disk!.restorer();
     return {
       take: (bytes) => {
@@ -460,6 +459,7 @@ export class ReplicatedState {
         }
       },
       end: () => {
+        pieces.end();
         machine.end();
         this.#filled = snapshot;
         this.disk!.filled();
@@ -479,19 +479,23 @@ export class ReplicatedState {
     return new SnapshotMeter(this.#machine, this.capacity);
   }
 
-  /** Replaces the whole state with a complete, verified snapshot. */
-  restore(snapshot: SnapshotMetadata, bytes: Uint8Array, at: number): void {
-    const pieces = readPieces(bytes);
+  /** Replaces the whole state with a snapshot whose checksum is verified. */
+  restore(snapshot: SnapshotMetadata, parts: Iterable<Uint8Array>, at: number): void {
+    const reader = new PieceReader(snapshot.size);
+    const pieces = reader.takeAll(parts);
     let piece = pieces.next();
     for (; !piece.done && piece.value.kind !== MACHINE; piece = pieces.next()) {
       this.#restoreHead(snapshot, piece.value, at);
     }
     restoreAtOnce(this.#machine, machineChunks(piece, pieces, this.meter()));
+    // A class may leave chunks unread, or catch the error that ends them.
+    while (!pieces.next().done);
+    reader.end();
     this.#settle(snapshot);
   }
 
   /**
-   * Like `restore`, for bytes that are given in parts, if `streamsRestore`. It ends an unfinished
+   * Like `restore`, for parts that arrive one by one, if `streamsRestore`. It ends an unfinished
    * restore. Until its own end, everything but the state machine stays as it was.
    */
   beginRestore(snapshot: SnapshotMetadata, now: () => number): StreamedRestore {
@@ -499,7 +503,7 @@ export class ReplicatedState {
     const meter = this.meter();
     if (!ownsDirectory(this.#machine)) meter.addBytes(snapshot.size);
     this.release();
-    const restore = new StreamedRestore(this.#machine, meter, {
+    const restore = new StreamedRestore(this.#machine, snapshot.size, meter, {
       check: (piece) => this.#assertReadable(snapshot, piece),
       restore: (pieces) => {
         for (const piece of pieces) this.#restoreHead(snapshot, piece, now());

@@ -18,14 +18,15 @@ interface Head {
 }
 
 export class StreamedRestore {
-  readonly #pieces = new PieceReader();
+  readonly #pieces: PieceReader;
   readonly #steps: RestoreSteps;
   readonly #meter: SnapshotMeter;
   readonly #head: Head;
   readonly #headPieces: Piece[] = [];
   #failure: { readonly thrown: unknown } | null = null;
 
-  constructor(machine: StateMachine, meter: SnapshotMeter, head: Head) {
+  constructor(machine: StateMachine, size: number, meter: SnapshotMeter, head: Head) {
+    this.#pieces = new PieceReader(size);
     this.#steps = new RestoreSteps(machine);
     this.#meter = meter;
     this.#head = head;
@@ -43,6 +44,7 @@ export class StreamedRestore {
   /** Called after the last bytes, once their checksum is verified. */
   end(): void {
     if (this.#failure !== null) throw this.#failure.thrown;
+    this.#pieces.end();
     this.#steps.end();
     this.#head.restore(this.#headPieces);
   }

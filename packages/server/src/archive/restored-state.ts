@@ -61,15 +61,10 @@ export class RestoredState {
       lastIncludedIndex: index,
       lastIncludedTerm: term,
       configurationIndex,
+      size: this.#backup.chunks.size,
     };
-    if (disk === null && state.streamsRestore) {
-      const restore = state.beginRestore(snapshot, () => 0);
-      for (const part of partsOf(this.#backup)) restore.take(part);
-      restore.end();
-      return;
-    }
     if (disk === null) {
-      state.restore(snapshot, Buffer.concat([...partsOf(this.#backup)]), 0);
+      state.restore(snapshot, partsOf(this.#backup), 0);
       return;
     }
     state.empty();

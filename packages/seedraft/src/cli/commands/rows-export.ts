@@ -134,6 +134,7 @@ async function print(
         await once(process.stdout, 'drain', { signal: outputClosed }).catch(() => {});
       if (outputClosed.aborted) return EXIT.pass;
     }
+    pieces.end();
     (keys ?? reader).end();
     const [first, ...more] = keys?.leftOut ?? [];
     if (first === undefined) return EXIT.pass;
