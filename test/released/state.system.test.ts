@@ -162,7 +162,7 @@ test.for(levels)('the same log gives the same state at level %i', async (level, 
 
         const digest = one.digest();
         [one, other] = [ours(), theirs(old)];
-        one.restore(about, bytes, 0);
+        one.restore(about, [bytes], 0);
         other.restore(about, bytes, 0);
         expect(one.digest()).toEqual(digest);
         expect(other.digest()).toEqual(digest);

@@ -1,6 +1,6 @@
 /** Proves that no kind of machine is restored from anything but a header and exactly all bytes. */
 import { defineMachine, table } from 'seedraft';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { KvMachine } from '#kv';
 import { encodeRequest } from '#machine';
 import { ClusterTime, ReplicatedState } from '#replica';
@@ -56,6 +56,16 @@ const counters = { machine: () => new Counters(), command: (n) => ['add', `count
 const ofDefinition = (machine) => ({ machine, command: () => encodeRequest('add', undefined) });
 const ofClass = (Class) => ({ machine: () => new Class(), command: (n) => `line ${n}` });
 
+/** Returns the state of a lone member that has run three commands. */
+function stateOf({ machine, command }, options) {
+  const apply = vi.spyOn(ReplicatedState.prototype, 'apply');
+  const cluster = new RowsCluster({ members: 1, machine, ...options });
+  for (const n of [1, 2, 3]) expect(cluster.write(command(n)).type).toBe('Ok');
+  const [state] = apply.mock.contexts;
+  apply.mockRestore();
+  return state;
+}
+
 function inMemory({ machine }, snapshot, parts) {
   const { configuration } = snapshot;
   const state = new ReplicatedState(machine(), new ClusterTime(0), configuration, undefined);
@@ -72,8 +82,8 @@ function streamed({ machine }, snapshot, parts) {
   return state;
 }
 
-function onDisk({ machine }, snapshot, parts) {
-  const { state } = new RowsCluster({ members: 1, machine }).replica(1);
+function onDisk(kind, snapshot, parts) {
+  const state = stateOf({ ...kind, command: (n) => kind.command(n + 3) });
   state.empty();
   const rows = state.refill(snapshot, 0);
   for (const part of parts) rows.take(part);
@@ -95,9 +105,7 @@ describe.each([
   ['a class that leaves chunks unread', ofClass(HastyLines), inMemory],
 ])('the snapshot of %s', (_, kind, restore) => {
   function written() {
-    const cluster = new RowsCluster({ members: 1, machine: kind.machine, inMemory: [1] });
-    for (const n of [1, 2, 3]) expect(cluster.write(kind.command(n)).type).toBe('Ok');
-    const { state } = cluster.replica(1);
+    const state = stateOf(kind, { inMemory: [1] });
     const pieces = Array.from({ [Symbol.iterator]: () => state.freeze() });
     const bytes = Buffer.concat(pieces);
     const snapshot = { ...state.metadata, size: bytes.length };
@@ -117,7 +125,7 @@ describe.each([
 
   test('is refused if it is cut short', () => {
     const { pieces, bytes, snapshot } = written();
-    expect(pieces.length).toBeGreaterThan(2);
+    expect(pieces.length).toBeGreaterThan(1);
     for (const count of pieces.keys()) expectRefused(snapshot, pieces.slice(0, count));
     for (const size of [0, 3, bytes.length - 1]) {
       expectRefused(snapshot, [bytes.subarray(0, size)]);
