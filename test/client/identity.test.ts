@@ -22,7 +22,7 @@ class World {
   #links = new Map();
   #due = [];
 
-  constructor(endpoints = ABC) {
+  constructor(endpoints = ABC, options = {}) {
     const port = {
       dial: (id, address) => {
         const member = this.members.get(address);
@@ -50,6 +50,7 @@ class World {
       sessionTimeout: 600_000,
       maxCalls: 100,
       batching: { maxCommands: 1, maxBytes: 1000 },
+      ...options,
     });
   }
 
@@ -554,4 +555,31 @@ test.each([
   world.ask({ type: 'greeting' });
   world.wait(1500);
   expect(world.requests).toEqual([isHung ? 'follower Watch' : 'leader Watch']);
+});
+
+describe('a member of a release that is too old', () => {
+  const refusal = {
+    code: 'VERSION',
+    message: expect.stringMatching(/runs seedraft 0\.9\.0.*Run 0\.10\.0 on every member/),
+  };
+
+  test('gets no call, even as the first one that the client reaches', () => {
+    const world = new World(ABC, { checksFirstMember: true });
+    world.start('old', ABC, { version: '0.9.0' });
+    const greeting = world.ask({ type: 'greeting' });
+    expect([world.write(), greeting]).toMatchObject([refusal, refusal]);
+    expect(world.requests).toEqual([]);
+  });
+
+  test('gets no call after a rollback, and the client goes on once it is upgraded again', () => {
+    const world = new World(ABC, { checksFirstMember: true });
+    world.start('own', ABC, { version: '0.10.0' });
+    expect(world.write().value).toBe('own');
+    world.start('own', ABC, { version: '0.9.0' });
+    world.requests.length = 0;
+    expect(world.write()).toMatchObject(refusal);
+    expect(world.requests).toEqual([]);
+    world.start('own', ABC, { version: '0.11.0' });
+    expect(world.write().value).toBe('own');
+  });
 });

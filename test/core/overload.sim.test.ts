@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { defaultConfig, entrySize, Raft } from '#core';
+import { defaultConfig, entrySize } from '#core';
 import { append, Subject } from './subject.ts';
 
 /**
@@ -432,12 +432,4 @@ describe('after a handover', () => {
     });
     expect(minutes).toEqual([2, 4]);
   });
-});
-
-test('restores a state of 0.8.0, whose fields for overload are absent or undefined', () => {
-  const { raft } = new Leader({ hasReceipts: false });
-  const { backoff, ...state } = raft.state();
-  const old = { ...state, overload: undefined, queueSample: undefined };
-  expect(Raft.restore(old).digest()).toEqual(raft.digest());
-  expect(Raft.restore(old).state()).toStrictEqual({ ...state, backoff });
 });

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
-import { type RunningNode, startNode, type TlsMaterial } from '#node';
+import { type RunningNode, startNode, type TlsMaterial, VERSION } from '#node';
 import {
   encodeAddressUpdate,
   encodeHandshake,
@@ -345,7 +345,7 @@ test('a member that reconnects while its new address is being dialled still has 
   peer.answers = new Promise((resolve) => {
     answer = resolve;
   });
-  const facts = { level: 5, version: '', name: '', peerAddress: address, clientAddress: '' };
+  const facts = { level: 5, version: VERSION, name: '', peerAddress: address, clientAddress: '' };
   const introduction = [
     encodeHandshake({ ...handshake, address }),
     encodePeer({ type: 'About', from: 9, to: 1, term: 0, process: '01'.repeat(16), ...facts }),
@@ -401,10 +401,30 @@ describe('bad connections', () => {
     await cluster.until('none is left', async () => (await links()) === 0);
   });
 
+  test('a member of a release that is too old is refused, and has no say', async () => {
+    cluster = await NodeCluster.start(1);
+    const node = await cluster.leader();
+    const { term } = node.status();
+    const facts = { level: 5, version: '0.9.0', name: '', peerAddress: '', clientAddress: '' };
+    const log = { lastLogIndex: 99, lastLogTerm: 99, transfer: true };
+    const raw = dial(node);
+    raw.send(
+      encodeHandshake(handshake),
+      encodePeer({ type: 'About', from: 9, to: 1, term: 0, process: '01'.repeat(16), ...facts }),
+      encodePeer({ type: 'RequestVote', from: 9, to: 1, term: 99, ...log }),
+    );
+    await raw.next();
+    expect(await refusal(raw)).toBe('VERSION');
+    await raw.closed();
+    expect(JSON.stringify(cluster.events)).toMatch(/runs seedraft 0\.9\.0.*Run 0\.10\.0 on every/);
+    const { transport } = await node.metrics();
+    expect([transport.peerMessages.messagesReceived, node.status().term]).toEqual([0, term]);
+  });
+
   test('a second process of the same member is refused while the first is alive', async () => {
     cluster = await NodeCluster.start(1);
     const node = await cluster.leader();
-    const facts = { level: 2, version: '', name: '', peerAddress: '', clientAddress: '' };
+    const facts = { level: 2, version: VERSION, name: '', peerAddress: '', clientAddress: '' };
     const connected = async (process: string): Promise<Raw> => {
       const raw = dial(node);
       raw.send(

@@ -1,7 +1,7 @@
 /** States that differ without a majority: who stops serving, who never does, and how it ends. */
 import { describe, expect, test } from 'vitest';
 import { KvMachine } from '#kv';
-import { ClientWatches, ISOLATION_LEVEL } from '#replica';
+import { ClientWatches } from '#replica';
 import { decodePeer, encodePeer } from '../../packages/wire/src/peer.ts';
 import { TestCluster } from './cluster.ts';
 import { RowsCluster } from './rows-cluster.ts';
@@ -57,7 +57,7 @@ class Upgraded extends Sum {
   }
 }
 
-function clusterOf(drawn, { classes = {}, levels = {}, ...options } = {}) {
+function clusterOf(drawn, { classes = {}, ...options } = {}) {
   const [machines, verdicts] = [{}, {}];
   const cluster = new TestCluster({
     members: drawn.length,
@@ -72,7 +72,6 @@ function clusterOf(drawn, { classes = {}, levels = {}, ...options } = {}) {
       return {
         machine: machines[id],
         comparesStates: true,
-        highestLevel: levels[id] ?? ISOLATION_LEVEL,
         transport: { ...transport, send },
         verdicts: {
           kept: verdicts[id] ?? [],
@@ -244,15 +243,6 @@ describe('an accepted state', () => {
     expect(reads()).toEqual([1, 2]);
     cluster.run(2500);
     expect(reads()).toEqual(['NOT_READY', 'NOT_READY']);
-  });
-
-  test('is not announced to a member of 0.9.0', () => {
-    const { cluster, accept } = disputed([1, 2, 3], { levels: { 3: ISOLATION_LEVEL - 1 } });
-    const told = new Set();
-    cluster.passes = ({ isAccepted, to }) => Boolean(!isAccepted || told.add(to));
-    accept(1);
-    cluster.run(3000);
-    expect([...told]).toEqual([2]);
   });
 
   test('replaces rows on disk that pass their own check', () => {

@@ -148,10 +148,10 @@ test('without a leader, the feature level names the member that reported it', ()
 });
 
 test('a member that is too old counts as silent, and the remedy is named', async () => {
-  const old = { status: async () => status(1, three, { version: '0.8.0' }) };
+  const old = { status: async () => status(1, three, { version: '0.9.0' }) };
   expect(await ask(old, 'h:11', 1000)).toMatchObject({
     status: null,
-    why: expect.stringMatching(/runs seedraft 0.8.0.*Run 0.9.0 on every member/),
+    why: expect.stringMatching(/runs seedraft 0.9.0.*Run 0.10.0 on every member/),
   });
 });
 

@@ -152,6 +152,7 @@ export async function connect(
       timeouts: { dial, silence },
       backoff: { initial: backoff.initial ?? 10, max: backoff.max ?? 100 },
       sessionTimeout: options.exactlyOnce === false ? null : (timeouts.session ?? 60_000),
+      checksFirstMember: true,
       maxCalls: options.maxCalls ?? 16_384,
       batching: { maxCommands: options.maxBatch ?? 64, maxBytes: MAX_BATCH_BYTES },
     },

@@ -45,8 +45,6 @@ export function restoreState(plain: unknown): RaftState {
   const raft = new RaftState(fields.id, fields.config, fields.seed, fields.now);
   const target = raft as unknown as Fields;
   for (const [key, value] of Object.entries(fields)) {
-    // A state of 0.8.0 has undefined where this one has null.
-    if (value === undefined) continue;
     target[key] = Array.isArray(value) ? value.slice() : value;
   }
   raft.log = new Log(fields.log.baseIndex, fields.log.baseTerm);

@@ -19,7 +19,7 @@ import { becomeFollower } from './role.ts';
 import type { RaftState } from './state.ts';
 import { configurationInForce, findProgress, isQuorumGranted, isResponsive } from './tracker.ts';
 
-/** The refusal of a member whose state is unfit. Members of 0.9.0 know no closer code. */
+/** The refusal of a member whose state is unfit. The peer protocol has no closer code. */
 export const UNFIT: RefusalCode = 'LAGGING';
 
 export function handleTransferLeadership(raft: RaftState, order: TransferLeadership): void {

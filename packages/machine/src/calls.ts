@@ -2,7 +2,7 @@
 
 import { isSchemaException, parseInput, type Schema } from '#codec';
 import { assertOptions } from '#nearest';
-import { assertMayCall, type Group } from './access.ts';
+import type { Group } from './access.ts';
 import { COMMAND_OPTIONS, LIVE_OPTIONS, QUERY_OPTIONS } from './call-options.ts';
 import { type LivePort, LiveQuery } from './live-query.ts';
 import { DONE, PendingReads } from './pending-reads.ts';
@@ -92,17 +92,15 @@ export function callsOf(spec: Spec, transport: Transport): UntypedCalls {
   const findTables = (): ReturnType<typeof showsTables> => (tables ??= showsTables(spec));
   const isKnownToHaveTables = (): boolean => findTables() === true;
 
-  /**
-   * The member decides what a visitor may call, since this copy of the definition may be old. The
-   * copy is asked too, since a member of 0.9.0 takes a visitor's call for the server's own.
-   */
+  /** The member decides what a visitor may call, since this copy of the definition may be old. */
   function userOf({ group, name }: Operation, options: LiveOptions = {}): User | undefined {
     if (!('token' in Object(options))) return undefined;
     const { token } = options;
     // A missing header gives null, and a cleared cookie gives ''.
     if (!token) {
-      assertMayCall(spec, group, name, 'visitor');
-      return spec.restrictsVisitors || isKnownToHaveTables() ? VISITOR : undefined;
+      // A definition without tables has no `access`, and its members take no user.
+      const hasAccess = spec.restrictsVisitors || spec[group].get(name)!.access !== undefined;
+      return hasAccess || isKnownToHaveTables() ? VISITOR : undefined;
     }
     if (spec.caller !== undefined) return { token };
     throw new TypeError('this definition has no caller, so its calls take no token');
@@ -198,7 +196,7 @@ function explainUnknownOperation(answer: unknown): unknown {
   const { code, details } = decodeAnswer(answer) as Rejection;
   if (typeof details !== 'string') return answer;
   const remedy =
-    'If the name is correct, the cause is the idempotencyKey, which needs a definition with tables, and members of 0.10.0 or later';
+    'If the name is correct, the cause is the idempotencyKey, which needs a definition with tables';
   return encodeAnswer(new Rejection(code, `${details}. ${remedy}`));
 }
 

@@ -3,8 +3,8 @@
  * that the handler has read, and `DUPLICATE_KEY` quotes the key of another row.
  *
  * The member that answers the user hides the text, and not the leader that runs the handler. So one
- * step also covers answers that were stored under an idempotency key, runs that several live
- * queries share, and the answers of a leader of 0.9.0.
+ * step also covers answers that were stored under an idempotency key, and runs that several live
+ * queries share.
  */
 
 import { isSchemaException } from '#codec';
@@ -27,7 +27,7 @@ const hiddenForms = new WeakMap<Answer, Answer>();
 
 /**
  * Marks a handler's own `MACHINE_ERROR` with an empty culprit, which tells it from an exception.
- * The exception cannot carry the mark, since a leader of 0.9.0 would send it without.
+ * The exception cannot carry the mark, since members of 0.10.0 and stored answers have none.
  */
 export const markOwnError = (returned: unknown): unknown =>
   returned instanceof Rejection && returned.code === 'MACHINE_ERROR'

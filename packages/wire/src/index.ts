@@ -62,7 +62,7 @@ export {
   readPeerFrame,
 } from './peer.ts';
 export { PeerEncoder } from './peer-encoder.ts';
-export { isTooOld, UPGRADE_REMEDY } from './releases.ts';
+export { describeTooOld, isTooOld, OLDEST_RELEASE, UPGRADE_REMEDY } from './releases.ts';
 export { whyTooManyItems } from './request-size.ts';
 export { type ReplyKind, replyKindOf, SendQueue } from './send-queue.ts';
 export * as shape from './shapes.ts';

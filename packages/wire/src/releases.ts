@@ -1,11 +1,19 @@
-/** The releases of seedraft whose members speak the protocols of this one: 0.9.0 and later. */
+/** The releases of seedraft whose members work with members and clients of this one. */
+
+/** The oldest of them. */
+export const OLDEST_RELEASE = '0.10.0';
 
 /** What to do about a cluster in which some member is too old to work with this version. */
-export const UPGRADE_REMEDY =
-  'Run 0.9.0 on every member before you upgrade further, or stop all members and start them all on the new version';
+export const UPGRADE_REMEDY = `Run ${OLDEST_RELEASE} on every member before you upgrade further, or stop all members and start them all on the new version`;
 
-/** Whether members of this release cannot work with this one. As text, 0.10.0 sorts before 0.9.0. */
+/** Whether members of this release cannot work with this one. */
 export function isTooOld(version: string): boolean {
-  const [major, minor = 0] = version.split('.').map(Number);
-  return major === 0 && minor < 9;
+  const [major = 0, minor = 0] = version.split('.').map(Number);
+  const [oldestMajor = 0, oldestMinor = 0] = OLDEST_RELEASE.split('.').map(Number);
+  return major === oldestMajor ? minor < oldestMinor : major < oldestMajor;
+}
+
+/** Says that `member` runs a release that is too old, and what to do. It has no full stop. */
+export function describeTooOld(member: string, version: string): string {
+  return `${member} runs seedraft ${version}, which cannot work with this version. ${UPGRADE_REMEDY}`;
 }

@@ -30,7 +30,7 @@ export class StoreParts {
 
   /** Copies a store. Returns false if the disk does not have it. */
   copy(part: StorePart): boolean {
-    if (part === 'log' || part === 'witness') {
+    if (part === 'log' || part === 'tail-marker') {
       const rollBack = this.#files.copy(part === 'log' ? isLog : isTailMarker);
       this.#copies.set(part, () => {
         rollBack();
@@ -57,7 +57,7 @@ export class StoreParts {
   /** Deletes a store. Returns false if the disk does not have it. */
   lose(part: StorePart): boolean {
     if (part === 'log') return this.#files.removeAll(isLog);
-    if (part === 'witness') return this.#files.removeAll(isTailMarker);
+    if (part === 'tail-marker') return this.#files.removeAll(isTailMarker);
     if (part === 'snapshot') return this.#loseSnapshots();
     if (part !== 'log-file') return this.#rows?.lose(part) ?? false;
 

@@ -15,7 +15,7 @@ import { isRunning, restartIfDown } from './crash.ts';
 import { memberFault } from './define.ts';
 
 /** Snapshots and the files of LevelDB are never changed in place, so they have no older version. */
-const AGING = ['log', 'witness', 'state', 'rows', 'contents'] as const;
+const AGING = ['log', 'tail-marker', 'state', 'rows', 'contents'] as const;
 /** The longest wait for the member to run and for the atlas to permit damage to its disk. */
 const TIMEOUT: Micros = 5_000_000;
 const TARGETS = ['leader', 'follower', 'random'];
@@ -26,7 +26,7 @@ export const oldStore = memberFault({
   summary: "one of a member's stores is rolled back to an older copy",
   targets: TARGETS,
   parameters: {
-    store: z.enum([...AGING, 'tail-marker']).default('log'),
+    store: z.enum(AGING).default('log'),
     /** The age of the copy. */
     age: duration().default(500_000),
     restart: duration().default(500_000),
@@ -43,9 +43,8 @@ export const oldStore = memberFault({
     compact: draw.chance('snapshot', 750_000),
     times: draw.between('times', 2, 5),
   }),
-  hit(world: RaftFaultWorld, member, { store: named, age, restart, compact, times }) {
-    const store = partOf(named);
-    if (world.plan.state === undefined && store !== 'log' && store !== 'witness') return null;
+  hit(world: RaftFaultWorld, member, { store, age, restart, compact, times }) {
+    if (world.plan.state === undefined && store !== 'log' && store !== 'tail-marker') return null;
     const whenPossible = (action: () => void): void => {
       if (canDamage(world, member)) action();
       else world.when(() => canDamage(world, member), TIMEOUT, action);
@@ -82,14 +81,14 @@ export const lostStore = memberFault({
   targets: TARGETS,
   parameters: {
     /** Default: one that the member has. */
-    store: z.enum([...STORE_PARTS, 'tail-marker']).optional(),
+    store: z.enum(STORE_PARTS).optional(),
     restart: duration().default(500_000),
   },
   draw: (draw) => ({ restart: draw.between('restart', 10_000, 1_000_000) }),
   hit(world, member, { store: named, restart }, draw) {
     if (!canDamage(world, member)) return null;
     interrupt(world, member, restart);
-    const store = (named === undefined ? draw.shuffle('store', STORE_PARTS) : [partOf(named)]).find(
+    const store = (named === undefined ? draw.shuffle('store', STORE_PARTS) : [named]).find(
       (part) => world.disk(member.id, { kind: 'lost-store', store: part }),
     );
     const message = msg`${member} restarts after ${restart / 1000} ms`;
@@ -97,14 +96,6 @@ export const lostStore = memberFault({
     return { ...described(msg`${message}, without its ${store}`) };
   },
 });
-
-/**
- * Maps `tail-marker` (the record of where the log ends) to its older name `witness`. Generated
- * plans and coverage keys still use that name, to stay compatible with earlier releases.
- */
-function partOf(name: StorePart | 'tail-marker'): StorePart {
-  return name === 'tail-marker' ? 'witness' : name;
-}
 
 function canDamage(world: FaultWorld, member: MemberView): boolean {
   return isRunning(member) && world.permits(member.id);

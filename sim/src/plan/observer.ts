@@ -191,7 +191,7 @@ export interface FaultFacts {
 export const STORE_PARTS = [
   'log',
   'log-file',
-  'witness',
+  'tail-marker',
   'snapshot',
   'state',
   'rows',

@@ -100,13 +100,12 @@ test('a written fault that belongs to no variant is counted under its name', () 
 describe('each store can be old or missing by itself', () => {
   test.each([
     ['old-store', 'log', 'repairable'],
-    ['old-store', 'witness', 'intact'],
+    ['old-store', 'tail-marker', 'intact'],
     ['old-store', 'state', 'repairable'],
     ['old-store', 'rows', 'repairable'],
     ['old-store', 'contents', 'repairable'],
     ['lost-store', 'log', 'damaged'],
     ['lost-store', 'tail-marker', 'damaged'],
-    ['lost-store', 'witness', 'damaged'],
     ['lost-store', 'snapshot', 'repairable'],
     ['lost-store', 'state', 'repairable'],
     ['lost-store', 'rows', 'repairable'],

@@ -352,7 +352,7 @@ export const FAULT_PROOFS = {
     effect: ({ crashes }) => crashes.length > 0,
   }),
   'old-store:log': oldStore('log'),
-  'old-store:witness': oldStore('witness', {
+  'old-store:tail-marker': oldStore('tail-marker', {
     effect: ({ events }) => has(events, 'has another tail marker'),
   }),
   'old-store:state': oldStore('state', OF_ROWS),

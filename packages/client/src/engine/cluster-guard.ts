@@ -2,7 +2,7 @@
  * Keeps the client with its own cluster. identity.ts judges the status of each connection's member,
  * and this file acts on the finding: it trusts the connection, leaves it, or ends the client.
  */
-import type { MemberStatus } from '#wire';
+import { describeTooOld, isTooOld, type MemberStatus } from '#wire';
 import type { AddressBook } from './address-book.ts';
 import type { Connection } from './connection.ts';
 import type { Failover } from './failover.ts';
@@ -12,7 +12,7 @@ import type { Ledger } from './ledger.ts';
 import type { Links } from './links.ts';
 import type { Outbox } from './outbox.ts';
 import type { Parts } from './parts.ts';
-import { OTHER_CLUSTER, ROLLED_BACK } from './rejection.ts';
+import { OTHER_CLUSTER, type Rejection, ROLLED_BACK } from './rejection.ts';
 import type { SessionKeeper } from './session-keeper.ts';
 import type { Unit } from './unit.ts';
 
@@ -67,6 +67,13 @@ export class ClusterGuard {
 
   #judge(at: number, connection: Connection, probe: Unit, status: MemberStatus): void {
     const { address } = connection;
+    // Such a member would take a visitor's call for the server's own.
+    if (typeof status.version === 'string' && isTooOld(status.version)) {
+      const reason = describeTooOld(`the member at ${address}`, status.version);
+      this.#avoid(at, connection, probe, reason, { code: 'VERSION', reason });
+      return;
+    }
+
     const finding = this.#identity.judge(at, probe.sentAt, connection, status);
     // A stranger counts only if the search for the leader has led to it.
     const isReplaced =
@@ -82,15 +89,26 @@ export class ClusterGuard {
   }
 
   #onStranger(at: number, connection: Connection, probe: Unit, status: MemberStatus): void {
-    this.#ledger.note(connection.address, STRANGER);
+    const rejection = this.#identity.isOfOtherCluster(status) ? OTHER_CLUSTER : null;
+    this.#avoid(at, connection, probe, STRANGER, rejection);
+  }
+
+  /** From now on, this member gets only the requests that name its address. */
+  #avoid(
+    at: number,
+    connection: Connection,
+    probe: Unit,
+    reason: string,
+    rejection: Rejection | null,
+  ): void {
+    this.#ledger.note(connection.address, reason);
     this.#distrust(at, connection, 'stranger');
     if (connection !== this.#links.current) return;
     // Close the connection if it is idle. The address may lead to a different host next time, and
     // that host may belong to the client's cluster.
-    if (connection.state === 'ready' && connection.isIdle) {
-      const rejection = this.#identity.isOfOtherCluster(status) ? OTHER_CLUSTER : null;
-      this.#failover.hangUp(at, connection, STRANGER, rejection);
-    } else this.#links.leave(at, connection, probe, '');
+    if (connection.state === 'ready' && connection.isIdle)
+      this.#failover.hangUp(at, connection, reason, rejection);
+    else this.#links.leave(at, connection, probe, '');
   }
 
   /**

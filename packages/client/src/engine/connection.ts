@@ -67,7 +67,7 @@ export class Connection {
   /** True if the address is not that of this member alone, as far as its status shows. */
   mayBeBalanced = false;
   state: 'dialing' | 'greeting' | 'ready' | 'closed' = 'dialing';
-  /** Until the client has identified its cluster, it trusts whichever member it reaches. */
+  /** A member is trusted unless `Identity.challenge` asks for its status first. */
   standing: Standing = 'own';
   /** Limit of open requests, and their current number. */
   credits = 0;

@@ -45,6 +45,11 @@ export interface EngineOptions extends LinkOptions {
    * The maximum number of open requests in a session. Default: half the results that members store.
    */
   readonly window?: number;
+  /**
+   * Whether even the first member gets no call before its status has shown its release. Simulated
+   * members have none.
+   */
+  readonly checksFirstMember?: boolean;
   readonly maxCalls: number;
   readonly batching: Batching;
 }
@@ -156,7 +161,7 @@ export class Engine {
     if (connection?.state !== 'dialing') return;
     if (at !== undefined) connection.openTime = at - connection.startedAt;
     this.#links.opened(connection);
-    if (!this.#identity.isKnown) return;
+    if (!this.#identity.isKnown && !this.#options.checksFirstMember) return;
     // The status request is sent right after the hello, so this check adds no round trip.
     this.#identity.challenge(connection);
     this.#outbox.submit(at ?? connection.startedAt, connection, new Unit('probe', []));

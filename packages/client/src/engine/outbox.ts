@@ -243,7 +243,7 @@ export class Outbox {
   #pumpLeader(at: number): void {
     const connection = this.#links.steer(at);
     const isReady = connection?.state === 'ready';
-    if (this.#greetings.length > 0 && (isReady || this.#isWelcomedFromAfar())) {
+    if (this.#greetings.length > 0 && (connection?.isTrusted || this.#isWelcomedFromAfar())) {
       for (const call of this.#greetings.splice(0)) this.#ledger.answer(call, 0, null);
     }
     if (!isReady || this.#links.isBlocked(at)) return;
@@ -272,7 +272,7 @@ export class Outbox {
    */
   #isWelcomedFromAfar(): boolean {
     return [...this.#links.all].some(
-      ({ state, meter }) => state === 'ready' && meter.dialTime() > LONG_DIAL_MS,
+      ({ isTrusted, meter }) => isTrusted && meter.dialTime() > LONG_DIAL_MS,
     );
   }
 

@@ -14,7 +14,7 @@ export interface Call {
   readonly token?: string;
   /** The authenticated caller, encoded like a row. */
   readonly caller?: Uint8Array;
-  /** The call is on behalf of a user without a token. A member of 0.9.0 ignores this. */
+  /** The call is on behalf of a user without a token. */
   readonly isVisitor?: true;
   /** An idempotency key. Its scope identifies the caller or token that owns it. */
   readonly key?: readonly [scope: string, key: string];
@@ -25,9 +25,8 @@ export interface Call {
 }
 
 /**
- * A client's command with an idempotency key. The member that receives it makes it a `Call`. A
- * member of 0.9.0 would drop an unknown field of a `Call`, so this has no `call`, and such a member
- * answers UNKNOWN_OPERATION.
+ * A client's command with an idempotency key. The member that receives it makes it a `Call`. It
+ * has no `call`, so that a member which cannot honour the key answers UNKNOWN_OPERATION.
  */
 export interface KeyedRequest extends Pick<User, 'token' | 'isVisitor'> {
   readonly keyedCall: Request;
@@ -45,7 +44,7 @@ export interface EndOfRun {
 
 /**
  * Asks for an attempt of an effect that can be abandoned, or reports that the effect has reached its
- * `maxAge`. Such an effect needs feature level 6, so no member of 0.9.0 gets this.
+ * `maxAge`. Such an effect needs feature level 6.
  */
 export type EffectProgress =
   | { readonly effect: string; readonly begin: number }

@@ -3,14 +3,14 @@
  * protocol. Both members dial, so a member both sends and receives this refusal.
  */
 import type { MemberId } from '#core';
-import { type Handshake, PEER_VERSION, type PeerRefusal, UPGRADE_REMEDY } from '#wire';
+import { type Handshake, OLDEST_RELEASE, PEER_VERSION, type PeerRefusal, UPGRADE_REMEDY } from '#wire';
 
 /** Refuses a peer whose handshake names another version. The peer logs this sentence too. */
 export function refusalOfVersion(ownId: MemberId, { id, version }: Handshake): PeerRefusal {
   const cause = `member ${ownId} speaks version ${PEER_VERSION} of the peer protocol, and member ${id} speaks version ${version}`;
   const sentence =
     version < PEER_VERSION
-      ? `${cause}, so member ${id} runs seedraft 0.8.0 or earlier. ${UPGRADE_REMEDY}`
+      ? `${cause}, so member ${id} runs a seedraft before ${OLDEST_RELEASE}. ${UPGRADE_REMEDY}`
       : `${cause}: upgrade seedraft on member ${ownId}`;
   return { code: 'VERSION', sentence };
 }
@@ -18,6 +18,6 @@ export function refusalOfVersion(ownId: MemberId, { id, version }: Handshake): P
 /** Adds the remedy to a peer's refusal VERSION, since an old peer cannot know the remedy. */
 export function withUpgradeRemedy(refusal: PeerRefusal): PeerRefusal {
   if (refusal.code !== 'VERSION') return refusal;
-  const sentence = `${refusal.sentence}. Does that member run seedraft 0.8.0 or earlier? ${UPGRADE_REMEDY}`;
+  const sentence = `${refusal.sentence}. Does that member run a seedraft before ${OLDEST_RELEASE}? ${UPGRADE_REMEDY}`;
   return { code: 'VERSION', sentence };
 }

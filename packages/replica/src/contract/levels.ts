@@ -48,7 +48,7 @@ export const EVALUATION_LEVEL = 4;
 /** From this level on, the state includes a `ClusterState`. */
 export const HISTORY_LEVEL = 5;
 
-/** The highest level of the previous release. A raise beyond it ends the way back to that release. */
+/** The highest level of the releases before 0.10.0. A raise beyond it ends the way back to them. */
 export const ROLLBACK_LEVEL = 5;
 
 /** From this level on, the key-value store undoes a failed transaction, and remembers deletions. */

@@ -24,9 +24,9 @@ export interface ProcessFacts {
   readonly name: string;
   readonly peerAddress: string;
   readonly clientAddress: string;
-  /** The state limit, announced again when it changes. The first About of 0.9.0 omits it. */
+  /** The state limit, announced again when it changes. Every real member has one. */
   readonly limit?: StateLimit;
-  /** Present for a definition. The first About of 0.9.0 omits it. */
+  /** Present for a definition. */
   readonly machine?: {
     readonly version: number;
     readonly commands: readonly string[];
@@ -79,7 +79,7 @@ export interface StateDigest {
   readonly digest: string;
   /** Present for keys and tables. */
   readonly check?: CheckStatus;
-  /** Present if an operator has chosen this state. Members of 0.9.0 cannot read it. */
+  /** Present if an operator has chosen this state. */
   readonly isAccepted?: true;
 }
 

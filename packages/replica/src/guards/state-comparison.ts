@@ -9,7 +9,6 @@
  */
 import { hexOf } from '#codec';
 import { type Index, type MemberId, memberOf } from '#core';
-import { ISOLATION_LEVEL } from '../contract/levels.ts';
 import type { StateDigest } from '../contract/messages.ts';
 import type { StateMachine } from '../contract/ports.ts';
 import { MemberStopped } from '../contract/stopped.ts';
@@ -200,8 +199,7 @@ export class StateComparison {
       const isAccepted =
         this.dispute.isAccepted &&
         report.digest !== '' &&
-        report.check !== 'failed' &&
-        (this.#peers.get(to)?.level ?? 0) >= ISOLATION_LEVEL;
+        report.check !== 'failed';
       const message = { type: 'StateDigest', from, to, term: 0, index, ...report } as const;
       transport.send(isAccepted ? { ...message, isAccepted } : message);
     }

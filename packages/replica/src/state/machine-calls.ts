@@ -21,7 +21,7 @@ export class MachineCalls {
   hasReadTime = false;
   /**
    * Whether the cluster has reached `ISOLATION_LEVEL`. Below it, the results of a class's commands
-   * are not copied, because sessions must remember the same results as on members of 0.9.0.
+   * are not copied, because an old log must leave the same results in the sessions as it did.
    */
   isIsolated = false;
   readonly #machine: StateMachine;

@@ -1,6 +1,6 @@
 /** Asks a member for its status. */
 import { type Client, SeedraftError, type SeedraftErrorCode } from '#client';
-import { isTooOld, type MemberStatus, UPGRADE_REMEDY } from '#wire';
+import { describeTooOld, isTooOld, type MemberStatus } from '#wire';
 
 /** The answer from an address, or the failure. */
 export type Answer =
@@ -28,7 +28,7 @@ export async function ask(
   try {
     const status = await (await client).status({ address, timeout: within });
     if (!isTooOld(status.version)) return { address, status };
-    const why = `the member at ${address} runs seedraft ${status.version}, which cannot work with this version. ${UPGRADE_REMEDY}.`;
+    const why = `${describeTooOld(`the member at ${address}`, status.version)}.`;
     return { address, status: null, code: 'VERSION', why };
   } catch (error) {
     if (!(error instanceof SeedraftError)) throw error;

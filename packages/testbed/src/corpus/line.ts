@@ -175,8 +175,7 @@ const exercised = {
 };
 
 const findingFields = each(IDENTITY_FIELDS, z.string().exactOptional());
-/** This drops further keys, such as `formerly` in the results of 0.9.0. */
-const findingIdentity = z.object({ ...findingFields, rule: z.string() });
+const findingIdentity = z.strictObject({ ...findingFields, rule: z.string() });
 
 const failure = z.strictObject({
   unit: count,

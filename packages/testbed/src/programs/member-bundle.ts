@@ -1,6 +1,7 @@
 /** Bundles `seedraft serve` as a program for simulated machines. */
 import { readFileSync, realpathSync } from 'node:fs';
 import path from 'node:path';
+import { isTooOld, OLDEST_RELEASE } from '#wire';
 import type { BuildOptions, Plugin } from 'esbuild';
 import type { ClusterDefinition } from 'seedraft/programs';
 import { bundleProgram, cachedBundle } from '#programs';
@@ -148,9 +149,9 @@ export async function bundleEarlierMember(folder: string, loadsMachine: boolean)
     readonly bin?: { readonly seedraft?: string };
   };
   if (bin?.seedraft === undefined) throw new Error('it is not the folder of the package seedraft');
-  if (/^0\.[0-8]\./.test(release))
+  if (isTooOld(release))
     throw new Error(
-      `it has version ${release}, and only 0.9.0 or later can run beside this version`,
+      `it has version ${release}, and only ${OLDEST_RELEASE} or later can run beside this version`,
     );
   const main = path.join(folder, path.dirname(bin.seedraft), '../dist/main.js');
   // The folder may be a symbolic link, as under pnpm, and esbuild names files by their real paths.
