@@ -560,7 +560,7 @@ test.each([
 describe('a member of a release that is too old', () => {
   const refusal = {
     code: 'VERSION',
-    message: expect.stringMatching(/runs seedraft 0\.9\.0.*Run 0\.10\.0 on every member/),
+    reason: expect.stringMatching(/runs seedraft 0\.9\.0.*Run 0\.10\.0 on every member/),
   };
 
   test('gets no call, even as the first one that the client reaches', () => {

@@ -66,6 +66,6 @@ test('a leader reports a follower that takes no chunks, but not one that is down
   expect(watch(35)).toEqual([
     expect.stringMatching(/^Member 3 has made no progress in the state "sending a snapshot"/),
   ]);
-  cluster.passes = () => true;
+  cluster.heal();
   expect(watch(2)).toEqual([]);
 });

@@ -243,7 +243,7 @@ test("a deposed leader that sees its successor's segments causes no fork", () =>
   store.downFor = [];
   rest();
   expect(cluster.replica(deposed).archiveStatus(0).mayWrite).toBe(false);
-  cluster.passes = () => true;
+  cluster.heal();
   rest();
   lead(deposed);
   rest();

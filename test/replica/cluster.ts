@@ -1,7 +1,7 @@
 /**
  * A small driver: replicas over fake ports, with a clock that jumps from event to event. By
  * default, messages take 1 ms and disk operations 0.5 ms, in order. Unlike the simulator, it has
- * only the faults that a test injects.
+ * only the faults that a test injects. A test fails if one of them never strikes.
  */
 
 import type { Configuration, Entry, RaftConfig } from 'seedraft/core';
@@ -17,6 +17,7 @@ import {
   type StateMachine,
   type Tracer,
 } from '#replica';
+import { arm } from '../tools/armed-faults.ts';
 import { FakeDisk } from './fake-disk.ts';
 import { Ledger } from './ledger.ts';
 
@@ -91,8 +92,7 @@ export class TestCluster {
   readonly surplus: number[] = [];
   /** Every entry ever applied anywhere, by index. */
   readonly history = new Map<number, Entry>();
-  /** The test's filter: decides which messages are delivered. */
-  passes: (message: MemberMessage) => boolean = () => true;
+  #passes: (message: MemberMessage) => boolean = () => true;
   delay: () => number = () => 1;
   diskDelay = 0.5;
   #events: { at: number; order: number; run: () => void }[] = [];
@@ -119,6 +119,29 @@ export class TestCluster {
     };
     for (const id of ids) this.members.push(this.#create(id, configuration));
     for (const { id } of this.members) this.start(id);
+  }
+
+  /** Delivers only the messages that pass this filter. It must drop at least one. */
+  set passes(filter: (message: MemberMessage) => boolean) {
+    const strike = arm(`the filter ${filter}`);
+    this.#passes = (message) => {
+      if (filter(message)) return true;
+      strike();
+      return false;
+    };
+  }
+
+  /** Delivers all messages from now on, and first shows each to `look`. */
+  watch(look: (message: MemberMessage) => void): void {
+    this.#passes = (message) => {
+      look(message);
+      return true;
+    };
+  }
+
+  /** Ends the filter or the watch. */
+  heal(): void {
+    this.#passes = () => true;
   }
 
   member(id: number): TestMember {
@@ -319,7 +342,7 @@ export class TestCluster {
   }
 
   #send(from: number, boot: number, message: MemberMessage): void {
-    if (!this.passes(message)) return;
+    if (!this.#passes(message)) return;
     this.later(this.delay(), () => {
       const to = this.member(message.to);
       if (to.replica === null || this.member(from).boots < boot) return;

@@ -80,9 +80,8 @@ test('a member whose estimate is ahead does not expire keys early when it leads'
   cluster.call(old, { type: 'TransferLeadership', target: restarted });
   cluster.settle();
 
-  // The follower gets the entry, but does not learn that it is committed.
+  // The follower gets the entry, and its leader crashes before it can report the commit.
   const { commitIndex } = cluster.replica(ahead).raft;
-  cluster.passes = (message) => !(message.to === ahead && message.leaderCommit > commitIndex);
   const askedAt = put(cluster, restarted, 'lock', { ttl: TTL });
   expect(cluster.replica(ahead).raft.commitIndex).toBe(commitIndex);
   cluster.crash(restarted);
@@ -126,10 +125,13 @@ test('a key expires although no leader lasts for a second', () => {
 test('transfers of leadership lose next to no time', () => {
   const cluster = start();
   const askedAt = put(cluster, cluster.leader(), 'lock', { ttl: TTL });
+  const leaders = [cluster.leader()];
   const goneAt = expiry(cluster, 'lock', (step) => {
     const target = (cluster.leader() % 3) + 1;
     if (step % 4 === 0) cluster.call(cluster.leader(), { type: 'TransferLeadership', target });
+    if (cluster.leader() !== leaders.at(-1)) leaders.push(cluster.leader());
   });
+  expect(leaders.length).toBeGreaterThan(40);
   expect(goneAt - askedAt).toBeGreaterThanOrEqual(TTL);
   expect(goneAt - askedAt).toBeLessThan(TTL + 200);
 });

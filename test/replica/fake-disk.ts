@@ -11,6 +11,7 @@ import type {
   SnapshotMetadata,
 } from 'seedraft/core';
 import type { RecoveredMember, Replica, Store } from '#replica';
+import { arm } from '../tools/armed-faults.ts';
 
 /** What a completed operation does to the disk, and then tells the replica. */
 interface Pending {
@@ -19,6 +20,11 @@ interface Pending {
 }
 
 type Operation = 'persist' | 'write' | 'read' | 'entries' | 'seal' | 'bootstrap';
+
+interface Failure {
+  readonly what: Operation;
+  readonly code: string;
+}
 
 export class FakeDisk implements Store {
   readonly incarnation: string;
@@ -32,15 +38,33 @@ export class FakeDisk implements Store {
   #pending: Pending[] = [];
   /** Called when something is to be answered later. */
   readonly #onPending: () => void;
-  full = false;
-  /** The next of these fail with the code. */
-  failNext: { what: Operation; code: string } | null = null;
+  /** Each of these faults has the function that reports its strike. */
+  #full: (() => void) | null = null;
+  #nextFailure: (Failure & { strike(): void }) | null = null;
+  readonly #damaged = new Map<string, { at: number; strike(): void }>();
   readonly log: string[] = [];
 
   constructor(configuration: Configuration, incarnation: string, onPending: () => void) {
     this.#configuration = configuration;
     this.incarnation = incarnation;
     this.#onPending = onPending;
+  }
+
+  /** A full disk refuses writes to the log, and the bootstrap. */
+  set full(isFull: boolean) {
+    this.#full = isFull ? arm('a full disk') : null;
+  }
+
+  /** The next such operation fails with the code. Null once it has. */
+  get failNext(): Failure | null {
+    return this.#nextFailure;
+  }
+
+  set failNext(failure: Failure | null) {
+    this.#nextFailure = failure && {
+      ...failure,
+      strike: arm(`${failure.code} at ${failure.what}`),
+    };
   }
 
   get base(): SnapshotMetadata | null {
@@ -58,7 +82,7 @@ export class FakeDisk implements Store {
   persist(write: Persist): void {
     this.log.push(`persist ${write.seq}`);
     this.#attempt(
-      this.full ? 'NO_SPACE' : this.#failure('persist'),
+      this.#lackOfSpace() ?? this.#failure('persist'),
       () => this.#record(write),
       (r, at) => r.persisted(at, write.seq),
       (r, at, code) => r.persistFailed(at, write.seq, code),
@@ -96,6 +120,8 @@ export class FakeDisk implements Store {
 
   readSnapshot(id: string, offset: number, length: number): void {
     const bytes = this.#bytes.get(id)?.slice(offset, offset + length);
+    const damage = this.#damaged.get(id);
+    if (damage && damage.at >= offset && damage.at < offset + length) damage.strike();
     this.#attempt(
       bytes === undefined ? 'NOT_FOUND' : this.#failure('read'),
       () => {},
@@ -125,7 +151,7 @@ export class FakeDisk implements Store {
   writeBootstrap(configuration: Configuration): void {
     this.log.push('bootstrap');
     this.#attempt(
-      this.full ? 'NO_SPACE' : this.#failure('bootstrap'),
+      this.#lackOfSpace() ?? this.#failure('bootstrap'),
       () => {
         this.#configuration = configuration;
       },
@@ -137,7 +163,9 @@ export class FakeDisk implements Store {
   /** Flips one bit of a snapshot. */
   damage(id: string): void {
     const bytes = this.#bytes.get(id)!;
-    bytes[bytes.length >> 1]! ^= 1;
+    const at = bytes.length >> 1;
+    bytes[at]! ^= 1;
+    this.#damaged.set(id, { at, strike: arm('a damaged snapshot') });
   }
 
   /** Completes the oldest operation. Returns false if there is none. */
@@ -184,10 +212,17 @@ export class FakeDisk implements Store {
   }
 
   #failure(what: Operation): string | null {
-    if (this.failNext?.what !== what) return null;
-    const { code } = this.failNext;
-    this.failNext = null;
+    if (this.#nextFailure?.what !== what) return null;
+    const { code, strike } = this.#nextFailure;
+    this.#nextFailure = null;
+    strike();
     return code;
+  }
+
+  #lackOfSpace(): string | null {
+    if (this.#full === null) return null;
+    this.#full();
+    return 'NO_SPACE';
   }
 
   #write(id: string, offset: number, bytes: Uint8Array): void {

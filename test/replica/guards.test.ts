@@ -327,12 +327,11 @@ describe('the comparison of states', () => {
     machines[id].apply(['put', 'a', 'stray', 1], { index: 1, time: 0 });
     // It learns of each commit two seconds late.
     const commits = [];
-    cluster.passes = (message) => {
-      if (message.type !== 'AppendEntries' || message.to !== id) return true;
+    cluster.watch((message) => {
+      if (message.type !== 'AppendEntries' || message.to !== id) return;
       commits.push([cluster.now, message.leaderCommit]);
       message.leaderCommit = commits.findLast(([at]) => at < cluster.now - 2000)?.[1] ?? 0;
-      return true;
-    };
+    });
     for (let n = 0; n < 60; n += 1) {
       send(['put', 'a', 'key', n]);
       cluster.run(100);

@@ -64,7 +64,7 @@ function expectOneState(cluster: TestCluster): void {
 test.each([1, 3, 5])('%i members jump once, without a snapshot transfer', (members) => {
   const { cluster } = restored({ members });
   const sent = new Set<string>();
-  cluster.passes = ({ type }) => Boolean(sent.add(type));
+  cluster.watch(({ type }) => sent.add(type));
   for (const { id } of cluster.members) cluster.start(id);
   cluster.run(20);
   const digest = cluster.replica(1).digest();
@@ -132,7 +132,7 @@ test('a log that lacks the committed jump cannot win, although its term is highe
   cluster.run(5);
   cluster.crash(3);
   // Members 1 and 2 commit the jump in a third term, and carry it out.
-  cluster.passes = () => true;
+  cluster.heal();
   cluster.start(1);
   lead(1);
   while (cluster.member(1).disk.base!.lastIncludedIndex < MIN_JUMP) cluster.run(0.25);
@@ -178,7 +178,7 @@ test('under random faults, every acknowledged write comes after the jump and sta
       cluster.run(20 * draw());
     }
 
-    cluster.passes = () => true;
+    cluster.heal();
     cluster.delay = () => 1;
     for (const { id, replica } of cluster.members) if (replica === null) cluster.start(id);
     const last = acknowledged(cluster);

@@ -34,13 +34,12 @@ function watched() {
     cluster.passes = ({ to, entries = [] }) => to !== id || entries.length === 0;
   };
   const receiveSlowly = (ms) => {
-    const { passes } = cluster;
     cluster.passes = ({ to }) => to !== id;
     for (let elapsed = 10; elapsed <= ms; elapsed += 10) {
       cluster.run(10);
       replica.arriving(cluster.clockOf(member), incarnationOf(leader), leader, elapsed * 1000);
     }
-    cluster.passes = passes;
+    dropEntries();
     cluster.run(2 * CONFIG.heartbeatInterval);
   };
   return { cluster, replica, member, client, ends, write, lag, dropEntries, receiveSlowly };
@@ -61,7 +60,7 @@ test.each(['a full disk', 'lost entries'])(
     expect(ends).toEqual(['WATCH_LOST', 'NOT_READY']);
 
     member.disk.full = false;
-    cluster.passes = () => true;
+    cluster.heal();
     cluster.settle();
     client.begin(3, watch(''));
     expect(client.has(3)).toBe(true);
@@ -83,12 +82,12 @@ test('a watcher in the process that begins again at once is told again', () => {
   expect(begun).toBe(3);
 });
 
-test('an idle cluster ends no watch, even at a member with a full disk', () => {
+test('an idle cluster ends no watch, and needs no space on the disk for that', () => {
   const { cluster, member, ends } = watched();
-  member.disk.full = true;
+  member.disk.log.length = 0;
   cluster.run(10 * TIMEOUT);
 
-  expect(ends).toEqual([]);
+  expect([ends, member.disk.log]).toEqual([[], []]);
 });
 
 test('one large message may take any time, but a member that stays behind after it may not', () => {
@@ -108,7 +107,7 @@ test('a member that was paused gets the time to catch up', () => {
   write();
   expect(lag()).toBe(1);
   member.clock += 10 * TIMEOUT;
-  cluster.passes = () => true;
+  cluster.heal();
   cluster.settle();
 
   expect(ends).toEqual([]);
@@ -130,14 +129,13 @@ test('changes of leader do not put off the end', () => {
 
 test('it keeps up with a few entries left to apply, and not once one of them is overdue', () => {
   const { cluster, replica, write, lag, dropEntries } = watched();
-  const { passes } = cluster;
   write();
   dropEntries();
   write();
   expect([lag(), replica.lag.keepsUp]).toEqual([1, true]);
   cluster.run(4 * TIMEOUT);
   expect(replica.lag.keepsUp).toBe(false);
-  cluster.passes = passes;
+  cluster.heal();
   cluster.run(2 * TIMEOUT);
   expect([lag(), replica.lag.keepsUp]).toEqual([0, true]);
 });

@@ -118,7 +118,7 @@ test('a new leader waits for a follower that it has not heard yet', () => {
   const asked = cluster.ask(next, { type: 'ChangeMembership', changes, mode: 'single' });
   cluster.run(1500);
   expect(cluster.replies.has(asked)).toBe(false);
-  cluster.passes = () => true;
+  cluster.heal();
   cluster.run(100);
   expect(cluster.replies.get(asked).type).toBe('Ok');
 });

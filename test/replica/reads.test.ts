@@ -54,10 +54,9 @@ describe('reads', () => {
     // Entries reach the follower late; ReadIndex and its answer do not.
     let hold = 1;
     cluster.delay = () => hold;
-    cluster.passes = (message) => {
+    cluster.watch((message) => {
       hold = message.type === 'AppendEntries' && message.to === follower ? 60 : 1;
-      return true;
-    };
+    });
     cluster.add(leader, 'x', 7);
     const stale = cluster.call(follower, query('stale'));
     expect(stale).toMatchObject({ type: 'Ok', value: 0 });
@@ -126,7 +125,7 @@ test('a member without a state refuses a stale read, instead of answering from a
   cluster.passes = ({ type, to }) => type === 'Meet' || to !== 3;
   cluster.add(cluster.leader(), 'x', 1);
   expect(cluster.call(3, query('stale'))).toMatchObject({ type: 'Refused', code: 'NOT_READY' });
-  cluster.passes = () => true;
+  cluster.heal();
   cluster.settle();
   expect(cluster.call(3, query('stale'))).toMatchObject({ type: 'Ok', value: 1 });
 });

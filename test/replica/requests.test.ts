@@ -36,12 +36,11 @@ describe('commands', () => {
     const leader = cluster.leader();
     cluster.settle();
     const sent: string[] = [];
-    cluster.passes = (message) => {
+    cluster.watch((message) => {
       if (message.type === 'AppendEntries' && message.entries.length > 0) {
         sent.push(`${message.to}: ${message.entries.length}`);
       }
-      return true;
-    };
+    });
     const before = cluster.member(leader).disk.log.length;
     const asked = cluster.askAll(leader, [
       command(0, 0, 1),
@@ -98,10 +97,9 @@ describe('commands', () => {
       const follower = cluster.follower();
       let hold = 0;
       cluster.delay = () => hold;
-      cluster.passes = (message) => {
+      cluster.watch((message) => {
         hold = message.type === slow && message.to === follower ? 30 : 1;
-        return true;
-      };
+      });
       for (let i = 1; i <= 5; i += 1) {
         expect(cluster.add(follower, 'x', 1)).toMatchObject({ type: 'Ok', value: i });
       }
@@ -128,7 +126,7 @@ describe('commands', () => {
     const asked = [1, 2, 3].map((add) => cluster.ask(leader, command(0, 0, add)));
     cluster.run(2000);
     for (const id of asked) expect(cluster.replies.get(id)).toMatchObject({ type: 'Unknown' });
-    cluster.passes = () => true;
+    cluster.heal();
     cluster.settle();
     expect(cluster.surplus).toEqual([]);
   });

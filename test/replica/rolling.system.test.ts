@@ -163,7 +163,7 @@ class Rolling {
       expect(answer.value).toBeGreaterThanOrEqual(most);
       this.alone += 1;
     }
-    cluster.passes = () => true;
+    cluster.heal();
   }
 
   get #hasQuorum(): boolean {
@@ -236,11 +236,10 @@ test('a member of the released version that is far behind takes several chunks o
   cluster.run(50);
   let underWay = 0;
   let most = 0;
-  cluster.passes = ({ type }) => {
+  cluster.watch(({ type }) => {
     if (type === 'InstallSnapshotReply') underWay = 0;
     else if (type === 'InstallSnapshot') most = Math.max(most, ++underWay);
-    return true;
-  };
+  });
   cluster.member(behind).build = 1;
   cluster.start(behind);
   cluster.settle();

@@ -201,7 +201,7 @@ describe('a deleted key that is back', () => {
     cluster.write(['put', 'n', 'later', 1]);
     cluster.save();
     const senders = new Set();
-    cluster.passes = ({ type, from }) => Boolean(type !== 'InstallSnapshot' || senders.add(from));
+    cluster.watch(({ type, from }) => type === 'InstallSnapshot' && senders.add(from));
     cluster.start(3);
 
     untilRepaired(cluster, 1);
@@ -230,7 +230,7 @@ describe('a deleted key that is back', () => {
 
     cluster.until(() => !cluster.replica(2).corruption.isSuspended);
     expect([cluster.value(2, 'key7'), clears(cluster)]).toEqual(['NOT_READY', [0, 0]]);
-    cluster.passes = () => true;
+    cluster.heal();
     cluster.start(1);
     untilRepaired(cluster, 1);
     expect(values(cluster, 'gone')).toEqual([undefined, undefined]);
@@ -245,7 +245,7 @@ describe('a deleted key that is back', () => {
     cluster.until(() => cluster.replica(5).corruption.source > 0);
     const { source } = cluster.replica(5).corruption;
     if (source === 4) cluster.lead(1);
-    cluster.passes = () => true;
+    cluster.heal();
     cluster.crash(source);
     untilRepaired(cluster, 1);
     expect(cluster.value(5, 'gone')).toBeUndefined();
@@ -281,7 +281,7 @@ describe('a deleted key that is back', () => {
     cluster.write(['put', 'n', 'later', 3]);
     cluster.call(1, { type: 'Snapshot' });
     delete cluster.engines[3].read;
-    cluster.passes = () => true;
+    cluster.heal();
     untilRepaired(cluster, 1);
     expect([values(cluster, 'later'), cluster.engines[3].clears]).toEqual([[3, 3, 3], 1]);
   });
@@ -327,10 +327,9 @@ describe('a deleted key that is back', () => {
     const { cluster, entry } = withDeletedKey();
     cluster.bringBack(2, entry);
     let flips = 0;
-    cluster.passes = ({ type, offset, data }) => {
+    cluster.watch(({ type, offset, data }) => {
       if (type === 'InstallSnapshot' && offset === 512) data[++flips] ^= 1;
-      return true;
-    };
+    });
     cluster.verify(2);
     cluster.until(() => flips === 2);
     expect(clears(cluster)).toEqual([0, 0, 0]);
@@ -341,10 +340,9 @@ describe('a deleted key that is back', () => {
     for (const key of KEYS) cluster.write(['put', 'n', key, 'long'.repeat(10)]);
     cluster.bringBack(2, entry);
     const askedAt = new Map();
-    cluster.passes = ({ type, offset }) => {
+    cluster.watch(({ type, offset }) => {
       if (type === 'FetchSnapshot' && offset > 0) askedAt.set(offset, cluster.now);
-      return true;
-    };
+    });
     cluster.verify(2);
     cluster.until(() => askedAt.size >= 2);
     const [first, second] = askedAt.values();
@@ -395,10 +393,13 @@ describe('a deleted key that is back', () => {
     cluster.verify(2);
     cluster.engines[2].delay = 100;
     let last;
+    let bytesDuringRepair = 0;
     cluster.until(() => {
       last = cluster.write(['put', 'n', 'later', 'x'.repeat(500)]);
-      return cluster.corrupt.length === 0;
+      if (cluster.corrupt.length === 0) return true;
+      if (last.type === 'Ok') bytesDuringRepair += 500;
     });
+    expect(bytesDuringRepair).toBeGreaterThan(raft.maxLogBytes);
     cluster.engines[2].delay = 0.5;
     cluster.settle();
     expect([last.type, cluster.value(2, 'gone')]).toEqual(['Ok', undefined]);
@@ -449,7 +450,7 @@ describe('a deleted key that is back', () => {
           cluster.crash(crashes);
           cluster.start(crashes);
         }
-        cluster.passes = () => true;
+        cluster.heal();
         cluster.wait(1000);
         for (const id of ids) cluster.verify(id);
         untilRepaired(cluster, 1);

@@ -6,6 +6,7 @@ import { rowsInForce, withRows } from '../../packages/store/src/format/without-b
 import { MemberRows, recoverRows } from '../../packages/store/src/rows/rows.ts';
 import { decodePeer, encodePeer } from '../../packages/wire/src/peer.ts';
 import { resultOf, START } from '../machine/tables/alone.ts';
+import { arm } from '../tools/armed-faults.ts';
 import { incarnationOf, TestCluster } from './cluster.ts';
 import { NO_SESSION } from './table-cluster.ts';
 
@@ -18,12 +19,16 @@ class MapEngine {
   clears = 0;
   /** How many ms each operation takes. */
   delay = 0.5;
-  isFull = false;
+  #strikeOfFull = null;
   writes = 0;
   /** What the member has found out about these rows. */
   verdicts = [];
   #lastView = 0;
   later = (_) => {};
+
+  set isFull(isFull) {
+    this.#strikeOfFull = isFull ? arm('a full disk for rows') : null;
+  }
 
   get = (key) => this.rows.get(key) ?? null;
   getMany = (_, done) => this.later(() => done([]));
@@ -31,7 +36,8 @@ class MapEngine {
 
   write({ deletes, puts }, done) {
     this.writes += 1;
-    if (this.isFull) return this.later(() => done('NO_SPACE'));
+    this.#strikeOfFull?.();
+    if (this.#strikeOfFull) return this.later(() => done('NO_SPACE'));
     for (const key of deletes) this.rows.delete(key);
     for (const { key, value } of puts) this.rows.set(key, value);
     this.later(() => done(null));

@@ -5,6 +5,7 @@
 import type { RaftConfig } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';
 import { MemberStopped } from '#replica';
+import { arm } from '../tools/armed-faults.ts';
 import { CONFIG, NEVER, TestCluster } from './cluster.ts';
 import type { FakeDisk } from './fake-disk.ts';
 import type { Ledger } from './ledger.ts';
@@ -289,10 +290,9 @@ describe('between members', () => {
     const leader = cluster.leader();
     before(cluster.member(leader).disk);
     const sent = new Set<string>();
-    cluster.passes = (message) => {
+    cluster.watch((message) => {
       if (message.type === 'InstallSnapshot') sent.add(message.snapshot.id);
-      return true;
-    };
+    });
     cluster.start(behind);
     let rounds = 0;
     const lag = () => cluster.replica(leader).appliedIndex - cluster.replica(behind).appliedIndex;
@@ -328,15 +328,16 @@ describe('between members', () => {
   });
 
   test('a follower catches up by snapshots if every read of the log fails', () => {
-    let failures = 0;
     const { cluster, behind, leader } = catchUpUnderLoad(1e6, (disk) => {
-      Object.defineProperty(disk, 'failNext', {
-        get: () => ({ what: 'entries', code: 'EIO' }),
-        set: () => void failures++,
-      });
+      const readEntries = disk.readEntries.bind(disk);
+      const strike = arm('failing reads of the log');
+      disk.readEntries = (from) => {
+        strike();
+        disk.failNext = { what: 'entries', code: 'EIO' };
+        readEntries(from);
+      };
     });
     cluster.run(2000);
-    expect(failures).toBeGreaterThan(0);
     expect(cluster.replica(behind).digest()).toEqual(cluster.replica(leader).digest());
   });
 
@@ -371,13 +372,12 @@ describe('between members', () => {
     const { cluster, behind } = withFollowerBehind();
     cluster.start(behind);
     let chunks = 0;
-    cluster.passes = (message) => {
+    cluster.watch((message) => {
       if (message.type === 'InstallSnapshot') {
         chunks += 1;
         expect(message.data!.length).toBe(message.length);
       }
-      return true;
-    };
+    });
     cluster.settle();
     expect(chunks).toBeGreaterThan(5);
     const leader = cluster.replica(cluster.leader());
@@ -395,13 +395,12 @@ describe('between members', () => {
     const { cluster, behind } = withFollowerBehind();
     cluster.start(behind);
     let damaged = 0;
-    cluster.passes = (message) => {
+    cluster.watch((message) => {
       if (message.type === 'InstallSnapshot' && message.offset === 64 && damaged === 0) {
         damaged += 1;
         message.data![5]! ^= 4;
       }
-      return true;
-    };
+    });
     cluster.settle();
     expect(damaged).toBe(1);
     expect(cluster.replica(behind).digest()).toEqual(cluster.replica(cluster.leader()).digest());
@@ -424,9 +423,12 @@ describe('between members', () => {
 
   test('a follower without space for a chunk keeps running, and installs the snapshot once there is space', () => {
     const { cluster, behind } = withFollowerBehind();
-    cluster.member(behind).disk.failNext = { what: 'write', code: 'NO_SPACE' };
+    const { disk } = cluster.member(behind);
+    disk.failNext = { what: 'write', code: 'NO_SPACE' };
     cluster.start(behind);
     cluster.settle();
+    // The refused chunk was written again.
+    expect(disk.log.filter((line) => line.startsWith('write 0+')).length).toBeGreaterThan(1);
     expect(cluster.member(behind).death).toBeNull();
     const leader = cluster.replica(cluster.leader());
     expect(cluster.replica(behind).digest()).toEqual(leader.digest());
@@ -452,8 +454,8 @@ describe('between members', () => {
     let sent = 0;
     let restarted = false;
     let left = 3;
-    cluster.passes = (message) => {
-      if (message.type !== 'InstallSnapshot') return true;
+    cluster.watch((message) => {
+      if (message.type !== 'InstallSnapshot') return;
       if (message.snapshot.id === id) sent = Math.max(sent, message.offset + message.length);
       else restarted ||= sent < size;
       if (left-- > 0) {
@@ -466,8 +468,7 @@ describe('between members', () => {
         });
         cluster.later(2, () => cluster.ask(leader, SNAPSHOT));
       }
-      return true;
-    };
+    });
     cluster.settle();
     expect(sent).toBe(size);
     expect(restarted).toBe(false);

@@ -90,7 +90,7 @@ function leaveBehind(cluster, id, from, to) {
   fill(cluster, from, to);
   cluster.run(1000);
   cluster.call(cluster.leader(), SNAPSHOT);
-  cluster.passes = () => true;
+  cluster.heal();
 }
 
 function restarted(machine, options = {}, prepare = (_) => {}) {

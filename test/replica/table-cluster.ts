@@ -29,7 +29,7 @@ export class TableCluster extends TestCluster {
   #next;
 
   /** Starts the members, and waits until member 1 leads. */
-  constructor(definition, { passes = () => true, ...options } = {}) {
+  constructor(definition, { passes, ...options } = {}) {
     const next = { definition, jump: undefined };
     super({
       tracer: (id) => ({
@@ -44,7 +44,7 @@ export class TableCluster extends TestCluster {
       }),
     });
     this.#next = next;
-    this.passes = passes;
+    if (passes) this.passes = passes;
     this.run(250);
     this.lead(1);
   }

@@ -211,10 +211,9 @@ test('a dry run takes a step each ms, and announces only its result', () => {
   cluster.deploy(version(2), 2);
   cluster.until(() => cluster.evaluation(2).dryRun()?.rows > 0);
   const announced = [];
-  cluster.passes = ({ type, from, to, machine }) => {
+  cluster.watch(({ type, from, to, machine }) => {
     if (type === 'About' && from === 2) announced.push([to, machine.tables.isReady]);
-    return true;
-  };
+  });
   expect(cluster.until(() => announced.length > 0)).toBeOneOf([1, 2]);
   expect(announced).toEqual([
     [1, true],

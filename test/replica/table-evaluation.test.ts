@@ -126,7 +126,7 @@ describe('an evaluation is forgotten', () => {
     expect(cluster.answers(lost)).toEqual(['Unknown', 'Unknown']);
     expect(resign).toHaveBeenCalledOnce();
 
-    cluster.passes = () => true;
+    cluster.heal();
     cluster.settle();
     cluster.lead(1);
     expect([cluster.leader(), cluster.command('add', 0, session)]).toEqual([1, 1]);
@@ -195,10 +195,9 @@ describe('further proposals wait', () => {
 
 test('a forwarded proposal that was damaged is not run, and gets no new checksum', () => {
   const { cluster, runs } = start();
-  cluster.passes = (message) => {
+  cluster.watch((message) => {
     if (message.type === 'ForwardProposal') message.data[message.data.length - 1] ^= 1;
-    return true;
-  };
+  });
   expect(() => cluster.call(2, ADD)).toThrow('is not what was proposed');
   expect(runs).toEqual([]);
 });

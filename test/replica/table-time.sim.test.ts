@@ -77,10 +77,9 @@ test('a member announces its date to the others every second, as a whole number 
   const cluster = start();
   const sent = [];
   cluster.skews = { 2: 0.5, 3: -2 * cluster.date };
-  cluster.passes = ({ type, from, to, machine }) => {
+  cluster.watch(({ type, from, to, machine }) => {
     if (type === 'About') sent.push({ from, to, at: cluster.date, ...machine.tables });
-    return true;
-  };
+  });
   cluster.run(2000);
   const [second, third] = [2, 3].map((id) => sent.filter(({ from }) => from === id));
   expect(second.map(({ to }) => to)).toEqual([1, 3, 1, 3]);
@@ -286,12 +285,11 @@ test('a read that joins an older tick keeps its own, higher index', () => {
       query: encodeRequest('date', undefined),
     });
   let tick = 0;
-  cluster.passes = ({ type, outcome }) => {
+  cluster.watch(({ type, outcome }) => {
     const isConfirmation = type === 'ForwardProposalReply';
     if (isConfirmation) tick = outcome.index;
     cluster.delay = () => (isConfirmation ? 300 : 1);
-    return true;
-  };
+  });
 
   cluster.run(200);
   const first = read();

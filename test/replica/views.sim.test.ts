@@ -50,7 +50,7 @@ test('the view of a member that dies during its transfer is released', () => {
   cluster.wait(2500);
   expect(engine.views.size).toBe(0);
 
-  cluster.passes = () => true;
+  cluster.heal();
   cluster.start(3);
   cluster.settle();
   expect(cluster.value(3, 'after3')).toBe(2);

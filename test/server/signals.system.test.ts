@@ -3,6 +3,7 @@
  * nothing, and the member reaches others afterwards; SIGHUP and SIGTERM while it waits to join are
  * heeded; a second SIGTERM does not cut a stop short; one bad line of tokens changes nothing.
  */
+import { X509Certificate } from 'node:crypto';
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -12,7 +13,6 @@ import { afterAll, expect, test } from 'vitest';
 import { freePorts } from '../node/free-ports.ts';
 import { files, issue } from '../tools/certificates.ts';
 import { type MemberProcess, serve } from '../tools/members.ts';
-import { until } from '../tools/until.ts';
 
 const certificates = fileURLToPath(new URL('../node/certificates', import.meta.url));
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-signals-'));
@@ -107,7 +107,15 @@ test('a reload whose certificate is not valid yet takes effect when it is', asyn
   const member = startServing('early', await freePorts(2), ...flags);
   await member.said(/leader/);
 
-  write(2000, 'new');
-  member.signal('SIGHUP');
-  await until('the reload', () => member.output.includes('tokens: 1 added, 1 removed'));
+  // A busy host may read the certificate only when it is valid. The next one then begins later.
+  for (let lead = 2000, isEarly = false; !isEarly; lead *= 2) {
+    expect(lead, 'a reload that is refused').toBeLessThan(40_000);
+    write(lead, `token-${lead}`);
+    member.signal('SIGHUP');
+    const outcome = await member.said(/The reload is tried again at|tokens: 1 added, 1 removed/);
+    isEarly = outcome.startsWith('The reload');
+  }
+  await member.said(/tokens: 1 added, 1 removed/);
+  const { validFromDate } = new X509Certificate(readFileSync(file('cert')));
+  expect(Date.now()).toBeGreaterThanOrEqual(validFromDate.getTime());
 });

@@ -7,7 +7,7 @@
 import { z } from 'zod';
 import type { FaultWorld, RaftFaultWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
-import { type MemberView, STORE_PARTS, type StorePart } from '../plan/observer.ts';
+import { type MemberView, STORE_PARTS } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';
 import { duration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';

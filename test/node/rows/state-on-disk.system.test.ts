@@ -15,6 +15,7 @@ import type { NodeOptions, RunningNode } from '#node';
 import { defineScenario, run, scenarioToPlan } from '#simulator';
 import { type Batch, MemberRows, type RowEngine, recoverRows, type StoreEvents } from '#store';
 import { startAgain } from '../../tools/members.ts';
+import { withSomeSeed } from '../../tools/seeds.ts';
 import { freePort } from '../free-ports.ts';
 import { Counters } from './counters.mjs';
 import { system } from './system.mjs';
@@ -25,16 +26,18 @@ afterAll(() => rmSync(place, { recursive: true, force: true }));
 describe('in the simulator, with crashes between any two steps', () => {
   it.each([
     ['disk', true, '9'],
-    ['disk', false, '3'],
-    ['mixed', true, '3'],
+    ['disk', false, '4'],
+    ['mixed', true, '9'],
     ['mixed', false, '4'],
-  ] as const)('%s, bytes: %s, seed %s', (state, bytes, seed) => {
+  ] as const)('%s, bytes: %s, seed %s', (state, bytes, pinned) => {
     const cluster = { state, snapshot: { everyEntries: 10, keep: 2 } };
     const workload = { for: '5s' };
     const scenario = defineScenario({ name: 'rows', swarm: 'all', cluster, bytes, workload });
-    const result = run(scenarioToPlan(scenario, seed, { own: true }), { own: system });
-    expect(result.verdict, result.sentence ?? result.reason ?? '').toBe('pass');
-    expect(result.rules.S20).toBeGreaterThan(50);
+    withSomeSeed('a crash', pinned, (seed) => {
+      const result = run(scenarioToPlan(scenario, seed, { own: true }), { own: system });
+      expect(result.verdict, result.sentence ?? result.reason ?? '').toBe('pass');
+      return result.strikes.crash > 0 && result.rules.S20 > 50;
+    });
   });
 });
 

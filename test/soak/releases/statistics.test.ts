@@ -5,7 +5,7 @@
 import seedrandom from 'seedrandom';
 import { expect, test } from 'vitest';
 import { MEASURES } from './measures.ts';
-import { LOAD_BEGINS, RUN_ENDS, TIMEOUT } from './setting.ts';
+import { LOAD_BEGINS, RUN_ENDS, timeoutOf } from './setting.ts';
 import { isWorse, leastPairs, pValue } from './statistics.ts';
 
 const differing = (candidate) => ({ baseline: candidate.map(() => 0), candidate, margin: 1 });
@@ -43,7 +43,7 @@ test('a late or missing answer is a failure, and an outage may last to the end o
   const began = LOAD_BEGINS;
   const operations = [
     { outcome: 'ok', began, ended: began + 1000 },
-    { outcome: 'ok', began, ended: began + TIMEOUT + 1 },
+    { outcome: 'ok', began, ended: began + timeoutOf('write') + 1 },
     { outcome: 'failed', began, ended: began + 2000 },
     { outcome: 'open', began: began + 3000, ended: null },
   ];

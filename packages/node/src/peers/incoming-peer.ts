@@ -1,20 +1,20 @@
 /** A connection that another member has opened, starting with its handshake. */
 import type { Socket } from 'node:net';
 import type { MemberId } from '#core';
+import type { About } from '#replica';
 import {
+  describeTooOld,
   encodeRefusal,
   FRAME_KIND,
   type Frame,
   type FrameError,
   type Handshake,
+  isTooOld,
   type PeerRefusal,
   readAddressUpdateFrame,
   readPeerFrame,
   readRefusalFrame,
-  describeTooOld,
-  isTooOld,
 } from '#wire';
-import type { About } from '#replica';
 import { FrameSocket, type SocketOwner } from '../net/frame-socket.ts';
 import type { Cancel } from '../runtime/clock.ts';
 import { Accepting } from './peer-introduction.ts';
@@ -170,7 +170,10 @@ export class IncomingPeer implements SocketOwner {
   /** Several releases share a version of the peer protocol, so the handshake does not tell them apart. */
   #onAbout(peer: Handshake, about: About): void {
     if (isTooOld(about.version))
-      this.refuse({ code: 'VERSION', sentence: describeTooOld(`member ${peer.id}`, about.version) });
+      this.refuse({
+        code: 'VERSION',
+        sentence: describeTooOld(`member ${peer.id}`, about.version),
+      });
     else this.#peers.introduced(this, peer, about);
   }
 

@@ -3,7 +3,13 @@
  * protocol. Both members dial, so a member both sends and receives this refusal.
  */
 import type { MemberId } from '#core';
-import { type Handshake, OLDEST_RELEASE, PEER_VERSION, type PeerRefusal, UPGRADE_REMEDY } from '#wire';
+import {
+  type Handshake,
+  OLDEST_RELEASE,
+  PEER_VERSION,
+  type PeerRefusal,
+  UPGRADE_REMEDY,
+} from '#wire';
 
 /** Refuses a peer whose handshake names another version. The peer logs this sentence too. */
 export function refusalOfVersion(ownId: MemberId, { id, version }: Handshake): PeerRefusal {

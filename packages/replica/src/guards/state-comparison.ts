@@ -197,9 +197,7 @@ export class StateComparison {
     for (const { id: to } of raft.configuration.members) {
       if (to === from || !this.#peers.isConnected(to)) continue;
       const isAccepted =
-        this.dispute.isAccepted &&
-        report.digest !== '' &&
-        report.check !== 'failed';
+        this.dispute.isAccepted && report.digest !== '' && report.check !== 'failed';
       const message = { type: 'StateDigest', from, to, term: 0, index, ...report } as const;
       transport.send(isAccepted ? { ...message, isAccepted } : message);
     }

@@ -1,12 +1,12 @@
 /** Bundles `seedraft serve` as a program for simulated machines. */
 import { readFileSync, realpathSync } from 'node:fs';
 import path from 'node:path';
-import { isTooOld, OLDEST_RELEASE } from '#wire';
 import type { BuildOptions, Plugin } from 'esbuild';
 import type { ClusterDefinition } from 'seedraft/programs';
 import { bundleProgram, cachedBundle } from '#programs';
 import { NODE_STARTED } from '#server/serve/announce';
 import { TOP, version } from '#support/installation';
+import { isTooOld, OLDEST_RELEASE } from '#wire';
 
 const MAIN = path.join(TOP, 'packages/seedraft/dist/main.js');
 
