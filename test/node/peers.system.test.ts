@@ -294,7 +294,7 @@ class ListeningPeer {
 test('a member of an older protocol is refused with the remedy, whichever of the two dials', async () => {
   cluster = await NodeCluster.start(1);
   const node = await cluster.leader();
-  const remedy = expect.stringMatching(/0\.8\.0 or earlier.*Run 0\.9\.0 on every member/);
+  const remedy = expect.stringMatching(/before 0\.10\.0.*Run 0\.10\.0 on every member/);
   const old = dial(node);
   old.send(encodeHandshake({ ...handshake, version: 3 }));
   expect(readRefusalFrame((await old.next())!)).toEqual({

@@ -304,6 +304,9 @@ test('an outvoted member serves nothing after a restart', () => {
   expect(cluster.member(3).death.code).toBe('STATE_DIVERGED');
   cluster.passes = ({ type }) => type !== 'StateDigest';
   restart(3);
-  cluster.run(500);
-  expect([read(1), read(3)]).toEqual([1, 'NOT_READY']);
+  // The second look is after a comparison whose digests were lost.
+  for (const ms of [500, 3000]) {
+    cluster.run(ms);
+    expect([read(1), read(3)]).toEqual([1, 'NOT_READY']);
+  }
 });

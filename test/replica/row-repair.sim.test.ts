@@ -176,7 +176,11 @@ describe('a deleted key that is back', () => {
     cluster.passes = ({ type }) => type !== 'FetchSnapshot';
     cluster.verify(2);
     cluster.settle();
-    expect(cluster.call(1, { type: 'TransferLeadership', target: 0 }).value).toBe(3);
+    const handOver = (from) => cluster.call(from, { type: 'TransferLeadership', target: 0 }).value;
+    expect(handOver(1)).toBe(3);
+    // Without the filter, the member would have been repaired by now.
+    cluster.wait(25_000);
+    expect([cluster.corrupt, handOver(3)]).toEqual([[2], 1]);
   });
 
   test('and written again spoils the digests of a majority, which must not stop the sound member', () => {
