@@ -27,7 +27,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 /** Coverage and mutation testing patch the build of a copy. All tiers then run on it as it is. */
 const usesBuild = process.env.USE_BUILD !== undefined;
 
-const part = process.env.SEEDRAFT_PART;
+const part = process.env.TESTS_PART;
 
 /** A `runs` folder holds the tests that shrinking wrote for local failures. */
 const EXCLUDED = ['**/node_modules/**', '**/runs/**'];
@@ -42,7 +42,7 @@ const SHARED = {
     // CI services ask for colours, and tests read the output of processes.
     NO_COLOR: '1',
     // Some tests start Vitest for files of their own choice.
-    SEEDRAFT_PART: '',
+    TESTS_PART: '',
     // Node parses these certificates at every start, which takes three times as long as the rest
     // of it. Only the tools that reach a registry need them, and take them from the second
     // variable.
@@ -85,7 +85,7 @@ const importsFromDist = {
   },
 } as const;
 
-/** CI runs the slower tiers in two parts: SEEDRAFT_PART is `cheap`, and then `costly`. */
+/** CI runs the slower tiers in two parts: TESTS_PART is `cheap`, and then `costly`. */
 function filesOfPart(include: string[], exclude: string[]): Record<string, string[]> {
   const costly = Object.keys(COSTS).filter(
     (test) => !isCheap(COSTS, test) && include.some((glob) => path.matchesGlob(test, glob)),
