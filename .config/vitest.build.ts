@@ -1,5 +1,5 @@
 /**
- * Builds the code before a tier of tests runs. The quick tier needs only packages/seedraft, built
+ * Builds the code before a tier of tests runs. The quick tier needs only the package, built
  * the same way as by `npm ci`. The other tiers need a full build, which adds test/dist and
  * .config/dev-tools.
  */
@@ -17,7 +17,7 @@ const IS_BUILT = Symbol.for('seedraft.isBuilt');
 export default function build({ name, vitest }: TestProject): void {
   if (IS_BUILT in vitest) return;
   const isQuick = name === 'quick';
-  const args = ['scripts/build.mjs', ...(isQuick ? ['--noCheck', 'packages/seedraft'] : [])];
+  const args = ['scripts/build.mjs', ...(isQuick ? ['--package'] : [])];
   const { status } = spawnSync(process.execPath, args, { cwd: root, stdio: 'inherit' });
   if (status !== 0) throw new Error('The build failed (above): no test was run.');
   if (!isQuick) Object.assign(vitest, { [IS_BUILT]: true });

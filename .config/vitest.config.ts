@@ -64,15 +64,6 @@ const SHARED = {
   expect: { poll: { timeout: 60_000, interval: 20 } },
 };
 
-/** A tier that imports the package from its sources. */
-function sourceTier(name: string, include: string[]): TestProjectInlineConfiguration {
-  return {
-    root,
-    ssr: { resolve: { conditions: ['@seedraft/source', 'node'] } },
-    test: { ...SHARED, name, include, exclude: EXCLUDED },
-  };
-}
-
 /** Redirects relative imports of a package's `src` to its `dist`. */
 const importsFromDist = {
   name: 'imports from dist',
@@ -157,7 +148,7 @@ export default defineConfig({
         ['test/**/*.test.ts'],
         ['**/*.{sim,system,bookkeeping,ci,smoke}.test.ts'],
       ),
-      sourceTier('bookkeeping', ['test/**/*.bookkeeping.test.ts']),
+      compiledTier('bookkeeping', ['test/**/*.bookkeeping.test.ts']),
       compiledTier('ci', ['test/**/*.ci.test.ts']),
       compiledTier('sim', ['test/**/*.sim.test.ts', 'examples/**/*.test.ts']),
       compiledTier('system', ['test/**/*.system.test.ts'], ['**/*.alone.system.test.ts']),

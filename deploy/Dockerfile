@@ -2,12 +2,13 @@
 FROM node:26-bookworm-slim AS build
 WORKDIR /app
 COPY package.json package-lock.json .npmrc tsconfig.json ./
+COPY .config/tsconfig.*.json .config/
 COPY packages packages
 COPY sim sim
 COPY scenarios scenarios
 COPY examples examples
 COPY scripts scripts
-RUN npm ci --ignore-scripts && npm run build -- packages/seedraft
+RUN npm ci --ignore-scripts && npm run build -- --package
 # Backups to S3 need the SDK. As a dependency it survives the pruning, in its locked version.
 RUN npm pkg set 'dependencies.@aws-sdk/client-s3=*' \
   && npm pkg delete 'devDependencies.@aws-sdk/client-s3' 'peerDependencies.@aws-sdk/client-s3' \

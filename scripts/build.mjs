@@ -1,18 +1,20 @@
 #!/usr/bin/env node
-// Compiles and links the package, and builds the viewer's pages. Each step skips what is up to
-// date. The arguments go to `tsc -b`. Without any, it also compiles the examples and test/dist.
+// Checks the types, compiles and links the package and the programs of test/dist, and builds the
+// viewer's pages. With --package it builds only what ships, and checks no types. Each step skips
+// what is up to date.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { link } from './link/link.mjs';
+import { parseArgs } from 'node:util';
+import { link, linkTestPrograms } from './link/link.mjs';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
-const args = process.argv.slice(2);
+const root = path.join(import.meta.dirname, '..');
+const { package: onlyPackage } = parseArgs({ options: { package: { type: 'boolean' } } }).values;
 
 // The programs in test/dist import some of the packages in .config/dev-tools.
-if (!args.includes('packages/seedraft')) await import('./dev-tools.mjs');
+if (!onlyPackage) await import('./dev-tools.mjs');
 
+const args = onlyPackage ? ['--noCheck', '.config/tsconfig.node.json'] : [];
 const tsc = ['node_modules/@typescript/native/bin/tsc', '-b', ...args];
 const compiled = once(spawn(process.execPath, tsc, { cwd: root, stdio: 'inherit' }), 'exit');
 // The web pages are bundled from the sources, so they can be built while tsc runs.
@@ -26,3 +28,4 @@ if (status !== 0) process.exit(status ?? 1);
 const { npm_lifecycle_event: script, npm_command, npm_config_local_prefix = '' } = process.env;
 const isOwnInstall = npm_command === 'ci' && path.relative(root, npm_config_local_prefix) === '';
 await link(root, { isForPackage: script === 'prepare' && !isOwnInstall });
+if (!onlyPackage) linkTestPrograms(root);

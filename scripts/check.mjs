@@ -18,9 +18,10 @@ const vitest = ['vitest', 'run', '-c', '.config/vitest.config.ts', '--project'];
 const STEPS = [
   ['format and lint', 'biome', 'check', '--error-on-warnings', '.'],
   ['types', 'node', 'scripts/build.mjs'],
+  ['imported names', 'node', 'scripts/check-imports.mjs'],
   ['typed rules', 'oxlint', '-c', '.config/oxlint.json', ...typed],
   ['boundaries', 'depcruise', '-c', '.config/dependency-cruiser.mjs', 'packages', 'sim'],
-  ['dead code', 'knip', '-c', '.config/knip.json', '-t', '.config/tsconfig.knip.json'],
+  ['dead code', 'knip', '-c', '.config/knip.json', '-t', '.config/tsconfig.node.json'],
   ["bookkeeping of planted bugs, tags and the README's output", ...vitest, 'bookkeeping'],
   ['tests', ...vitest, 'quick'],
 ];

@@ -184,8 +184,7 @@ async function checkContents() {
   await step('it has the licence and what its pages link to, and no sources or maps', () => {
     const files = run(root, 'tar', 'tzf', mainTarball);
     expectText(files, /^package\/LICENSE$/m);
-    const needless =
-      /^package\/(.*\.map|.*\/dist\/tsc\/.*|(packages\/\w+|sim)\/src\/.*\.ts)$/m.exec(files);
+    const needless = /^package\/(.*\.map|\.tsc\/.*|(packages\/\w+|sim)\/src\/.*\.ts)$/m.exec(files);
     if (needless !== null) throw new Error(`${needless[0]} is in the package`);
     const folder = unpack(mainTarball);
     expectListedModules(folder);

@@ -54,7 +54,6 @@ async function build({ source, target, allows }) {
     root: here,
     configFile: false,
     logLevel: 'warn',
-    resolve: { conditions: ['@seedraft/source', 'module', 'browser', 'production'] },
     plugins: [viteSingleFile({ removeViteModuleLoader: true })],
     build: {
       write: false,

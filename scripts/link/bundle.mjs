@@ -3,10 +3,9 @@ import path, { posix } from 'node:path';
 import { build } from 'rolldown';
 import { chunksOf } from './chunks.mjs';
 import { graphOf, resolve } from './graph.mjs';
+import { specifierOf } from './paths.mjs';
 
 const renamed = (from, to) => (from === to ? from : `${from} as ${to}`);
-const specifierOf = (file, importer) =>
-  posix.relative(`/${posix.dirname(importer)}`, `/${file}`).replace(/^(?!\.)/, './');
 
 /**
  * Returns two maps from paths (relative to `root`) to file contents. `code` has the bundled files
@@ -33,8 +32,7 @@ export async function bundle(root, manifest, modules) {
     name: 'one chunk',
     resolveId(specifier, importer) {
       if (importer === undefined || namesByFile.has(specifier)) return specifier;
-      const name =
-        namesByFile.has(importer) && resolve(manifest, specifier, namesByFile.get(importer));
+      const name = namesByFile.has(importer) && resolve(specifier, namesByFile.get(importer));
       if (!name) return { id: specifier, external: true };
       if (homes.get(name) === file) return modules.get(name).file;
       // The facade is inlined, so that one chunk imports from the other directly.
@@ -43,7 +41,8 @@ export async function bundle(root, manifest, modules) {
     load(id) {
       if (id === file) return chunks.get(file).map(exportIntoChunk).join('\n');
       if (modules.has(id)) return facadeOf(id, file);
-      return { ...modules.get(namesByFile.get(id)), moduleSideEffects: 'no-treeshake' };
+      const { code, map } = modules.get(namesByFile.get(id));
+      return { code, map, moduleSideEffects: 'no-treeshake' };
     },
   });
 

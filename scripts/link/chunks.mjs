@@ -5,8 +5,8 @@ import { posix } from 'node:path';
 const OWN_FILE = [
   // code-cache.ts hashes the files that make cached code.
   /^packages\/programs\/dist\/loader\//,
-  // member-bundle.ts replaces these in a simulated member.
-  /^packages\/support\/dist\/(bundle|repeatable-bundle|package-manager)\.js$/,
+  // member-bundle.ts replaces these in a simulated member, or imports them from a replacement.
+  /^packages\/support\/dist\/((import-|repeatable-)?bundle|package-manager)\.js$/,
   // stop-reason.ts skips its frames in a stack.
   /^sim\/dist\/time\/host\.js$/,
 ];
@@ -20,13 +20,23 @@ const FOLDERS = [
   /^packages\/programs\/dist\/kernel\//,
 ];
 
+/**
+ * Many entries use much of these packages, and each a different part. An entry that needs a tenth of
+ * one loads all of it, or else it would fall into many small chunks.
+ */
+const LOADED_WHOLE = [
+  'sim/dist/index.js',
+  'packages/check/dist/index.js',
+  'packages/machine/dist/index.js',
+];
+
 const packageOf = (name) => name.split('/dist/')[0];
 
 /**
  * Returns the modules of each file, by its path.
  *
  * The modules of a chunk belong to one package and are reached by the same entries, so no import
- * loads more code than it would without chunks.
+ * loads more code than it would without chunks, apart from LOADED_WHOLE.
  */
 export function chunksOf(graph) {
   const entries = entriesReaching(graph);
@@ -85,13 +95,29 @@ function stemOf(names, graph) {
 
 /** Returns, for each module, a text that lists the entries whose static imports lead to it. */
 function entriesReaching(graph) {
+  const reachedFrom = (...starts) => {
+    const reached = new Set(starts);
+    for (const name of reached) for (const one of graph.get(name).imports) reached.add(one);
+    return reached;
+  };
+  const wholes = LOADED_WHOLE.filter((index) => graph.has(index)).map((index) => ({
+    index,
+    modules: new Set(
+      reachedFrom(index)
+        .values()
+        .filter((name) => packageOf(name) === packageOf(index)),
+    ),
+  }));
+
   const entries = new Map();
   for (const [at, [entry, { isEntry }]] of [...graph].entries()) {
-    const reached = new Set(isEntry ? [entry] : []);
-    for (const name of reached) {
+    if (!isEntry) continue;
+    const needed = reachedFrom(entry);
+    const taken = wholes.filter(
+      ({ modules }) => needed.intersection(modules).size > modules.size / 10,
+    );
+    for (const name of reachedFrom(entry, ...taken.map(({ index }) => index)))
       entries.set(name, `${entries.get(name) ?? ''},${at}`);
-      for (const one of graph.get(name).imports) reached.add(one);
-    }
   }
   return entries;
 }

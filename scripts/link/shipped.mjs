@@ -1,57 +1,46 @@
-// Decides which built files the package holds. The others stay in the checkout, where tests import
-// them, and `.npmignore` files keep them out of the package.
-import { posix } from 'node:path';
-import { imports } from 'resolve.exports';
+// Decides which built files the package holds. The other modules stay in the checkout, where tests
+// import them, and `.npmignore` files keep them out of the package.
+import { resolve } from './graph.mjs';
+import { listedModules } from './paths.mjs';
 
 /** Matches a string that may name one of our modules, as in `new URL('./worker.js', base)`. */
-const MODULE_NAME = /["'`](#[\w/-]+|[\w./-]+\.js)["'`]/g;
+const MODULE_NAME = /["'`]([\w./-]+\.js)["'`]/g;
 const TYPE_IMPORT = /\b(?:from |import |import\()["']([.#][^"']+)["']/g;
 
-/** Resolves `specifier` as imported from `importer`. Returns undefined if it cannot be resolved. */
-function pathOf(manifest, specifier, importer, conditions) {
-  if (specifier.startsWith('.')) return posix.join(importer, '..', specifier);
-  if (!specifier.startsWith('#')) return specifier;
-  try {
-    return posix.normalize(imports(manifest, specifier, { conditions })[0]);
-  } catch {
-    // Not every string that starts with # is an import: it may be a colour or a URL fragment.
-    return undefined;
-  }
-}
-
 /**
- * Returns the files that contain code, and the files that this code refers to. That omits nearly
- * all modules that only re-export or only declare types. `code` and `facades` map paths to
- * contents.
+ * Returns the files that contain code, and the files that this code or the manifest refers to. That
+ * omits nearly all modules that only re-export or only declare types. `code` and `facades` map
+ * paths to contents.
  */
 export function shippedModules(manifest, code, facades) {
   const hasCode = (name) => name.endsWith('.js') && code.get(name).trim() !== '';
-  const shipped = new Set([...code.keys()].filter(hasCode));
+  const withCode = [...code.keys()].filter(hasCode);
+  const named = withCode.flatMap((name) =>
+    Array.from(
+      code.get(name).matchAll(MODULE_NAME),
+      ([, specifier]) => resolve(specifier, name) ?? specifier,
+    ),
+  );
   // A subpath that exports only types has no code, but may still be imported.
-  for (const { default: file } of Object.values(manifest.exports))
-    if (file !== undefined) shipped.add(file.slice(2));
-  for (const name of [...shipped]) {
-    for (const [, specifier] of code.get(name).matchAll(MODULE_NAME)) {
-      const file = pathOf(manifest, specifier, name, []);
-      if (code.has(file) || facades.has(file)) shipped.add(file);
-    }
-  }
-  return [...shipped].sort();
+  const listed = listedModules(manifest);
+  const isBuilt = (name) => code.has(name) || facades.has(name);
+  return [...new Set([...withCode, ...named.filter(isBuilt), ...listed])].sort();
 }
 
 /**
- * Returns the .d.ts files that are reachable from the package's exports. `read` returns a file's
- * contents.
+ * Returns the contents of the .d.ts files that the package's exports lead to, by path.
+ * `declarationOf` returns the declaration of a built module.
  */
-export function shippedDeclarations(manifest, read) {
-  const exported = Object.values(manifest.exports).flatMap(({ types }) => types?.slice(2) ?? []);
-  const shipped = new Set(exported);
-  for (const name of shipped) {
+export function shippedDeclarations({ exports, imports }, declarationOf) {
+  const declarations = new Map();
+  const reached = new Set(listedModules({ exports }));
+  for (const name of reached) {
+    const text = declarationOf(name);
     // A sample in a comment can name a file that does not exist.
-    for (const [, specifier] of (read(name) ?? '').matchAll(TYPE_IMPORT)) {
-      const file = pathOf(manifest, specifier, name, ['types']);
-      if (file !== undefined) shipped.add(file.replace(/(\.d)?\.[jt]s$/, '.d.ts'));
-    }
+    if (text === undefined) continue;
+    declarations.set(name.replace(/js$/, 'd.ts'), text);
+    for (const [, specifier] of text.matchAll(TYPE_IMPORT))
+      reached.add(resolve(specifier, name)?.replace(/ts$/, 'js') ?? imports[specifier]?.slice(2));
   }
-  return [...shipped];
+  return declarations;
 }

@@ -4,7 +4,7 @@
 
 export { Pace } from './clients/pace.ts';
 export { createByteDisk } from './disk/byte.ts';
-export type { Disk, DiskHost, Recovery } from './disk/disk.ts';
+export type { Disk, DiskHost } from './disk/disk.ts';
 export { resolveCrash, TransientFault } from './disk/disk-faults.ts';
 export { type Fate, Inode as FileBytes, SECTOR_BYTES } from './disk/inode.ts';
 export type { KeyCoding } from './disk/level-format.ts';
@@ -12,10 +12,6 @@ export { type LevelFiles, SimulatedLevel } from './disk/leveldb.ts';
 export { createObjectDisk } from './disk/object.ts';
 export { Engine, LimitReached } from './engine/engine.ts';
 export type {
-  CLIENTS,
-  described,
-  Fault,
-  FaultWorld,
   HandlerFault,
   Injected,
   RaftFaultWorld,
@@ -85,6 +81,7 @@ export type {
   LiveClient,
   MachineHost,
 } from './machine/application.ts';
+export { CLASS_COUNTS } from './machine/class-counts.ts';
 export { type Directories, keepingOpen } from './machine/directories.ts';
 export { asHandler, firstExecution, withHandlerLogs } from './machine/handler-logs.ts';
 export { callerOf, culpritOf, HOST_ADVICE, HostUses, isFromNode } from './machine/host-uses.ts';
@@ -147,13 +144,11 @@ export { DrivenGroup } from './properties/driver/driven-group.ts';
 export type { DrivenMember } from './properties/driver/driven-member.ts';
 export {
   assertHistory,
-  type HistoryVerdict,
   isUndecidedHistory,
   LINEARIZABILITY,
   UNDECIDED_HISTORY,
 } from './properties/history.ts';
 export { RULES } from './properties/index.ts';
-export type { Rule } from './properties/rule.ts';
 export { seconds } from './properties/rule.ts';
 export { Rulebook, type RulebookOptions } from './properties/rulebook.ts';
 export { unhandledError } from './properties/s22-bounds.ts';
@@ -204,7 +199,6 @@ export { type Waiting, waitingOperations, whoWaits } from './recording/explanati
 export type {
   Action,
   Diagnosis,
-  Endpoint,
   EventNumber,
   FaultBar,
   HistoryBar,
@@ -226,7 +220,7 @@ export { EventNotes } from './recording/recorder/event-notes.ts';
 export { eventRecorder, messageLine } from './recording/recorder/events.ts';
 export { FaultLog } from './recording/recorder/fault-log.ts';
 export { headerOf } from './recording/recorder/header.ts';
-export { type Contents, MessageLog, type Moment } from './recording/recorder/message-log.ts';
+export { MessageLog, type Moment } from './recording/recorder/message-log.ts';
 export { type PackedRecording, packRecording, unpackRecording } from './recording/recorder/pack.ts';
 export { changeOf, wholeState } from './recording/recorder/raft-state.ts';
 export type { RecordingPrograms } from './recording/recorder/record.ts';
@@ -236,7 +230,7 @@ export { withSubject } from './recording/subject/about.ts';
 export { fieldsIn, fieldValue, mentions, wordsOf } from './recording/subject/matcher.ts';
 export { stopInDebugger } from './run/breakpoint.ts';
 export { CHECKS } from './run/checks.ts';
-export { type Divergence, firstDivergence, type Runner, runTwice } from './run/divergence.ts';
+export { type Divergence, firstDivergence, runTwice } from './run/divergence.ts';
 export { withFound } from './run/found.ts';
 export type { RunOptions } from './run/run.ts';
 export { NO_COUNTS, Run, run } from './run/run.ts';
@@ -299,7 +293,6 @@ export {
   withoutAmbient,
   withSubstitutes,
 } from './time/ambient.ts';
-export type { Checkpoint } from './time/choices.ts';
 export {
   type Choice,
   ChoiceLog,
@@ -312,7 +305,7 @@ export { Clock } from './time/clock.ts';
 export { type DatedTimers, type FarDeadlines, TIMER_HORIZON } from './time/deadlines.ts';
 export { formatDuration } from './time/format-duration.ts';
 export { current, HOSTS, type Host, type HostUse, onHost, setHostTraps } from './time/host.ts';
-export { isIdPackage, noteHooked } from './time/id-libraries.ts';
+export { ID_HOOKS, isIdPackage, noteHooked } from './time/id-libraries.ts';
 export type { LatencyKnobs } from './time/latency.ts';
 export { sampleLatency } from './time/latency.ts';
 export { EventQueue } from './time/queue.ts';

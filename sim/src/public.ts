@@ -3,4 +3,4 @@
  *
  * @module seedraft/sim
  */
-export type { ScenarioInput, UserClient, UserDraw, UserOperation } from '#simulator';
+export type { ScenarioInput, UserClient, UserDraw, UserOperation } from './index.ts';

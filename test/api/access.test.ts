@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import type { Access, ProtocolName } from '#api';
+import type { Access, ProtocolName } from '../../packages/api/src/index.ts';
 import { ApiCluster } from '../tools/members.ts';
 import { ask } from './http-client.ts';
 import { exchange } from './raftnode-client.ts';

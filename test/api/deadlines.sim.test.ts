@@ -3,8 +3,8 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { MemberGateway } from '#api';
-import { get, put } from '#kv';
+import { MemberGateway } from '../../packages/api/src/index.ts';
+import { get, put } from '../../packages/kv/src/index.ts';
 
 const WRITE = { type: 'Command', command: put('', 'k', 1) } as const;
 const READ = { type: 'Query', mode: 'linearizable', query: get('', 'k') } as const;

@@ -4,8 +4,8 @@
  */
 
 import { afterEach, expect, test } from 'vitest';
-import { type OpenedApi, openApi, type ProtocolName } from '#api';
-import type { KvValue } from '#kv';
+import { type OpenedApi, openApi, type ProtocolName } from '../../packages/api/src/index.ts';
+import type { KvValue } from '../../packages/kv/src/index.ts';
 import { GatewayDouble, member } from './gateway-double.ts';
 import { ask } from './http-client.ts';
 import { exchange } from './raftnode-client.ts';

@@ -2,8 +2,8 @@
 
 import type { Member } from 'seedraft/core';
 import type { MemberStatus } from 'seedraft/wire';
-import type { Gateway, GatewayRequest } from '#api';
-import type { ClientReply } from '#replica';
+import type { Gateway, GatewayRequest } from '../../packages/api/src/index.ts';
+import type { ClientReply } from '../../packages/replica/src/index.ts';
 
 export function member(id: number, incarnation: string, known: Partial<Member> = {}): Member {
   return {

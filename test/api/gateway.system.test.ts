@@ -4,9 +4,9 @@
  */
 
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { MemberGateway } from '#api';
-import { get, increment, type KvResult, put } from '#kv';
-import type { ClientReply } from '#replica';
+import { MemberGateway } from '../../packages/api/src/index.ts';
+import { get, increment, type KvResult, put } from '../../packages/kv/src/index.ts';
+import type { ClientReply } from '../../packages/replica/src/index.ts';
 import { NodeCluster } from '../tools/members.ts';
 
 let cluster: NodeCluster;

@@ -3,7 +3,7 @@
  */
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type OpenedApi, openApi } from '#api';
+import { type OpenedApi, openApi } from '../../packages/api/src/index.ts';
 import { GatewayDouble, member } from './gateway-double.ts';
 
 let api: OpenedApi;

@@ -4,8 +4,8 @@
  */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseJson } from '#api';
-import { parseJsonText } from '#parse-json';
+import { parseJson } from '../../packages/api/src/index.ts';
+import { parseJsonText } from '../../packages/machine/src/values/parse-json.ts';
 
 test('the key of an earlier request does not replace a similar one', () => {
   parseJson(String.raw`{"id":1,"caf\\":0}`);

@@ -4,9 +4,9 @@
  */
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { bundleProgram } from '#programs';
 import type * as http from '../../packages/api/src/http.ts';
 import type * as listener from '../../packages/api/src/listener.ts';
+import { bundleProgram } from '../../packages/programs/src/index.ts';
 import { ROOT } from '../mutants/root.ts';
 import { type Load, simulated } from '../programs/simulated.ts';
 

@@ -4,7 +4,7 @@
  */
 import { defineMachine, table, testMachine } from 'seedraft';
 import { expect, test } from 'vitest';
-import { encodeRequest, encodeState } from '#machine';
+import { encodeRequest, encodeState } from '../../packages/machine/src/index.ts';
 import { callerFor } from '../../packages/testbed/src/machine/callers.ts';
 import { Alone, anything, resultOf } from '../machine/tables/alone.ts';
 import { startMembers } from '../tools/members.ts';

@@ -2,8 +2,8 @@
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { encodeRequest } from '#machine';
 import { errorOf } from '../../packages/machine/src/browser/errors.ts';
+import { encodeRequest } from '../../packages/machine/src/index.ts';
 import { MachineServer } from './machine-server.ts';
 
 const commands = {

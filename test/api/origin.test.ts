@@ -6,7 +6,7 @@ import dns from 'node:dns';
 import { once } from 'node:events';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
-import { type OpenedApi, openApi } from '#api';
+import { type OpenedApi, openApi } from '../../packages/api/src/index.ts';
 import { GatewayDouble, member } from './gateway-double.ts';
 import { raw, send as sendLine } from './http-client.ts';
 

@@ -5,8 +5,8 @@
 import { once } from 'node:events';
 import { afterEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { type OpenedApi, openApi, type ProtocolName } from '#api';
-import type { ClientReply } from '#replica';
+import { type OpenedApi, openApi, type ProtocolName } from '../../packages/api/src/index.ts';
+import type { ClientReply } from '../../packages/replica/src/index.ts';
 import { GatewayDouble, member } from './gateway-double.ts';
 import { ask } from './http-client.ts';
 import { exchange } from './raftnode-client.ts';

@@ -8,8 +8,13 @@ import { connect } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { type GatewayRequest, type OpenedApi, openApi, type ProtocolName } from '#api';
-import type { ClientReply } from '#replica';
+import {
+  type GatewayRequest,
+  type OpenedApi,
+  openApi,
+  type ProtocolName,
+} from '../../packages/api/src/index.ts';
+import type { ClientReply } from '../../packages/replica/src/index.ts';
 import { GatewayDouble, member } from './gateway-double.ts';
 import { encoded } from './redis-peer.ts';
 

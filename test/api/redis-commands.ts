@@ -1,6 +1,6 @@
 /** Random commands for a Redis server: the same for the same seed. */
 import { createHash } from 'node:crypto';
-import type { Stream } from '#simulator';
+import type { Stream } from '../../sim/src/index.ts';
 import type { Argument } from './redis-peer.ts';
 
 /** How far the replies of two servers may differ and still count as equal. */

@@ -4,7 +4,7 @@
  */
 import { connect } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type OpenedApi, openApi } from '#api';
+import { type OpenedApi, openApi } from '../../packages/api/src/index.ts';
 import { GatewayDouble, member } from './gateway-double.ts';
 
 let gateway: GatewayDouble;

@@ -2,12 +2,12 @@
 import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { isWellFormed } from '#codec';
 import { matches } from '../../packages/api/src/resp/codec/glob.ts';
 import { wordsOf } from '../../packages/api/src/resp/codec/inline-command.ts';
 import { bytesOf, textOf } from '../../packages/api/src/resp/codec/redis-key.ts';
 import { NULL_ARRAY, ReplyWriter } from '../../packages/api/src/resp/codec/reply.ts';
 import { COMMANDS } from '../../packages/api/src/resp/commands/table.ts';
+import { isWellFormed } from '../../packages/codec/src/index.ts';
 import { anyCharacter } from '../tools/any-character.ts';
 
 test('inline commands are split at spaces, with quotes and escapes', () => {

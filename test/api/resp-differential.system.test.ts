@@ -6,7 +6,7 @@
  */
 
 import { expect, onTestFinished, test } from 'vitest';
-import { expandSeed, Stream } from '#simulator';
+import { expandSeed, Stream } from '../../sim/src/index.ts';
 import { ApiCluster } from '../tools/members.ts';
 import { CommandDraws, type DrawnCommand, type Sameness } from './redis-commands.ts';
 import { RedisPeer } from './redis-peer.ts';

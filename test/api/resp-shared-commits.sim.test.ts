@@ -5,9 +5,9 @@
  */
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { MemberGateway, type OpenedApi, openApi } from '#api';
-import { KvMachine, put } from '#kv';
+import { MemberGateway, type OpenedApi, openApi } from '../../packages/api/src/index.ts';
 import { Lua } from '../../packages/api/src/resp/scripts/lua.ts';
+import { KvMachine, put } from '../../packages/kv/src/index.ts';
 import { until } from '../tools/until.ts';
 import { GatewayDouble, member } from './gateway-double.ts';
 import { type Argument, bulk, RedisPeer } from './redis-peer.ts';

@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { put } from '#kv';
+import { put } from '../../packages/kv/src/index.ts';
 import { ApiCluster } from '../tools/members.ts';
 import { type Argument, bulk, encoded, RedisPeer } from './redis-peer.ts';
 

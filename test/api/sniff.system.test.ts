@@ -6,7 +6,12 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { connect as connectClient } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { encodeClient, FrameDecoder, readClientFrame, WIRE_VERSION } from '#wire';
+import {
+  encodeClient,
+  FrameDecoder,
+  readClientFrame,
+  WIRE_VERSION,
+} from '../../packages/wire/src/index.ts';
 import { ApiCluster } from '../tools/members.ts';
 import { exchange } from './raftnode-client.ts';
 

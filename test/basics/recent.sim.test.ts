@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { PackedMap, Recent, SizedMap } from '#basics';
+import { PackedMap, Recent, SizedMap } from '../../packages/basics/src/index.ts';
 
 test('an item that grows counts with its new size', () => {
   const recent = new Recent(() => new SizedMap<number>(500, (_, size) => size));

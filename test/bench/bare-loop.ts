@@ -2,7 +2,7 @@
  * A baseline for the simulator's speed: its event queue and keyed draws, with 5 stub members that
  * only answer each other. It has no Raft, disks, clients or rules.
  */
-import { EventQueue, expandSeed, Randomness } from '#simulator';
+import { EventQueue, expandSeed, Randomness } from '../../sim/src/index.ts';
 
 const MEMBERS = 5;
 

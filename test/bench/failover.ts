@@ -4,7 +4,7 @@
  */
 import path from 'node:path';
 import { cluster, defineConfig, type SeenOperation } from 'seedraft/programs';
-import members from '#chaos/members/config';
+import members from '../../packages/chaos/src/members/config.ts';
 import { membersWith } from '../mutants/members.ts';
 import { ROOT } from '../mutants/root.ts';
 import { PERIOD } from './failover-client.ts';

@@ -4,7 +4,7 @@
  * and highly concurrent, but nothing tells the checker the order.
  */
 import { checkLinearizability, type HistoryEvent, pairHistory, register } from 'seedraft/check';
-import { expandSeed, Randomness } from '#simulator';
+import { expandSeed, Randomness } from '../../sim/src/index.ts';
 
 export interface CheckResults {
   readonly operations: number;

@@ -3,7 +3,7 @@
  * second of CPU.
  */
 import { defineConfig } from 'seedraft/programs';
-import members from '#chaos/members/config';
+import members from '../../packages/chaos/src/members/config.ts';
 import { membersWith } from '../mutants/members.ts';
 import { ROOT } from '../mutants/root.ts';
 

@@ -2,9 +2,16 @@
  * `npm run bench -- protocols` measures how soon each bug that is planted in a protocol is found,
  * with `search: steps`, with ordinary runs in simulated time, and with the default mix of both.
  */
-import { defineScenario, type Protocol, planOptionsOf, run, scenarioToPlan } from '#simulator';
-import { SIMULATOR_FLAGS } from '#support/simulator-flags';
-import { setV8Flags } from '#support/v8-flags';
+
+import { SIMULATOR_FLAGS } from '../../packages/support/src/simulator-flags.ts';
+import { setV8Flags } from '../../packages/support/src/v8-flags.ts';
+import {
+  defineScenario,
+  type Protocol,
+  planOptionsOf,
+  run,
+  scenarioToPlan,
+} from '../../sim/src/index.ts';
 import { loadProtocols } from '../soak/protocol-catalog.ts';
 import { median } from './rounds.ts';
 

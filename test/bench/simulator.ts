@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { parseScenario } from 'seedraft';
-import { type Plan, run, scenarioToPlan } from '#simulator';
+import { type Plan, run, scenarioToPlan } from '../../sim/src/index.ts';
 import { ROOT } from '../mutants/root.ts';
 import { bareLoop } from './bare-loop.ts';
 import { interleaveSteady, perCpuSecond, type Steady } from './rounds.ts';

@@ -6,8 +6,8 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { SIMULATOR_FLAGS } from '#support/simulator-flags';
-import { setV8Flags } from '#support/v8-flags';
+import { SIMULATOR_FLAGS } from '../../packages/support/src/simulator-flags.ts';
+import { setV8Flags } from '../../packages/support/src/v8-flags.ts';
 import type { HuntResult } from '../mutants/hunt.ts';
 import { type HuntProcess, seedRange, targetOf } from '../mutants/hunt-process.ts';
 import { type Mutant, patchesOf } from '../mutants/mutant.ts';
@@ -90,7 +90,10 @@ async function measureSpeed(campaigns: readonly Campaign[], say: Say): Promise<o
   );
   for (let seed = -SPEED_SEEDS.warmUp; seed < SPEED_SEEDS.measured; seed += 1) {
     for (const pair of pairs.values()) {
-      const sim = await importFrom<typeof import('#simulator')>(pair.build, 'sim/dist/index.js');
+      const sim = await importFrom<typeof import('../../sim/src/index.ts')>(
+        pair.build,
+        'sim/dist/index.js',
+      );
       const read = parseScenario(targetOf(pair.name, []).text);
       if (!read.ok) throw new Error(`${pair.name}: ${read.problems[0]?.message}`);
       const before = process.cpuUsage();

@@ -12,8 +12,12 @@ import path from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { crc32c } from 'seedraft/codec';
 import type { Entry, SnapshotMetadata } from 'seedraft/core';
-import type { StoreEvents } from '#store';
-import { createDirectory, type OpenDirectory, openDirectory } from '#store/level';
+import type { StoreEvents } from '../../packages/store/src/index.ts';
+import {
+  createDirectory,
+  type OpenDirectory,
+  openDirectory,
+} from '../../packages/store/src/level/index.ts';
 import { interleaveAsync, median } from './rounds.ts';
 
 export interface StoreMetrics {

@@ -3,11 +3,11 @@ import { defineMachine, table } from 'seedraft';
 import { counter } from 'seedraft/check';
 import { crc32c } from 'seedraft/codec';
 import { expect, test } from 'vitest';
-import { encodeAnswer } from '#machine';
 import { drawSchedule } from '../../packages/chaos/src/classes.ts';
 import { CommittedLog, identify } from '../../packages/chaos/src/committed-log.ts';
 import { checkMachineHistory } from '../../packages/chaos/src/machine-history.ts';
 import { checkTablesHistory } from '../../packages/chaos/src/tables-history.ts';
+import { encodeAnswer } from '../../packages/machine/src/index.ts';
 import {
   COMMAND,
   encodeEnvelope,

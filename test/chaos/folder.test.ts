@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { defineScenario, scenarioToPlan } from '#simulator';
 import { ChaosFolder } from '../../packages/chaos/src/folder.ts';
 import { learnFile } from '../../packages/support/src/secrets/learn.ts';
+import { defineScenario, scenarioToPlan } from '../../sim/src/index.ts';
 import { temporaryFolder } from '../tools/members.ts';
 
 const SECRET = 'Zq7x-of-a-chaos-run';

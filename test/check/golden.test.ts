@@ -13,7 +13,7 @@ import {
   namespacedKv,
   parseOperations,
   register,
-} from '#check';
+} from '../../packages/check/src/index.ts';
 import { bruteForce } from './brute-force.ts';
 import { readGoldens } from './golden.ts';
 

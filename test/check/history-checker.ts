@@ -3,5 +3,4 @@
  * simulator's rule that calls it.
  */
 export * from 'seedraft/check';
-// Not from `#simulator`: this file is bundled once for every bug, and needs little of it.
 export { assertHistory } from '../../sim/src/properties/history.ts';

@@ -20,7 +20,7 @@ import {
   pairHistory,
   register,
   settle,
-} from '#check';
+} from '../../packages/check/src/index.ts';
 import {
   casRegisterShape,
   counterShape,

@@ -14,7 +14,7 @@ import {
   plain,
   printHistory,
   readEdn,
-} from '#check';
+} from '../../packages/check/src/index.ts';
 import { anyCharacter } from '../tools/any-character.ts';
 
 const name = fc.oneof(

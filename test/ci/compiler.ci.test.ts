@@ -2,15 +2,16 @@
  * Proves: the JavaScript that is linked is what TypeScript 6 would emit. TypeScript 7 builds it,
  * and can miscompile without an error (see `S3Bucket`).
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { transformSync } from 'esbuild';
 import ts from 'typescript';
 import { expect, test } from 'vitest';
+import { compiledFile, sourceFiles } from '../../scripts/link/paths.mjs';
 import { ROOT } from '../mutants/root.ts';
 
 const compilerOptions = {
-  target: 'ES2023',
+  target: 'ESNext',
   module: 'ESNext',
   jsx: 'react-jsx',
   verbatimModuleSyntax: true,
@@ -34,18 +35,11 @@ const roughly = (code) =>
     .replaceAll(/ from "([\w./-]+)";$/gm, " from '$1';");
 
 test('both compilers emit the same code', () => {
-  const { files } = JSON.parse(read('package.json'));
-  const sources = files
-    .filter((folder) => /^[a-z/]+\/dist$/.test(folder))
-    .map((folder) => folder.replace(/dist$/, 'src'))
-    .flatMap((folder) =>
-      readdirSync(path.join(ROOT, folder), { recursive: true }).map((name) => `${folder}/${name}`),
-    )
-    .filter((file) => /(?<!\.d)\.ts$/.test(file));
+  const sources = sourceFiles(ROOT);
   expect(sources.length).toBeGreaterThan(900);
 
   const differing = sources.filter((file) => {
-    const shipped = read(file.replace('/src/', '/dist/tsc/').replace(/ts$/, 'js'));
+    const shipped = read(compiledFile(file));
     const { outputText } = ts.transpileModule(read(file), { compilerOptions, fileName: file });
     if (roughly(shipped) === roughly(outputText)) return false;
     return normalised(shipped) !== normalised(outputText);

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { connect } from 'seedraft/client';
 import { expect, test } from 'vitest';
-import { KvMachine } from '#kv';
-import { startNode } from '#node';
+import { KvMachine } from '../../packages/kv/src/index.ts';
+import { startNode } from '../../packages/node/src/index.ts';
 
 test('writes reach a member whose configuration names port 0', async () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'seedraft-any-port-'));

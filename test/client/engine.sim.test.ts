@@ -6,7 +6,7 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type Ask, Call, Engine, type Outcome } from '#client/engine';
+import { type Ask, Call, Engine, type Outcome } from '../../packages/client/src/engine/index.ts';
 import { type Knobs, MODEL_ADDRESSES, ModelCluster } from './model.ts';
 
 interface Asked {

@@ -5,7 +5,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { Call, Engine } from '#client/engine';
+import { Call, Engine } from '../../packages/client/src/engine/index.ts';
 
 const ABC = ['a:1', 'b:1', 'c:1'];
 /** In ms. */

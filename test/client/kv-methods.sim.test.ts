@@ -4,7 +4,7 @@
  */
 import { type Client, connect, type Kv } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { HIGHEST_LEVEL } from '#replica';
+import { HIGHEST_LEVEL } from '../../packages/replica/src/index.ts';
 import { NodeCluster } from '../tools/members.ts';
 
 let cluster: NodeCluster;

@@ -8,7 +8,7 @@ import { createServer as createHttpServer } from 'node:http';
 import { createServer, type Server } from 'node:net';
 import { connect, openBackup, SeedraftError } from 'seedraft/client';
 import { afterEach, expect, test } from 'vitest';
-import { encodeClient, encodeRefusal } from '#wire';
+import { encodeClient, encodeRefusal } from '../../packages/wire/src/index.ts';
 import { TestServer } from './server.ts';
 
 const open: (() => unknown)[] = [];

@@ -5,9 +5,13 @@
  * outcomes are checked against what it executed.
  */
 
-import type { Engine, Port } from '#client/engine';
-import type { ClientRefusalCode, ClientReply, ClientRequest } from '#replica';
-import type { ClientFrame, NodeRequest } from '#wire';
+import type { Engine, Port } from '../../packages/client/src/engine/index.ts';
+import type {
+  ClientRefusalCode,
+  ClientReply,
+  ClientRequest,
+} from '../../packages/replica/src/index.ts';
+import type { ClientFrame, NodeRequest } from '../../packages/wire/src/index.ts';
 
 export interface Knobs {
   readonly seed: number;

@@ -1,7 +1,7 @@
 /** Proves that lookups never pile up, and that a slow name delays neither others nor its own dials. */
 import dns from 'node:dns';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { lookupWhile } from '#client/resolver';
+import { lookupWhile } from '../../packages/client/src/resolver.ts';
 
 /** The lookups in flight, by name. */
 const running = new Map();

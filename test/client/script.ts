@@ -9,9 +9,9 @@ import {
   type EngineOptions,
   encodeWithin,
   type Outcome,
-} from '#client/engine';
-import type { ClientReply } from '#replica';
-import type { ClientFrame, RequestFrame } from '#wire';
+} from '../../packages/client/src/engine/index.ts';
+import type { ClientReply } from '../../packages/replica/src/index.ts';
+import type { ClientFrame, RequestFrame } from '../../packages/wire/src/index.ts';
 
 export interface Sent extends RequestFrame {
   readonly connection: number;

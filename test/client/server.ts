@@ -5,15 +5,15 @@
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import tls from 'node:tls';
-import { KvMachine } from '#kv';
-import type { ClientReply, ClientRequest } from '#replica';
+import { KvMachine } from '../../packages/kv/src/index.ts';
+import type { ClientReply, ClientRequest } from '../../packages/replica/src/index.ts';
 import {
   type ClientFrame,
   encodeClient,
   FrameDecoder,
   type RequestFrame,
   readClientFrame,
-} from '#wire';
+} from '../../packages/wire/src/index.ts';
 
 export interface Tls {
   readonly cert: string;

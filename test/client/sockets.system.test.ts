@@ -12,7 +12,7 @@ import {
   SeedraftError,
 } from 'seedraft/client';
 import { afterEach, describe, expect, test } from 'vitest';
-import type { ClientReply } from '#replica';
+import type { ClientReply } from '../../packages/replica/src/index.ts';
 import { TestServer, type Tls } from './server.ts';
 
 const open: { close(): Promise<void> }[] = [];

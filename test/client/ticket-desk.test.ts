@@ -8,7 +8,13 @@ import * as fc from 'fast-check';
 import { type Configuration, firstConfiguration } from 'seedraft/core';
 import type { MemberStatus } from 'seedraft/wire';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Deadline, join, requestId, SeedraftError, type TicketDesk } from '#client';
+import {
+  Deadline,
+  join,
+  requestId,
+  SeedraftError,
+  type TicketDesk,
+} from '../../packages/client/src/index.ts';
 import { addMember } from '../../packages/client/src/tickets.ts';
 import { type ChangeRefusal, changeSingle } from '../../packages/core/src/configuration.ts';
 

@@ -10,7 +10,7 @@ import { createNode, type NodeHandle } from 'seedraft';
 import { type Client, connect, type Ticket } from 'seedraft/client';
 import type { Configuration } from 'seedraft/core';
 import { afterEach, expect, test } from 'vitest';
-import { KvMachine, put } from '#kv';
+import { KvMachine, put } from '../../packages/kv/src/index.ts';
 import { freePort } from '../node/free-ports.ts';
 import { NodeCluster, untilBound } from '../tools/members.ts';
 

@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { Hash64, hash64 } from '#codec';
+import { Hash64, hash64 } from '../../packages/codec/src/index.ts';
 import { show } from './show.ts';
 
 describe('hash64', () => {

@@ -5,7 +5,7 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { crc32c, crc32cChange, Hash64, hash64 } from '#codec';
+import { crc32c, crc32cChange, Hash64, hash64 } from '../../packages/codec/src/index.ts';
 import { show } from './show.ts';
 
 /** One bit at a time, straight from the definition. */

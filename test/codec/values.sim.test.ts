@@ -23,7 +23,7 @@ import {
   utf8Decode,
   utf8Encode,
   utf8Length,
-} from '#codec';
+} from '../../packages/codec/src/index.ts';
 import { anyCharacter } from '../tools/any-character.ts';
 
 const hex = (bytes: Uint8Array) =>

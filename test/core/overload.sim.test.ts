@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { defaultConfig, entrySize } from '#core';
+import { defaultConfig, entrySize } from '../../packages/core/src/index.ts';
 import { append, Subject } from './subject.ts';
 
 /**

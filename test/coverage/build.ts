@@ -1,9 +1,10 @@
 /** Finds the probes of the compiled packages, and their places in the source. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { SourceMap, type SourceMapping } from 'node:module';
 import path from 'node:path';
 import type { Position } from 'acorn';
 import type { Location, Range } from 'istanbul-lib-coverage';
+import { compiledFile, sourceFiles } from '../../scripts/link/paths.mjs';
 import { instrument, type Probe } from './probes.ts';
 
 export interface Place extends Omit<Probe, 'node'>, Range {}
@@ -15,23 +16,6 @@ export interface Module {
   readonly code: string;
   /** Inner places come before those around them. */
   readonly places: readonly Place[];
-}
-
-/** A change to this file takes effect after `linkCopy`. */
-export const compiledFile = (file: string): string =>
-  file.replace(/\/src\/(.+)\.ts$/, '/dist/tsc/$1.js');
-
-/** The viewer is left out, since it runs in a browser. */
-export function sourceFiles(root: string): string[] {
-  const packages = readdirSync(path.join(root, 'packages')).filter(
-    (name) => name !== 'viewer' && name !== 'README.md',
-  );
-  return [...packages.map((name) => `packages/${name}/src`), 'sim/src']
-    .flatMap((folder) =>
-      readdirSync(path.join(root, folder), { recursive: true }).map((name) => `${folder}/${name}`),
-    )
-    .filter((file) => /(?<!\.d)\.ts$/.test(file))
-    .sort();
 }
 
 export function readModules(root: string): Module[] {

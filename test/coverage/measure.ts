@@ -3,9 +3,11 @@ import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import type { Reporter } from 'vitest/node';
+import { link } from '../../scripts/link/link.mjs';
+import { compiledFile } from '../../scripts/link/paths.mjs';
 import { ROOT } from '../mutants/root.ts';
-import { copyRepository, linkCopy } from '../tools/repository-copy.ts';
-import { compiledFile, type Module } from './build.ts';
+import { copyRepository } from '../tools/repository-copy.ts';
+import type { Module } from './build.ts';
 import { readReached } from './recorder.ts';
 import { writeRecord } from './records.ts';
 
@@ -21,7 +23,7 @@ export async function measure(
   mkdirSync(logs);
   copyRepository(copy);
   for (const { file, code } of modules) writeFileSync(path.join(copy, compiledFile(file)), code);
-  await linkCopy(copy);
+  await link(copy);
 
   const keys = modules.flatMap(({ places }) => places.map(({ key }) => key));
   const recorder: Reporter = {

@@ -38,13 +38,13 @@ let reached;
 
 afterAll(() => rmSync(root, { recursive: true }));
 beforeAll(() => {
-  for (const name of ['packages', 'sim', 'sim/src', 'sim/dist', 'sim/dist/tsc'])
-    mkdirSync(path.join(root, name));
+  for (const name of ['sim/src', '.tsc/sim/src'])
+    mkdirSync(path.join(root, name), { recursive: true });
   const compilerOptions = { target: 'ES2023', module: 'ESNext', sourceMap: true };
   const { outputText, sourceMapText } = ts.transpileModule(SOURCE, { compilerOptions });
   write(FILE, SOURCE);
-  write('sim/dist/tsc/sum.js', outputText);
-  write('sim/dist/tsc/sum.js.map', sourceMapText);
+  write('.tsc/sim/src/sum.js', outputText);
+  write('.tsc/sim/src/sum.js.map', sourceMapText);
   modules = readModules(root);
   write('run.mjs', modules[0].code);
 

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { formatAddress } from '#node';
+import { formatAddress } from '../../packages/node/src/index.ts';
 import { PROBLEMS } from '../../packages/node/src/runtime/problems.ts';
 import { program } from '../../packages/seedraft/src/cli/program.ts';
 import { problemOf } from '../../packages/server/src/member-options.ts';

@@ -1,8 +1,8 @@
 /** The metrics of a member that has done nothing. */
 
 import type { MemberStatus } from 'seedraft/wire';
-import type { NodeMetrics } from '#node';
-import type { BackupMetrics } from '#replica';
+import type { NodeMetrics } from '../../packages/node/src/index.ts';
+import type { BackupMetrics } from '../../packages/replica/src/index.ts';
 
 const NO_TIMES = { boundsMilliseconds: [1], counts: [0, 0], count: 0, sumMilliseconds: 0 };
 const NO_BYTES = { bytesReceived: 0, bytesSent: 0, framesReceived: 0, framesSent: 0, writes: 0 };

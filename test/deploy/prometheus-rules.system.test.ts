@@ -10,7 +10,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { PROBLEMS } from '#node';
+import { PROBLEMS } from '../../packages/node/src/index.ts';
 import { hasProgram } from './required.ts';
 
 const RULES = fileURLToPath(new URL('../../deploy/prometheus-rules.yaml', import.meta.url));

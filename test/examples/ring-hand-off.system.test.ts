@@ -5,7 +5,7 @@
  */
 import { once } from 'node:events';
 import { afterAll, expect, test } from 'vitest';
-import { type KvChange, type KvRing, watch } from '#kv';
+import { type KvChange, type KvRing, watch } from '../../packages/kv/src/index.ts';
 import { ask } from '../api/http-client.ts';
 import { ApiCluster } from '../tools/members.ts';
 import { ExamplePrograms } from './example-program.ts';

@@ -16,7 +16,7 @@ import {
   run,
   type ScenarioInput,
   scenarioToPlan,
-} from '#simulator';
+} from '../../sim/src/index.ts';
 import { ROOT } from '../mutants/root.ts';
 import { echo, hasty } from '../sim/counter-protocol.ts';
 import { ELECTION, type Played, SCHEDULES } from './schedules.ts';

@@ -1,6 +1,6 @@
 /** Schedules whose runs are pinned: each goes on after the election of n1. */
-import { KvMachine } from '#kv';
-import type { RunOptions, ScenarioInput } from '#simulator';
+import { KvMachine } from '../../packages/kv/src/index.ts';
+import type { RunOptions, ScenarioInput } from '../../sim/src/index.ts';
 
 export interface Played extends Pick<RunOptions, 'machine'> {
   readonly cluster: ScenarioInput['cluster'];

@@ -27,7 +27,7 @@ import {
   ringSize,
   scan,
   transact,
-} from '#kv';
+} from '../../packages/kv/src/index.ts';
 
 export const space = fc.constantFrom('', 'a', '__proto__');
 export const key = fc.constantFrom('', 'a', 'ab', '😀', 'constructor');

@@ -31,7 +31,7 @@ import {
   scan,
   transact,
   watch,
-} from '#kv';
+} from '../../packages/kv/src/index.ts';
 import { DiskTable } from '../../packages/kv/src/storage/disk-table.ts';
 import { HashFilter } from '../../packages/kv/src/storage/hash-filter.ts';
 import { RowTable } from '../../packages/replica/src/rows/row-table.ts';

@@ -1,5 +1,5 @@
 /** Counts how often a machine looks at its entries: a measure of work that needs no clock. */
-import type { KvMachine } from '#kv';
+import type { KvMachine } from '../../packages/kv/src/index.ts';
 
 /** Finds the largest map that `fill` writes to, which holds the entries of a namespace. */
 function largestMap(fill: () => void): Map<string, object> {

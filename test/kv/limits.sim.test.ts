@@ -25,7 +25,7 @@ import {
   scan,
   smallWriteBytes,
   transact,
-} from '#kv';
+} from '../../packages/kv/src/index.ts';
 import { countEntryVisits } from './entry-visits.ts';
 
 const at = (index: number, time = 0) => ({ index, time, sessionId: 0 });

@@ -5,7 +5,7 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type KvCommand, KvMachine } from '#kv';
+import { type KvCommand, KvMachine } from '../../packages/kv/src/index.ts';
 import { KvModel, withoutReasons } from '../../sim/src/properties/kv-model.ts';
 import { command } from './commands.ts';
 import { at, digestText, drain, restored, stateOf } from './states.ts';

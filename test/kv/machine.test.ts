@@ -7,7 +7,7 @@
 import * as fc from 'fast-check';
 import { decodeOrThrow, encode } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
-import { get, KvMachine, type KvResult, put, remove, scan } from '#kv';
+import { get, KvMachine, type KvResult, put, remove, scan } from '../../packages/kv/src/index.ts';
 import { command, key, MALFORMED, space } from './commands.ts';
 import { countEntryVisits } from './entry-visits.ts';
 import { at, digestText, drain, restored, stateOf } from './states.ts';

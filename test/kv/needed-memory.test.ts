@@ -3,9 +3,9 @@
  * the bound leaves no trace in a state on disk.
  */
 import { expect, test, vi } from 'vitest';
-import { EMPTY_CONFIGURATION } from '#core';
-import { append, count, KvMachine, put, scan, transact } from '#kv';
-import { ClusterTime, ReplicatedState } from '#replica';
+import { EMPTY_CONFIGURATION } from '../../packages/core/src/index.ts';
+import { append, count, KvMachine, put, scan, transact } from '../../packages/kv/src/index.ts';
+import { ClusterTime, ReplicatedState } from '../../packages/replica/src/index.ts';
 import { StateOnDisk } from '../../packages/replica/src/rows/state-on-disk.ts';
 import { MachineOnRows } from './rows.ts';
 

@@ -5,7 +5,16 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { count, flush, type KvCommand, KvMachine, keys, put, remove, scan } from '#kv';
+import {
+  count,
+  flush,
+  type KvCommand,
+  KvMachine,
+  keys,
+  put,
+  remove,
+  scan,
+} from '../../packages/kv/src/index.ts';
 import { KeyOrder } from '../../packages/kv/src/storage/key-order.ts';
 import { countEntryVisits } from './entry-visits.ts';
 import { at, drain, restored } from './states.ts';

@@ -16,7 +16,7 @@ import {
   ringRemove,
   ringSize,
   watch,
-} from '#kv';
+} from '../../packages/kv/src/index.ts';
 import { ringAfter } from '../../sim/src/properties/ring-model.ts';
 
 class Rings {

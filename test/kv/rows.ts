@@ -2,8 +2,8 @@
  * Drives a machine like a member with its state on disk, using the member's rows and a small
  * database.
  */
-import { KvMachine, type KvResult } from '#kv';
-import type { Row, RowBatch, RowStore } from '#replica';
+import { KvMachine, type KvResult } from '../../packages/kv/src/index.ts';
+import type { Row, RowBatch, RowStore } from '../../packages/replica/src/index.ts';
 import { RowReads } from '../../packages/replica/src/rows/row-reads.ts';
 import { MACHINE_ROWS, RowTable } from '../../packages/replica/src/rows/row-table.ts';
 

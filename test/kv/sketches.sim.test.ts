@@ -24,7 +24,7 @@ import {
   type KvResult,
   put,
   ringSize,
-} from '#kv';
+} from '../../packages/kv/src/index.ts';
 
 class Machine extends KvMachine {
   #index = 0;

@@ -1,7 +1,7 @@
 /** Reads, snapshots and restores the state of a KvMachine. */
 
 import { decodeOrThrow, encode } from 'seedraft/codec';
-import { KvMachine, put, ring } from '#kv';
+import { KvMachine, put, ring } from '../../packages/kv/src/index.ts';
 import { show } from '../../sim/src/properties/kv-model.ts';
 
 export const at = (index: number, time = 0) => ({ index, time, sessionId: 0 });

@@ -1,6 +1,15 @@
 /** Proves that `append` and the lengths, which work on a value's encoding, agree with its meaning. */
 import { expect, test } from 'vitest';
-import { append, describe, each, get, KvMachine, keys, put, textLength } from '#kv';
+import {
+  append,
+  describe,
+  each,
+  get,
+  KvMachine,
+  keys,
+  put,
+  textLength,
+} from '../../packages/kv/src/index.ts';
 import { at } from './states.ts';
 
 test('an append stores what a put of the joined value would, where a length needs another byte', () => {

@@ -4,7 +4,7 @@
  */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import * as kv from '#kv';
+import * as kv from '../../packages/kv/src/index.ts';
 import { single } from './commands.ts';
 import { MachineOnRows } from './rows.ts';
 

@@ -21,7 +21,7 @@ import {
   remove,
   scan,
   watch,
-} from '#kv';
+} from '../../packages/kv/src/index.ts';
 
 const SPACES = ['', 'a'];
 const KEYS = ['', 'a', 'ab', 'abc', 'b', '😀'];

@@ -5,7 +5,7 @@
 import { defineMachine } from 'seedraft';
 import { expect, test } from 'vitest';
 import * as z from 'zod';
-import { decodeAnswer, encodeRequest } from '#machine';
+import { decodeAnswer, encodeRequest } from '../../packages/machine/src/index.ts';
 
 /** Each command adds to the list that `listIn` finds in its input, and returns the length. */
 function start(input, listIn, given?: unknown) {

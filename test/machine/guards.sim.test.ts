@@ -5,9 +5,9 @@
  */
 import { defineModel } from 'seedraft/check';
 import { expect, test } from 'vitest';
-import { encodeRequest } from '#machine';
-import { readScenario, run, scenarioToPlan } from '#simulator';
+import { encodeRequest } from '../../packages/machine/src/index.ts';
 import { configOf, planOptions, systemOf } from '../../packages/testbed/src/config/define.ts';
+import { readScenario, run, scenarioToPlan } from '../../sim/src/index.ts';
 import { SHORT, seatsWith } from './fixtures.ts';
 
 function runWith(tested, scenario, options) {

@@ -1,8 +1,8 @@
 /** Proves that rows are encoded and decoded correctly after a call was stopped at any point. */
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
-import { timeLimit } from '#time-limit';
 import { decodeWritten, encodeState } from '../../packages/machine/src/values/cbor.ts';
+import { timeLimit } from '../../packages/node/src/runtime/time-limit.ts';
 
 const shared = { name: 'twice' };
 const ROWS = [

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { build, type Plugin } from 'esbuild';
+import { fromSource } from '../tools/from-source.ts';
 import { applyMutant, type Planted, patchesOf } from './mutant.ts';
 import { ROOT } from './root.ts';
 
@@ -24,18 +25,13 @@ function patchedFiles(mutants: readonly Planted[]): Map<string, string> {
  */
 export const switchedFile = (file: string): string => `${file}.switched`;
 
-function plantPlugin(patched: ReadonlyMap<string, string>): Plugin {
-  return {
-    name: 'plant bugs',
-    setup(builder) {
-      builder.onLoad({ filter: /\.ts$/ }, ({ path: file }) => {
-        const switched = switchedFile(file);
-        const contents =
-          patched.get(file) ?? (existsSync(switched) ? readFileSync(switched, 'utf8') : undefined);
-        return contents === undefined ? undefined : { contents, loader: 'ts' };
-      });
-    },
-  };
+/** Returns a plugin that bundles the source, with these mutants in it. */
+export function sourceWith(mutants: readonly Planted[]): Plugin {
+  const patched = patchedFiles(mutants);
+  return fromSource((file) => {
+    const switched = switchedFile(file);
+    return patched.get(file) ?? (existsSync(switched) ? readFileSync(switched, 'utf8') : undefined);
+  });
 }
 
 /**
@@ -46,7 +42,6 @@ export async function buildWith(
   entry: string,
   outfile: string,
 ): Promise<void> {
-  const patched = patchedFiles(mutants);
   await build({
     entryPoints: [path.join(ROOT, entry)],
     outfile,
@@ -54,13 +49,12 @@ export async function buildWith(
     format: 'esm',
     platform: 'node',
     target: 'node26',
-    conditions: ['@seedraft/source'],
     // CommonJS parts of dependencies (yaml, seedrandom) ask for `require`. The bundle may import
     // `createRequire` under its own name.
     banner: {
       js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);",
     },
-    plugins: [plantPlugin(patched)],
+    plugins: [sourceWith(mutants)],
     logLevel: 'error',
   });
 }

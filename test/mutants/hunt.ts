@@ -2,12 +2,13 @@
  * The program of a hunt process, bundled with a mutant or with none. It runs scenarios until the
  * expected rule fires. It also shrinks failures, which only reproduce in a build with the bug.
  */
-import { type Plan, type RunResult, run, scenarioToPlan } from '#simulator';
-import { SIMULATOR_FLAGS } from '#support/simulator-flags';
-import { setV8Flags } from '#support/v8-flags';
+
+import { SIMULATOR_FLAGS } from '../../packages/support/src/simulator-flags.ts';
+import { setV8Flags } from '../../packages/support/src/v8-flags.ts';
 // Importing these from `seedraft` would make the bundler read twice as many files for each mutant.
-import { parseScenario } from '#testbed/scenario-file';
-import { shrinkRun } from '#testbed/shrink/shrink-run';
+import { parseScenario } from '../../packages/testbed/src/scenario-file.ts';
+import { shrinkRun } from '../../packages/testbed/src/shrink/shrink-run.ts';
+import { type Plan, type RunResult, run, scenarioToPlan } from '../../sim/src/index.ts';
 import { takeReached } from '../coverage/recorder.ts';
 
 export interface Target {

@@ -4,4 +4,4 @@
  */
 
 export { shrinkRun } from 'seedraft';
-export * from '#simulator';
+export * from '../../sim/src/index.ts';

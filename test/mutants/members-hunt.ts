@@ -3,7 +3,7 @@
  * ones. It posts the first rule that broke, or null if none did.
  */
 import { parentPort, workerData } from 'node:worker_threads';
-import { LONG_SCENARIOS, SHORT_SCENARIOS } from '#chaos/members/scenarios';
+import { LONG_SCENARIOS, SHORT_SCENARIOS } from '../../packages/chaos/src/members/scenarios.ts';
 import { membersWith } from './members.ts';
 import type { Planted } from './mutant.ts';
 

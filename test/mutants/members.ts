@@ -2,13 +2,19 @@
  * Runs whole members and their clients as `seedraft fuzz members` does, with or without a planted
  * bug.
  */
-import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import type { Plugin } from 'esbuild';
 import type { ProgramsConfig } from 'seedraft/programs';
-import members from '#chaos/members/config';
-import { bundleProgram, drive, MEMBER, Program, ProgramsSystem } from '#programs';
-import { impossibleFaults, machinesOf } from '#programs/config';
+import members from '../../packages/chaos/src/members/config.ts';
+import {
+  bundleProgram,
+  drive,
+  impossibleFaults,
+  MEMBER,
+  machinesOf,
+  Program,
+  ProgramsSystem,
+} from '../../packages/programs/src/index.ts';
+import { bundleMember } from '../../packages/testbed/src/programs/member-bundle.ts';
 import {
   Run,
   type RunResult,
@@ -16,9 +22,9 @@ import {
   ScenarioError,
   type ScenarioInput,
   scenarioToPlan,
-} from '#simulator';
-import { bundleMember } from '#testbed/programs/member-bundle';
-import { applyMutant, type Planted, patchesOf } from './mutant.ts';
+} from '../../sim/src/index.ts';
+import { sourceWith } from './build.ts';
+import type { Planted } from './mutant.ts';
 import { ROOT } from './root.ts';
 
 const SOURCE = 'packages/chaos/src/members';
@@ -45,7 +51,7 @@ export async function membersWith(bug: Planted | null, ownClient?: string): Prom
   const additions = ownClient
     ? undefined
     : { preload: sourceOf('preload'), s3: sourceOf('s3-client') };
-  const plugins = [sourceWith(bug)];
+  const plugins = [sourceWith(bug === null ? [] : [bug])];
   const contents = `import * as client from ${JSON.stringify(client)}; if ('default' in client) SEEDRAFT.began(client);`;
   const stdin = { contents, resolveDir: path.dirname(client) };
   const texts = {
@@ -80,23 +86,5 @@ export async function membersWith(bug: Planted | null, ownClient?: string): Prom
     const system = new ProgramsSystem(plan, { config, programs }, {});
     const run = new Run(plan, {}, () => system);
     return { system, result: await drive(system.world, () => run.step()) };
-  };
-}
-
-/** Bundles packages from their source, so that no bug needs its own compilation. */
-function sourceWith(bug: Planted | null): Plugin {
-  const files = bug === null ? [] : [...new Set(patchesOf(bug).map(({ file }) => file))];
-  return {
-    name: 'source',
-    setup: (build) => {
-      build.initialOptions.conditions = ['@seedraft/source'];
-      for (const file of files) {
-        const absolute = path.join(ROOT, file);
-        const contents = applyMutant(bug!, file, readFileSync(absolute, 'utf8'));
-        build.onLoad({ filter: /\.ts$/ }, ({ path: loaded }) =>
-          loaded === absolute ? { contents, loader: 'ts' } : undefined,
-        );
-      }
-    },
   };
 }

@@ -6,7 +6,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { LINEARIZABILITY, LIVENESS_RULES, RULES } from '#simulator';
+import { LINEARIZABILITY, LIVENESS_RULES, RULES } from '../../sim/src/index.ts';
 import { CHECKERS } from '../check/mutants.ts';
 import { applyMutant, patchesOf, reversed } from './mutant.ts';
 import { MUTANTS, SMOKE } from './mutants.ts';

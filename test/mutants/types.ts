@@ -63,7 +63,7 @@ export class TypeChecker {
     const { sys } = ts;
     const text = readFileSync(path.join(ROOT, 'tsconfig.json'), 'utf8');
     const { compilerOptions } = JSON.parse(text) as { compilerOptions: object };
-    const alone = { ...compilerOptions, composite: false, noEmit: true };
+    const alone = { ...compilerOptions, noEmit: true };
     const { options } = ts.convertCompilerOptionsFromJson(alone, ROOT);
     const textOf = (file: string): string | undefined =>
       this.#patched.get(file)?.text ?? sys.readFile(file);

@@ -4,7 +4,7 @@
  */
 
 import { afterEach, describe, expect, test } from 'vitest';
-import { type FirstMember, type NodeOptions, startNode } from '#node';
+import { type FirstMember, type NodeOptions, startNode } from '../../packages/node/src/index.ts';
 import { doubtfulAddresses } from '../../packages/node/src/join/advertised-addresses.ts';
 import { NodeCluster } from '../tools/members.ts';
 import { MemoryStorage } from './memory-storage.ts';

@@ -8,8 +8,8 @@ import { createServer } from 'node:net';
 import { type Backup, openBackup } from 'seedraft/client';
 import { crc32c } from 'seedraft/codec';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
-import { put } from '#kv';
-import { backupHeaderTuple, encodeClient, WIRE_VERSION } from '#wire';
+import { put } from '../../packages/kv/src/index.ts';
+import { backupHeaderTuple, encodeClient, WIRE_VERSION } from '../../packages/wire/src/index.ts';
 import { command, DEFAULT_TIMES, NodeCluster, type Overrides } from '../tools/members.ts';
 import { RawClient } from './raw.ts';
 

@@ -1,8 +1,8 @@
 /** Proves that a member warns of a certificate before and after it expires. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { expiryOf } from '#node';
 import { expiringCertificate } from '../../packages/node/src/health/certificate-expiry.ts';
+import { expiryOf } from '../../packages/node/src/index.ts';
 import { listExpiries } from '../../packages/node/src/net/secure-context.ts';
 
 const pem = (name: string): string =>

@@ -4,9 +4,14 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test } from 'vitest';
-import { get, KvMachine, put, watch } from '#kv';
-import type { RunningNode } from '#node';
-import { encodeClient, encodeFrame, FLOW_OFFER, FRAME_KIND } from '#wire';
+import { get, KvMachine, put, watch } from '../../packages/kv/src/index.ts';
+import type { RunningNode } from '../../packages/node/src/index.ts';
+import {
+  encodeClient,
+  encodeFrame,
+  FLOW_OFFER,
+  FRAME_KIND,
+} from '../../packages/wire/src/index.ts';
 import { command, DEFAULT_TIMES, NodeCluster, type Overrides } from '../tools/members.ts';
 import { RawClient } from './raw.ts';
 

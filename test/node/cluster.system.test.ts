@@ -4,8 +4,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { afterEach, expect, test, vi } from 'vitest';
-import { get, KvMachine, put } from '#kv';
-import type { ApplyContext } from '#replica';
+import { get, KvMachine, put } from '../../packages/kv/src/index.ts';
+import type { ApplyContext } from '../../packages/replica/src/index.ts';
 import { command, DEFAULT_TIMES, NodeCluster } from '../tools/members.ts';
 
 let cluster: NodeCluster | null = null;

@@ -8,9 +8,15 @@ import { readFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { connect as connectTls, createServer as createTlsServer, type TLSSocket } from 'node:tls';
 import { afterEach, expect, test } from 'vitest';
-import { Credentials, expiryOf, type RunningNode, type TlsMaterial, validateTls } from '#node';
-import { encodeClient, WIRE_VERSION } from '#wire';
+import {
+  Credentials,
+  expiryOf,
+  type RunningNode,
+  type TlsMaterial,
+  validateTls,
+} from '../../packages/node/src/index.ts';
 import { dial } from '../../packages/node/src/net/frame-socket.ts';
+import { encodeClient, WIRE_VERSION } from '../../packages/wire/src/index.ts';
 import { NodeCluster } from '../tools/members.ts';
 import { Raw, RawClient } from './raw.ts';
 

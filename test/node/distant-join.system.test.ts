@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { connect } from 'seedraft/client';
 import { expect, onTestFinished, test } from 'vitest';
-import { ask, STATUS_TIMEOUT_MS } from '#server/exports/status';
 import { findCluster } from '../../packages/node/src/join/join.ts';
 import { joiningOf, NodeEnvironment } from '../../packages/node/src/node-environment.ts';
 import { resolveOptions } from '../../packages/node/src/settings/options.ts';
+import { ask, STATUS_TIMEOUT_MS } from '../../packages/server/src/index.ts';
 import { NodeCluster } from '../tools/members.ts';
 import { SlowLink, slowProxy } from './slow-proxy.ts';
 

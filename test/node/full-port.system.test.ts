@@ -4,10 +4,10 @@
  */
 
 import { expect, onTestFinished, test } from 'vitest';
-import { encodeClient, WIRE_VERSION } from '#wire';
 import { listen } from '../../packages/api/src/listener.ts';
 import { connectionGate } from '../../packages/server/src/serve/connection-gate.ts';
 import { metricsText } from '../../packages/server/src/serve/metrics.ts';
+import { encodeClient, WIRE_VERSION } from '../../packages/wire/src/index.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { NodeCluster } from '../tools/members.ts';
 import { RawClient } from './raw.ts';

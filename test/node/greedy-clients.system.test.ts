@@ -5,7 +5,7 @@
  */
 
 import { expect, onTestFinished, test } from 'vitest';
-import { get, KvMachine, put, watch } from '#kv';
+import { get, KvMachine, put, watch } from '../../packages/kv/src/index.ts';
 import { ClientOutput } from '../../packages/node/src/clients/client-output.ts';
 import { ReplyMemory } from '../../packages/node/src/clients/reply-memory.ts';
 import { metricsText } from '../../packages/server/src/serve/metrics.ts';

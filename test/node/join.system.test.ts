@@ -4,8 +4,8 @@
  */
 
 import { afterEach, expect, test } from 'vitest';
-import { startNode } from '#node';
-import { HIGHEST_LEVEL } from '#replica';
+import { startNode } from '../../packages/node/src/index.ts';
+import { HIGHEST_LEVEL } from '../../packages/replica/src/index.ts';
 import { TestServer } from '../client/server.ts';
 import { NodeCluster } from '../tools/members.ts';
 import { MemoryStorage } from './memory-storage.ts';

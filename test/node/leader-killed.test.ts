@@ -9,6 +9,7 @@ import { connect } from 'seedraft/client';
 import { expect, onTestFinished, test } from 'vitest';
 import manifest from '../../package.json' with { type: 'json' };
 import { ROOT } from '../mutants/root.ts';
+import { fromSource } from '../tools/from-source.ts';
 import { ProcessCluster, temporaryFolder } from '../tools/members.ts';
 
 /** Bundles the program of a member into `folder`, and returns its path. */
@@ -21,7 +22,7 @@ async function buildMember(folder: string): Promise<string> {
     bundle: true,
     format: 'esm',
     platform: 'node',
-    conditions: ['@seedraft/source'],
+    plugins: [fromSource()],
     external: Object.keys(manifest.dependencies),
   });
   return outfile;

@@ -6,7 +6,7 @@
 import path from 'node:path';
 import { connect } from 'seedraft/client';
 import { expect, onTestFinished, test } from 'vitest';
-import { HIGHEST_LEVEL } from '#replica';
+import { HIGHEST_LEVEL } from '../../packages/replica/src/index.ts';
 import { LocalCluster } from '../../packages/server/src/local-cluster/local-cluster.ts';
 import { ROOT } from '../mutants/root.ts';
 import { programThatKeepsLevel } from '../released/below-level.ts';

@@ -6,8 +6,13 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { get, KvMachine, put } from '#kv';
-import { type NodeEvent, type NodeOptions, type RunningNode, startNode } from '#node';
+import { get, KvMachine, put } from '../../packages/kv/src/index.ts';
+import {
+  type NodeEvent,
+  type NodeOptions,
+  type RunningNode,
+  startNode,
+} from '../../packages/node/src/index.ts';
 import { command, startAgain } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 import { freePort } from './free-ports.ts';

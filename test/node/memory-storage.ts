@@ -3,8 +3,8 @@
  * loses what was not durable.
  */
 import type { Configuration } from 'seedraft/core';
-import type { Identity, Made, Opening, Storage } from '#node';
-import type { RecoveredMember, Store } from '#replica';
+import type { Identity, Made, Opening, Storage } from '../../packages/node/src/index.ts';
+import type { RecoveredMember, Store } from '../../packages/replica/src/index.ts';
 import {
   createDirectory,
   type Engine,
@@ -12,7 +12,7 @@ import {
   MemoryEngine,
   recover,
   type StoreEvents,
-} from '#store';
+} from '../../packages/store/src/index.ts';
 
 export class MemoryStorage implements Storage {
   identity: Identity | null = null;

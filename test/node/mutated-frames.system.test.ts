@@ -5,7 +5,7 @@
  */
 
 import { afterEach, expect, test } from 'vitest';
-import { get, put } from '#kv';
+import { get, put } from '../../packages/kv/src/index.ts';
 import { fire } from '../soak/fire.ts';
 import { command, NodeCluster } from '../tools/members.ts';
 import { RawClient } from './raw.ts';

@@ -5,8 +5,8 @@
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { MemberMessage } from '#replica';
 import { PeerQueue } from '../../packages/node/src/peers/peer-queue.ts';
+import type { MemberMessage } from '../../packages/replica/src/index.ts';
 
 const beat = (round: number): MemberMessage => ({
   type: 'AppendEntries',

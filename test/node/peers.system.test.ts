@@ -6,7 +6,12 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
-import { type RunningNode, startNode, type TlsMaterial, VERSION } from '#node';
+import {
+  type RunningNode,
+  startNode,
+  type TlsMaterial,
+  VERSION,
+} from '../../packages/node/src/index.ts';
 import {
   encodeAddressUpdate,
   encodeHandshake,
@@ -19,7 +24,7 @@ import {
   PEER_VERSION,
   readHandshakeFrame,
   readRefusalFrame,
-} from '#wire';
+} from '../../packages/wire/src/index.ts';
 import { NodeCluster, type Overrides, untilBound } from '../tools/members.ts';
 import { MemoryStorage } from './memory-storage.ts';
 import { TcpProxy } from './proxy.ts';

@@ -6,9 +6,9 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { checkHistory, type HistoryEvent, kv } from 'seedraft/check';
 import { afterAll, expect, test } from 'vitest';
-import { get, put } from '#kv';
-import type { ClientReply } from '#replica';
-import type { MemberStatus, RequestFrame } from '#wire';
+import { get, put } from '../../packages/kv/src/index.ts';
+import type { ClientReply } from '../../packages/replica/src/index.ts';
+import type { MemberStatus, RequestFrame } from '../../packages/wire/src/index.ts';
 import { command, ProcessCluster } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 import { RawClient } from './raw.ts';

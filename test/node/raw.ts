@@ -12,7 +12,7 @@ import {
   PartDecoder,
   readClientFrame,
   WIRE_VERSION,
-} from '#wire';
+} from '../../packages/wire/src/index.ts';
 
 export class Raw {
   readonly socket: Socket;

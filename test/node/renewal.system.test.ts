@@ -1,9 +1,9 @@
 /** Proves what a refused reload leaves behind, and which certificate the warning of expiry names. */
 
 import { afterEach, expect, test, vi } from 'vitest';
-import { Credentials } from '#node';
 import { expiringCertificate } from '../../packages/node/src/health/certificate-expiry.ts';
 import { watchCertificates } from '../../packages/node/src/health/unusable-certificates.ts';
+import { Credentials } from '../../packages/node/src/index.ts';
 import { DAY, files, issue } from '../tools/certificates.ts';
 import { until } from '../tools/until.ts';
 

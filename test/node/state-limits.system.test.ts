@@ -1,7 +1,7 @@
 /** Proves: limits reach the leader over real connections, whichever member has started last. */
 
 import { expect, onTestFinished, test } from 'vitest';
-import { put } from '#kv';
+import { put } from '../../packages/kv/src/index.ts';
 import { command, DEFAULT_TIMES, NodeCluster } from '../tools/members.ts';
 
 test('the leader enforces the state limit of a follower, and its new limit after a restart', async () => {

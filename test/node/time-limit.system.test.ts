@@ -8,7 +8,11 @@ import { freeAddress, temporaryFolder } from '../tools/members.ts';
 const run = (code) =>
   runProgram(
     process.execPath,
-    ['--input-type=module', '-e', `import { timeLimit } from '#time-limit'; ${code}`],
+    [
+      '--input-type=module',
+      '-e',
+      `import { timeLimit } from './packages/node/dist/runtime/time-limit.js'; ${code}`,
+    ],
     { cwd: ROOT },
   );
 
@@ -120,7 +124,7 @@ test('the CPU time leaves other threads out, and is in ms', async () => {
 
 test('no transaction makes Node load a module, which a stop would leave broken for good', async () => {
   const { stdout } = await run(`
-    import { defineMachine, table, UNSUPERVISED } from '#machine';
+    import { defineMachine, table, UNSUPERVISED } from './packages/machine/dist/index.js';
     const { evaluation } = defineMachine({
       state: () => ({ rows: table().index('at', ({ at }) => +at) }),
       effects: { mail: { run() {} } },
@@ -209,7 +213,7 @@ test.skipIf(process.platform === 'win32').each([
   const program = `
       import { closeSync, openSync } from 'node:fs';
       import { createNode, defineMachine, table } from 'seedraft';
-      import { decodeAnswer, encodeRequest } from '#machine';
+      import { decodeAnswer, encodeRequest } from './packages/machine/dist/index.js';
       const machine = defineMachine({
         state: () => ({ rows: table() }),
         commands: { add: ({ rows }) => (rows.set(rows.size, 1), rows.size) },

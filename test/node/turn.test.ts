@@ -4,9 +4,9 @@
  */
 import type { Persist } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';
-import type { Store } from '#replica';
 import { StoreOutbox } from '../../packages/node/src/driver/store-outbox.ts';
 import { Turn } from '../../packages/node/src/runtime/turn.ts';
+import type { Store } from '../../packages/replica/src/index.ts';
 
 function write(seq: number): Persist {
   const hardState = { term: 1, votedFor: 0 };

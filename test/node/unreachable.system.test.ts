@@ -3,7 +3,7 @@
 import dns from 'node:dns';
 import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import type { TlsMaterial } from '#node';
+import type { TlsMaterial } from '../../packages/node/src/index.ts';
 import { describeFailure } from '../../packages/node/src/net/dial-failure.ts';
 import { NodeCluster, type Overrides } from '../tools/members.ts';
 import { freePort } from './free-ports.ts';

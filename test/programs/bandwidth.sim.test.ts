@@ -4,7 +4,7 @@
  */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { EventKind } from '#simulator';
+import { EventKind } from '../../sim/src/index.ts';
 import { property } from '../tools/property.ts';
 import { simulated } from './simulated.ts';
 

@@ -5,7 +5,7 @@
 import { mkdirSync, readdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
-import { bundleProgram, cachedBundle } from '#programs';
+import { bundleProgram, cachedBundle } from '../../packages/programs/src/index.ts';
 import { writeProject } from './project.ts';
 
 afterEach(() => void vi.unstubAllEnvs());

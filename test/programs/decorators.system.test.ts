@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Project, ProjectCode } from '#programs';
+import { Project, ProjectCode } from '../../packages/programs/src/index.ts';
 import { inSimulator, writeProject } from './project.ts';
 
 const link = path.dirname(createRequire(import.meta.url).resolve('typescript/package.json'));

@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { loadConfig, simulate } from 'seedraft';
 import { expect, onTestFinished, test } from 'vitest';
-import { CHECKS, defineScenario, scenarioToPlan } from '#simulator';
+import { CHECKS, defineScenario, scenarioToPlan } from '../../sim/src/index.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { plannerOf } from './recorded.ts';
 import { inThisThread } from './this-thread.ts';

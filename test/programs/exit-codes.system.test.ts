@@ -1,8 +1,8 @@
 /** A program that has nothing left to do ends with the same code as in Node. */
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { drive, Program, ProgramWorld } from '#programs';
-import { defineScenario, scenarioToPlan } from '#simulator';
+import { drive, Program, ProgramWorld } from '../../packages/programs/src/index.ts';
+import { defineScenario, scenarioToPlan } from '../../sim/src/index.ts';
 
 async function simulatedCode(text: string): Promise<number> {
   let code = -1;

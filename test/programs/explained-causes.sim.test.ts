@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { record, relevantPast, whoWaits } from '#simulator';
 import { outcomeLines } from '../../packages/testbed/src/reporters/outcomes.ts';
+import { record, relevantPast, whoWaits } from '../../sim/src/index.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { recorderOf } from './recorded.ts';
 

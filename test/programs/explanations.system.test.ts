@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { run } from '#simulator';
+import { run } from '../../sim/src/index.ts';
 import { ROOT } from '../mutants/root.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { inSimulator } from './project.ts';

@@ -4,7 +4,13 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { defineScenario, planToScenario, readScenario, run, scenarioToPlan } from '#simulator';
+import {
+  defineScenario,
+  planToScenario,
+  readScenario,
+  run,
+  scenarioToPlan,
+} from '../../sim/src/index.ts';
 import { recorderOf } from './recorded.ts';
 
 const { planOf, play, system } = await recorderOf('probes/seedraft.config.ts');

@@ -5,11 +5,15 @@
 import { readFileSync } from 'node:fs';
 import { postgres, program } from 'seedraft/programs';
 import { describe, expect, test } from 'vitest';
-import { drive, Program, ProgramsSystem } from '#programs';
-import { validatePrograms } from '#programs/config';
-import { defineScenario, Run, scenarioToPlan } from '#simulator';
+import {
+  drive,
+  Program,
+  ProgramsSystem,
+  validatePrograms,
+} from '../../packages/programs/src/index.ts';
 import { loginAdvice } from '../../packages/programs/src/run/causes/causes.ts';
 import { logExcerpt, responseExcerpt } from '../../packages/programs/src/run/causes/excerpts.ts';
+import { defineScenario, Run, scenarioToPlan } from '../../sim/src/index.ts';
 
 const scenario = defineScenario({
   name: 'first',

@@ -1,9 +1,9 @@
 /** Proves which known crashes end their run. */
 
 import { expect, test } from 'vitest';
-import { Violation } from '#simulator';
 import { KnownCrashes } from '../../packages/programs/src/run/known-crashes.ts';
 import { RunFindings } from '../../sim/src/engine/findings.ts';
+import { Violation } from '../../sim/src/index.ts';
 
 const CRASH = Object.assign(new Violation('ALIVE', 'ended'), { cause: new RangeError('again') });
 const SERVICE = { name: 'a-1', options: { startup() {} } };

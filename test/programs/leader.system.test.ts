@@ -5,7 +5,7 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { VERSION } from '#node';
+import { VERSION } from '../../packages/node/src/index.ts';
 import { PREVIOUS, releasedBuild } from '../released/build.ts';
 import { simulate } from '../tools/struck.ts';
 import { TempProject } from '../tools/temp-project.ts';

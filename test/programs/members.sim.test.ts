@@ -4,8 +4,8 @@
  */
 
 import { expect, test } from 'vitest';
-import { checkAgainstModel, defineScenario, scenarioToPlan } from '#simulator';
 import members from '../../packages/chaos/src/members/config.ts';
+import { checkAgainstModel, defineScenario, scenarioToPlan } from '../../sim/src/index.ts';
 import { membersWith } from '../mutants/members.ts';
 import { PROGRAMS } from '../mutants/planted/programs.ts';
 import { seedsToTry } from '../tools/seeds.ts';

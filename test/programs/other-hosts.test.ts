@@ -4,7 +4,7 @@
 import fs from 'node:fs';
 import os from 'node:os';
 import { expect, test } from 'vitest';
-import { Project } from '#programs';
+import { Project } from '../../packages/programs/src/index.ts';
 import { FS_CONSTANTS, OS_CONSTANTS } from '../../packages/programs/src/kernel/constants.ts';
 import { inSimulator, writeProject } from './project.ts';
 

@@ -4,8 +4,8 @@ import path from 'node:path';
 import * as seedraft from 'seedraft';
 import * as browser from 'seedraft/browser';
 import { expect, test } from 'vitest';
-import * as machine from '#machine';
-import * as node from '#server/exports/node';
+import * as machine from '../../packages/machine/src/index.ts';
+import * as node from '../../packages/server/src/index.ts';
 import { ROOT } from '../mutants/root.ts';
 import { writeProject } from './project.ts';
 

@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { loadConfig } from 'seedraft';
 import { describe, expect, test } from 'vitest';
-import { withAddonsSummarized } from '#programs';
+import { withAddonsSummarized } from '../../packages/programs/src/index.ts';
 import { inSimulator, writeProject } from './project.ts';
 
 let binary: Buffer | undefined;

@@ -4,8 +4,8 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { onTestFinished } from 'vitest';
-import { drive, ProgramWorld, Project, ProjectCode } from '#programs';
-import { defineScenario, scenarioToPlan } from '#simulator';
+import { drive, ProgramWorld, Project, ProjectCode } from '../../packages/programs/src/index.ts';
+import { defineScenario, scenarioToPlan } from '../../sim/src/index.ts';
 
 /** Contents by path. `{ link }` makes a symbolic link. The first file is the entry. */
 export type Files = Record<string, string | Uint8Array | { link: string }>;

@@ -1,7 +1,7 @@
 /** Records runs of a config with programs. */
 import path from 'node:path';
 import { loadConfig } from 'seedraft';
-import { readScenario, record, scenarioToPlan } from '#simulator';
+import { readScenario, record, scenarioToPlan } from '../../sim/src/index.ts';
 import { assertStruck } from '../tools/struck.ts';
 
 export function plannerOf(system) {

@@ -1,8 +1,9 @@
 /** Runs ordinary programs, each on a simulated machine of its own, until one prints `done`. */
 import path from 'node:path';
-import { bundleProgram, drive, Program, ProgramWorld } from '#programs';
-import { defineScenario, scenarioToPlan } from '#simulator';
+import { bundleProgram, drive, Program, ProgramWorld } from '../../packages/programs/src/index.ts';
+import { defineScenario, scenarioToPlan } from '../../sim/src/index.ts';
 import { ROOT } from '../mutants/root.ts';
+import { fromSource } from '../tools/from-source.ts';
 
 const scenario = defineScenario({ name: 'services', workload: { kind: 'none', for: '1s' } });
 const compiled = new Map<string, Promise<Program>>();
@@ -11,7 +12,7 @@ function program(file: string): Promise<Program> {
   const known = compiled.get(file);
   if (known !== undefined) return known;
   const made = bundleProgram(path.join(ROOT, 'test/programs/services', file), {
-    conditions: ['@seedraft/source'],
+    plugins: [fromSource()],
   }).then((text) => new Program(text, ['GIVEN']));
   compiled.set(file, made);
   return made;

@@ -1,7 +1,7 @@
 /** Runs a function as the program of a simulated machine. */
 
-import { drive, Program, ProgramWorld } from '#programs';
-import { defineScenario, scenarioToPlan } from '#simulator';
+import { drive, Program, ProgramWorld } from '../../packages/programs/src/index.ts';
+import { defineScenario, scenarioToPlan } from '../../sim/src/index.ts';
 
 const scenario = defineScenario({ name: 'programs', workload: { kind: 'none', for: '1s' } });
 

@@ -5,9 +5,9 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { validatePrograms } from '#programs/config';
-import { planToScenario, readScenario, scenarioToPlan } from '#simulator';
 import { program } from '../../packages/programs/src/define.ts';
+import { validatePrograms } from '../../packages/programs/src/index.ts';
+import { planToScenario, readScenario, scenarioToPlan } from '../../sim/src/index.ts';
 import { assertStruck } from '../tools/struck.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { plannerOf } from './recorded.ts';

@@ -2,7 +2,7 @@
  * Proves what the hash of a run covers, and that promises settle between callbacks after a stop.
  */
 import { expect, test } from 'vitest';
-import type { ProgramWorld } from '#programs';
+import type { ProgramWorld } from '../../packages/programs/src/index.ts';
 import { Backlog } from '../../packages/programs/src/kernel/backlog.ts';
 import { type Load, simulated } from './simulated.ts';
 

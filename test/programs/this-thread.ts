@@ -8,11 +8,17 @@
 import { realpathSync } from 'node:fs';
 import path from 'node:path';
 import { loadConfig } from 'seedraft';
-import { drive, ProgramRecorder, ProgramsSystem, Project, ProjectCode } from '#programs';
-import { type Plan, Run, type ScenarioInput, scenarioToPlan } from '#simulator';
+import {
+  drive,
+  ProgramRecorder,
+  ProgramsSystem,
+  Project,
+  ProjectCode,
+} from '../../packages/programs/src/index.ts';
 import { withUntested } from '../../packages/testbed/src/campaign/exercised.ts';
 import { layoutOf } from '../../packages/testbed/src/programs/project.ts';
 import { findScenarios, loadScenario } from '../../packages/testbed/src/scenarios.ts';
+import { type Plan, Run, type ScenarioInput, scenarioToPlan } from '../../sim/src/index.ts';
 
 /** `file` is a config in the root of its project. */
 export async function inThisThread(file: string) {

@@ -5,9 +5,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { defineScenario, relevantPast, run, scenarioToPlan } from '#simulator';
 import { readPlan } from '../../packages/testbed/src/run-folder/plan-file.ts';
 import { scenarioOf } from '../../packages/testbed/src/shrink/scenario.ts';
+import { defineScenario, relevantPast, run, scenarioToPlan } from '../../sim/src/index.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { plannerOf } from './recorded.ts';
 import { inThisThread } from './this-thread.ts';

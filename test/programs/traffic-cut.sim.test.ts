@@ -1,7 +1,7 @@
 /** Proves where traffic-cut strikes, what both ends then see, and that random faults use it. */
 
 import { expect, test } from 'vitest';
-import { record, relevantPast, run } from '#simulator';
+import { record, relevantPast, run } from '../../sim/src/index.ts';
 import { recorderOf } from './recorded.ts';
 
 const { play } = await recorderOf('cuts/seedraft.config.js');

@@ -3,7 +3,7 @@
  */
 import type dgram from 'node:dgram';
 import { expect, test } from 'vitest';
-import type { ProgramWorld } from '#programs';
+import type { ProgramWorld } from '../../packages/programs/src/index.ts';
 import { type Load, simulated } from './simulated.ts';
 
 const sleep = (load: Load, ms: number) =>

@@ -4,8 +4,8 @@
  */
 
 import { afterAll, describe, expect, test } from 'vitest';
-import { relevantPast } from '#simulator';
 import { caveatLines, outcomeLines } from '../../packages/testbed/src/reporters/outcomes.ts';
+import { relevantPast } from '../../sim/src/index.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { recorderOf } from './recorded.ts';

@@ -9,7 +9,7 @@ import * as fc from 'fast-check';
 import { createNode } from 'seedraft';
 import { encode } from 'seedraft/codec';
 import { expect, test } from 'vitest';
-import { encodeFrame, FRAME_KIND } from '#wire';
+import { encodeFrame, FRAME_KIND } from '../../packages/wire/src/index.ts';
 import { until } from '../tools/until.ts';
 import { clusterOf } from './cluster.ts';
 

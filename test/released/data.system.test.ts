@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import * as seedraft from 'seedraft';
 import { connect } from 'seedraft/client';
 import { describe, expect, test } from 'vitest';
-import { CATALOG, decodeCatalog } from '#machine';
+import { CATALOG, decodeCatalog } from '../../packages/machine/src/index.ts';
 import { rowsInChunk } from '../../packages/machine/src/tables/rows/snapshot.ts';
 import { MACHINE, PieceReader } from '../../packages/replica/src/contract/snapshot-stream.ts';
 import { Replica } from '../../packages/replica/src/replica.ts';

@@ -2,8 +2,8 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { HIGHEST_LEVEL } from '#replica';
 import { encodePiece, HEADER } from '../../packages/replica/src/contract/snapshot-stream.ts';
+import { HIGHEST_LEVEL } from '../../packages/replica/src/index.ts';
 import { encodeBackup, writeBackup } from '../../packages/store/src/level/backup-file.ts';
 import { runInProcess } from '../tools/in-process.ts';
 

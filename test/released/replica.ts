@@ -2,8 +2,8 @@
  * A member of the previous release for replica tests. It runs its own code, and each message is
  * encoded by the version that sends it and decoded by the other.
  */
-import type { MemberMessage, Replica } from '#replica';
-import { decodePeer, encodePeer, type PeerDecoded } from '#wire';
+import type { MemberMessage, Replica } from '../../packages/replica/src/index.ts';
+import { decodePeer, encodePeer, type PeerDecoded } from '../../packages/wire/src/index.ts';
 import { importReleased } from './build.ts';
 
 export async function releasedReplica(folder: string): Promise<typeof Replica> {

@@ -7,7 +7,7 @@
 import * as fc from 'fast-check';
 import { crc32c } from 'seedraft/codec';
 import { expect, test } from 'vitest';
-import { atomic, KvMachine, meets, transact } from '#kv';
+import { atomic, KvMachine, meets, transact } from '../../packages/kv/src/index.ts';
 import { encodeRaise, encodeRequest } from '../../packages/replica/src/contract/envelope.ts';
 import { HISTORY_LEVEL, LEVELS } from '../../packages/replica/src/contract/levels.ts';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';

@@ -7,7 +7,7 @@ import { cpSync, existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import * as current from 'seedraft';
 import { expect, test } from 'vitest';
-import { convertToTables } from '#machine';
+import { convertToTables } from '../../packages/machine/src/index.ts';
 import { timeLimit } from '../../packages/support/src/time-limit.ts';
 import { documented } from '../server/machines/documented.ts';
 import { runInProcess } from '../tools/in-process.ts';

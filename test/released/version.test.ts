@@ -1,7 +1,7 @@
 /** Proves: the version is the same everywhere it appears. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { VERSION } from '#node';
+import { VERSION } from '../../packages/node/src/index.ts';
 import { LEVELS } from '../../packages/replica/src/contract/levels.ts';
 import { PREVIOUS } from './build.ts';
 import { RECORDED_RELEASES } from './fixtures.mjs';

@@ -5,7 +5,7 @@
  */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { crc32c, encodeAfter } from '#codec';
+import { crc32c, encodeAfter } from '../../packages/codec/src/index.ts';
 import { ArchiveCatalog } from '../../packages/replica/src/archive/catalog.ts';
 import { ArchiveError } from '../../packages/replica/src/archive/errors.ts';
 import { MomentSearch } from '../../packages/replica/src/archive/moment.ts';

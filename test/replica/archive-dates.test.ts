@@ -1,7 +1,7 @@
 /** Proves that a segment which 0.6.0 has named does not make later entries look too early. */
 import { expect, test } from 'vitest';
-import { crc32c } from '#codec';
-import { defaultConfig } from '#core';
+import { crc32c } from '../../packages/codec/src/index.ts';
+import { defaultConfig } from '../../packages/core/src/index.ts';
 import { Upload } from '../../packages/replica/src/archive/upload.ts';
 import { COMMAND, encodeEnvelope } from '../../packages/replica/src/contract/envelope.ts';
 

@@ -1,7 +1,12 @@
 /** Proves what members upload, and when they fork, in cases that seeds seldom reach. */
 
 import { expect, test } from 'vitest';
-import { decodeSegment, formatSegmentName, logFolder, parseSegmentName } from '#replica';
+import {
+  decodeSegment,
+  formatSegmentName,
+  logFolder,
+  parseSegmentName,
+} from '../../packages/replica/src/index.ts';
 import { TestCluster } from './cluster.ts';
 
 const INTERVAL = 101;

@@ -4,7 +4,11 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { BackupScheduler, formatSegmentName, isUpToDate } from '#replica';
+import {
+  BackupScheduler,
+  formatSegmentName,
+  isUpToDate,
+} from '../../packages/replica/src/index.ts';
 
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 const FIRST_DATE = 1000 * DAY;

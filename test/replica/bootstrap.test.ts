@@ -7,7 +7,7 @@
 import * as fc from 'fast-check';
 import { firstConfiguration } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';
-import type { Meet, MemberMessage, RecoveredMember } from '#replica';
+import type { Meet, MemberMessage, RecoveredMember } from '../../packages/replica/src/index.ts';
 import { Bootstrap } from '../../packages/replica/src/membership/bootstrap.ts';
 import { incarnationOf, TestCluster } from './cluster.ts';
 

@@ -4,7 +4,7 @@
  */
 import { crc32c } from 'seedraft/codec';
 import { expect, test } from 'vitest';
-import type { Capture, ClientReply } from '#replica';
+import type { Capture, ClientReply } from '../../packages/replica/src/index.ts';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
 import { OwnSnapshots } from '../../packages/replica/src/snapshots/own-snapshots.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';

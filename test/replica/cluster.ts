@@ -5,7 +5,7 @@
  */
 
 import type { Configuration, Entry, RaftConfig } from 'seedraft/core';
-import { tryEncode } from '#codec';
+import { tryEncode } from '../../packages/codec/src/index.ts';
 import {
   type AskedRequest,
   type ClientReply,
@@ -16,7 +16,7 @@ import {
   type ReplicaOptions,
   type StateMachine,
   type Tracer,
-} from '#replica';
+} from '../../packages/replica/src/index.ts';
 import { arm } from '../tools/armed-faults.ts';
 import { FakeDisk } from './fake-disk.ts';
 import { Ledger } from './ledger.ts';

@@ -1,7 +1,7 @@
 /** States that differ without a majority: who stops serving, who never does, and how it ends. */
 import { describe, expect, test } from 'vitest';
-import { KvMachine } from '#kv';
-import { ClientWatches } from '#replica';
+import { KvMachine } from '../../packages/kv/src/index.ts';
+import { ClientWatches } from '../../packages/replica/src/index.ts';
 import { decodePeer, encodePeer } from '../../packages/wire/src/peer.ts';
 import { TestCluster } from './cluster.ts';
 import { RowsCluster } from './rows-cluster.ts';

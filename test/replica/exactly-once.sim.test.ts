@@ -6,7 +6,7 @@
 import * as fc from 'fast-check';
 import { EMPTY_CONFIGURATION, type Entry } from 'seedraft/core';
 import { expect } from 'vitest';
-import type { ClientReply, ClientRequest } from '#replica';
+import type { ClientReply, ClientRequest } from '../../packages/replica/src/index.ts';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
 import { property } from '../tools/property.ts';

@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from 'vitest';
-import { KvMachine } from '#kv';
+import { KvMachine } from '../../packages/kv/src/index.ts';
 import { CONFIG, TestCluster } from './cluster.ts';
 
 const TTL = 10_000;

@@ -10,7 +10,7 @@ import type {
   Persist,
   SnapshotMetadata,
 } from 'seedraft/core';
-import type { RecoveredMember, Replica, Store } from '#replica';
+import type { RecoveredMember, Replica, Store } from '../../packages/replica/src/index.ts';
 import { arm } from '../tools/armed-faults.ts';
 
 /** What a completed operation does to the disk, and then tells the replica. */

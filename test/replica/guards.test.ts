@@ -5,8 +5,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { KvMachine } from '#kv';
-import { HIGHEST_LEVEL } from '#replica';
+import { KvMachine } from '../../packages/kv/src/index.ts';
 import {
   decodeAnswer,
   defineMachine,
@@ -15,6 +14,7 @@ import {
   resultOf,
 } from '../../packages/machine/src/index.ts';
 import { decodeEnvelope } from '../../packages/replica/src/contract/envelope.ts';
+import { HIGHEST_LEVEL } from '../../packages/replica/src/index.ts';
 import { TestCluster } from './cluster.ts';
 
 const amount = z.int();

@@ -6,7 +6,7 @@
  */
 
 import { expect, test } from 'vitest';
-import { MIN_JUMP } from '#replica';
+import { MIN_JUMP } from '../../packages/replica/src/index.ts';
 import { type ClusterOptions, TestCluster } from './cluster.ts';
 
 const ADD = {

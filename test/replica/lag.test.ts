@@ -4,8 +4,8 @@
  */
 
 import { expect, test } from 'vitest';
-import { KvMachine, put, watch } from '#kv';
-import { ClientWatches } from '#replica';
+import { KvMachine, put, watch } from '../../packages/kv/src/index.ts';
+import { ClientWatches } from '../../packages/replica/src/index.ts';
 import { CONFIG, incarnationOf, TestCluster } from './cluster.ts';
 
 const TIMEOUT = CONFIG.electionTimeoutMax;

@@ -3,8 +3,8 @@
  * reordered executions show. `{ add: amount, to: name }` returns the new total; `{ hold: name,
  * until: time }` stores an item that expires at that cluster time.
  */
-import { Hash64 } from '#codec';
-import type { ApplyContext, StateMachine } from '#replica';
+import { Hash64 } from '../../packages/codec/src/index.ts';
+import type { ApplyContext, StateMachine } from '../../packages/replica/src/index.ts';
 
 type Command =
   | { readonly add: number; readonly to: string }

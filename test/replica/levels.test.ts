@@ -6,8 +6,8 @@
  */
 import { crc32c } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
-import { HIGHEST_LEVEL, ROLLBACK_LEVEL } from '#replica';
 import { encodeRequest } from '../../packages/replica/src/contract/envelope.ts';
+import { HIGHEST_LEVEL, ROLLBACK_LEVEL } from '../../packages/replica/src/index.ts';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
 import { NEVER, TestCluster } from './cluster.ts';

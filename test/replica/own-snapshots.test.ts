@@ -1,7 +1,7 @@
 /** Proves when the data of a member's own snapshots is dropped, whatever supersedes them. */
 import { EMPTY_CONFIGURATION, type SnapshotMetadata } from 'seedraft/core';
 import { expect, test } from 'vitest';
-import type { Store } from '#replica';
+import type { Store } from '../../packages/replica/src/index.ts';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
 import { OwnSnapshots } from '../../packages/replica/src/snapshots/own-snapshots.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';

@@ -4,8 +4,15 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { expire, type KvCommand, KvMachine, put, remove, transact } from '#kv';
-import { MachineError, MemberStopped, refusalMessage } from '#replica';
+import {
+  expire,
+  type KvCommand,
+  KvMachine,
+  put,
+  remove,
+  transact,
+} from '../../packages/kv/src/index.ts';
+import { MachineError, MemberStopped, refusalMessage } from '../../packages/replica/src/index.ts';
 import { TestCluster } from './cluster.ts';
 
 const command = (sessionId: number, sequence: number, add: number, firstIncomplete = 1) =>

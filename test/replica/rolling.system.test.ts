@@ -7,7 +7,7 @@
  */
 
 import { expect, test } from 'vitest';
-import { HIGHEST_LEVEL, type Replica } from '#replica';
+import { HIGHEST_LEVEL, type Replica } from '../../packages/replica/src/index.ts';
 import { PREVIOUS, releasedBuild } from '../released/build.ts';
 import { releasedReplica } from '../released/replica.ts';
 import { CONFIG, TestCluster } from './cluster.ts';

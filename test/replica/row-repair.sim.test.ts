@@ -2,9 +2,9 @@
 import * as fc from 'fast-check';
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, test } from 'vitest';
-import { encodeRequest } from '#machine';
-import { machineChunksIn } from '#replica';
+import { encodeRequest } from '../../packages/machine/src/index.ts';
 import { chooseSource } from '../../packages/replica/src/guards/rounds.ts';
+import { machineChunksIn } from '../../packages/replica/src/index.ts';
 import { handlers } from '../machine/tables/alone.ts';
 import { CONFIG, incarnationOf } from './cluster.ts';
 import { RowsCluster } from './rows-cluster.ts';

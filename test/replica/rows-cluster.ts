@@ -1,6 +1,6 @@
 /** The driver of cluster.ts with the state on disk: the store's rows over a Map that tests edit. */
-import { KvMachine } from '#kv';
-import { encodeRequest } from '#machine';
+import { KvMachine } from '../../packages/kv/src/index.ts';
+import { encodeRequest } from '../../packages/machine/src/index.ts';
 import { UNSUPERVISED } from '../../packages/machine/src/tables/evaluation/supervised.ts';
 import { rowsInForce, withRows } from '../../packages/store/src/format/without-bytes.ts';
 import { MemberRows, recoverRows } from '../../packages/store/src/rows/rows.ts';

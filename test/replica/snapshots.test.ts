@@ -4,7 +4,7 @@
  */
 import type { RaftConfig } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';
-import { MemberStopped } from '#replica';
+import { MemberStopped } from '../../packages/replica/src/index.ts';
 import { arm } from '../tools/armed-faults.ts';
 import { CONFIG, NEVER, TestCluster } from './cluster.ts';
 import type { FakeDisk } from './fake-disk.ts';

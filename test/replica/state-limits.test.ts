@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from 'vitest';
-import { KvMachine, put, remove } from '#kv';
+import { KvMachine, put, remove } from '../../packages/kv/src/index.ts';
 import { incarnationOf, TestCluster } from './cluster.ts';
 
 const NONE = Number.MAX_SAFE_INTEGER;

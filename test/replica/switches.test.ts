@@ -5,7 +5,7 @@
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { encodeRequest } from '#machine';
+import { encodeRequest } from '../../packages/machine/src/index.ts';
 import { NEVER, TestCluster } from './cluster.ts';
 import { command, NO_SESSION, TableCluster } from './table-cluster.ts';
 

@@ -3,7 +3,7 @@
  */
 import { defineMachine, table } from 'seedraft';
 import { expect, test, vi } from 'vitest';
-import { encodeRequest } from '#machine';
+import { encodeRequest } from '../../packages/machine/src/index.ts';
 import { Budget } from '../../packages/replica/src/evaluation/budget.ts';
 import { handlers } from '../machine/tables/alone.ts';
 import { CONFIG } from './cluster.ts';

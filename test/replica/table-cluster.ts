@@ -2,7 +2,7 @@
  * The driver of cluster.ts for a definition with tables. It adds what a real member adds: a wall
  * clock and a supervisor. Each member can run its own version of the definition.
  */
-import { encodeRequest } from '#machine';
+import { encodeRequest } from '../../packages/machine/src/index.ts';
 import { UNSUPERVISED } from '../../packages/machine/src/tables/evaluation/supervised.ts';
 import { resultOf, START } from '../machine/tables/alone.ts';
 import { TestCluster } from './cluster.ts';

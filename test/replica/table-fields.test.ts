@@ -1,7 +1,7 @@
 /** Proves that no deployment runs a command on a field that has lost its value. */
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
-import { dropRequest } from '#machine';
+import { dropRequest } from '../../packages/machine/src/index.ts';
 import { Alone } from '../machine/tables/alone.ts';
 import { TableCluster } from './table-cluster.ts';
 

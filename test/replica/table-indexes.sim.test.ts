@@ -6,7 +6,7 @@
  */
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { TUNING } from '#machine';
+import { TUNING } from '../../packages/machine/src/index.ts';
 import { IndexCheck } from '../../packages/machine/src/tables/evaluation/index-check.ts';
 import { Alone, handlers } from '../machine/tables/alone.ts';
 import { TableCluster } from './table-cluster.ts';

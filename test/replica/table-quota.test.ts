@@ -1,7 +1,7 @@
 /** Proves that idempotency keys and timers are bounded by the lowest state limit of the voters. */
 import { defineMachine, reject, table } from 'seedraft';
 import { expect, test } from 'vitest';
-import { encodeRequest, encodeState } from '#machine';
+import { encodeRequest, encodeState } from '../../packages/machine/src/index.ts';
 import { NO_SESSION, TableCluster } from './table-cluster.ts';
 
 const LIMIT = 200_000;

@@ -5,7 +5,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { defineBase, defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
-import { encodeRequest } from '#machine';
+import { encodeRequest } from '../../packages/machine/src/index.ts';
 import { command, TableCluster } from './table-cluster.ts';
 
 /** Each function of the definition adds its name to `calls`. */

@@ -1,7 +1,7 @@
 /** Proves that no deployment runs a command on a table that has lost its rows. */
 import { defineMachine, reject, table } from 'seedraft';
 import { expect, test } from 'vitest';
-import { CATALOG, decodeCatalog } from '#machine';
+import { CATALOG, decodeCatalog } from '../../packages/machine/src/index.ts';
 import { encodeCatalog } from '../../packages/machine/src/tables/transactions/catalog.ts';
 import { Alone, handlers } from '../machine/tables/alone.ts';
 import { TableCluster } from './table-cluster.ts';

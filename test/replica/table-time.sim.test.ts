@@ -4,8 +4,8 @@
  */
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, test } from 'vitest';
-import { encodeRequest } from '#machine';
-import { MIN_JUMP } from '#replica';
+import { encodeRequest } from '../../packages/machine/src/index.ts';
+import { MIN_JUMP } from '../../packages/replica/src/index.ts';
 import { anything, handlers } from '../machine/tables/alone.ts';
 import { CONFIG } from './cluster.ts';
 import { command, intervals, NO_SESSION, TableCluster } from './table-cluster.ts';

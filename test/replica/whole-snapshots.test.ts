@@ -1,10 +1,10 @@
 /** Proves that no kind of machine is restored from anything but a header and exactly all bytes. */
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, test, vi } from 'vitest';
-import { KvMachine } from '#kv';
-import { encodeRequest } from '#machine';
-import { ClusterTime, ReplicatedState } from '#replica';
+import { KvMachine } from '../../packages/kv/src/index.ts';
+import { encodeRequest } from '../../packages/machine/src/index.ts';
 import { encodePiece, MACHINE } from '../../packages/replica/src/contract/snapshot-stream.ts';
+import { ClusterTime, ReplicatedState } from '../../packages/replica/src/index.ts';
 import { Counters } from '../node/rows/counters.mjs';
 import { RowsCluster } from './rows-cluster.ts';
 

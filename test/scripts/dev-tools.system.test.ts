@@ -69,8 +69,8 @@ test('check runs the steps that it is asked for, and refuses a word that names n
     const { code, stdout } = await node(['scripts/check.mjs', ...words]);
     return [code, ...(stdout.match(/(?<=^.{5})\w+/gm) ?? [])].join(' ');
   };
-  expect(await check()).toBe('1 format types typed boundaries dead bookkeeping tests');
-  expect(await check('--except', 'tests')).toBe('1 format types typed boundaries dead bookkeeping');
+  expect(await check()).toBe('1 format types imported typed boundaries dead bookkeeping tests');
+  expect(await check('--except', 'tests')).toBe('1 format types imported typed boundaries dead bookkeeping');
   expect(await check('dead', 'tests')).toBe('0 dead tests');
   expect(await check('fromat')).toBe('64');
 });

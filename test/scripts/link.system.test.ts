@@ -26,25 +26,27 @@ function write(root, file, text) {
   writeFileSync(path.join(root, file), text);
 }
 
-/** Adds the modules to a checkout, as if they were compiled, and links it. */
-async function linked(modules, root = temporaryFolder()) {
+/**
+ * Adds the modules to a checkout, as if they were compiled, and links it. A name such as `lib:a` is
+ * a module of another package.
+ */
+async function linked(modules, root = temporaryFolder(), declarations = {}) {
   const manifest = {
     name: 'linked',
     version: '1.0.0',
     type: 'module',
-    files: [DIST, '!**/dist/tsc', '!**/*.map'],
-    exports: { '.': { types: `./${DIST}/main.d.ts` } },
-    imports: { '#own/*': { types: `./${DIST}/*.d.ts`, default: `./${DIST}/*.js` } },
+    files: ['packages/*/dist/**', '!**/*.map'],
+    exports: { '.': `./${DIST}/main.js` },
+    imports: 'shared:index' in modules ? { '#shared': './packages/shared/dist/index.js' } : {},
   };
   write(root, 'package.json', JSON.stringify(manifest));
   for (const [name, code] of Object.entries(modules)) {
-    write(root, `${DIST}/../src/${name}.ts`, code);
-    write(root, `${DIST}/tsc/${name}.js`, code);
-    write(
-      root,
-      `${DIST}/tsc/${name}.js.map`,
-      '{"version":3,"sources":[],"names":[],"mappings":""}',
-    );
+    const [module, folder = 'seedraft'] = name.split(':').reverse();
+    const stem = `packages/${folder}/src/${module}`;
+    write(root, `${stem}.ts`, code);
+    write(root, `.tsc/${stem}.js`, code);
+    write(root, `.tsc/${stem}.js.map`, '{"version":3,"sources":[],"names":[],"mappings":""}');
+    write(root, `.tsc/${stem}.d.ts`, declarations[name] ?? '');
   }
   await link(root);
   return root;
@@ -63,7 +65,7 @@ async function outputOf(cwd, code) {
 const COUNTER = 'export let count = 0;\nexport class Counter { static add() { count += 1; } }\n';
 const MODULES = {
   main: `export * from './a.js';
-    export { Counter as Other } from '#own/deep/b';
+    export { Counter as Other } from './deep/b.js';
     export { url } from './deep/placed.js';`,
   a: `${COUNTER} export const later = () => import('./lazy.js');`,
   'deep/b': `${COUNTER} export default \`two\nlines\`;`,
@@ -75,9 +77,9 @@ test('a module keeps its path, its names and one copy of its state', async () =>
   const root = await linked(MODULES);
   expect(existsSync(path.join(root, DIST, 'seedraft.chunk.js'))).toBe(true);
   const program = `
-    import { Counter, Other, later, url } from '#own/main';
-    import * as a from '#own/a';
-    import * as b from '#own/deep/b';
+    import { Counter, Other, later, url } from './packages/seedraft/dist/main.js';
+    import * as a from './packages/seedraft/dist/a.js';
+    import * as b from './packages/seedraft/dist/deep/b.js';
     Other.add();
     console.log(a.count, b.count, Counter.name, Other.name, Object.keys(b).join(), url.split('dist')[1]);
     await later();`;
@@ -86,13 +88,36 @@ test('a module keeps its path, its names and one copy of its state', async () =>
   );
 });
 
+test("an import of a package's entry loads only what it names, and a shared one keeps its name", async () => {
+  const root = await linked({
+    main: `import { a as first } from '../../lib/src/index.js';
+      import {} from '../../lib/src/index.js';
+      import { count } from '../../shared/src/index.js';
+      export { renamed as b } from '../../lib/src/index.js';
+      console.log(first, count, "import { a } from '../../lib/src/index.js';");`.replaceAll(
+      /^ +/gm,
+      '',
+    ),
+    'lib:index':
+      "export { a } from './a.js'; export { b as renamed } from './b.js'; export { c } from './c.js';",
+    'lib:a': "export const a = 'a';",
+    'lib:b': "export const b = 'b';",
+    'lib:c': "export const c = console.log('c was loaded');",
+    'shared:index': COUNTER,
+  });
+  expect(await outputOf(root, "console.log((await import('linked')).b)")).toBe(
+    "a 0 import { a } from '../../lib/src/index.js';\nb",
+  );
+  expect(readFileSync(path.join(root, DIST, 'main.js'), 'utf8')).toContain('from "#shared"');
+});
+
 test('linking again follows an edit and a removal, and restores a lost file', async () => {
   const root = await linked(MODULES);
   rmSync(path.join(root, DIST, '../src/lazy.ts'));
   await linked({ a: 'export const count = 6;' }, root);
   expect(existsSync(path.join(root, DIST, 'lazy.js'))).toBe(false);
   await linked({ a: 'export const count = 7;' }, root);
-  const program = "console.log((await import('#own/main')).count)";
+  const program = "console.log((await import('./packages/seedraft/dist/main.js')).count)";
   expect(await outputOf(root, program)).toBe('7');
   rmSync(path.join(root, DIST, 'main.js'));
   await link(root);
@@ -127,28 +152,25 @@ test('a built file links to its source map in a checkout, but not in the publish
 });
 
 test('npm packs the code, what it loads by path and the reachable types, and leaves the rest in place', async () => {
-  const root = await linked({
+  const modules = {
     main: `import './a.js'; import './deep/b.js'; import './deep/c.js'; import './deep/main.js';
-      console.log('#fff', new URL('./deep/b.js', import.meta.url), import.meta.resolve('#own/deep/c'));`,
+      console.log('#fff', new URL('./deep/b.js', import.meta.url), '${DIST}/deep/c.js');`,
     ...Object.fromEntries(['a', 'deep/b', 'deep/c', 'deep/main'].map((name) => [name, COUNTER])),
     'only-types': 'export {};',
-  });
-  const declarations = {
-    main: "export * from './only-types.ts';",
-    'only-types': `export type A = import("#own/deep/a").A; import './deep/b.js';`,
-    'deep/a': "/** import machine from './machine.ts'; */",
-    'deep/b': '',
-    'deep/c': '',
-    a: "export * from './deep/c.ts';",
+    'lib:index': "export { A } from './a.js'; export { B } from './b.js';",
+    'lib:a': 'export class A {}',
+    'lib:b': 'export class B {}',
   };
-  for (const [name, text] of Object.entries(declarations))
-    write(root, `${DIST}/${name}.d.ts`, text);
-  await link(root);
+  const root = await linked(modules, temporaryFolder(), {
+    main: "export * from './only-types.ts';",
+    'only-types': `export type A = import("../../lib/src/index.ts").A; import './deep/b.js';`,
+    'lib:a': "/** import machine from './machine.ts'; */",
+    a: "export * from './deep/c.ts';",
+  });
 
   const { stdout } = await runProgram('npm', ['pack', '--dry-run', '--json'], { cwd: root });
   const packed = JSON.parse(stdout)[0].files.map((file) => file.path.replace(`${DIST}/`, ''));
   expect(packed.sort()).toEqual([
-    'deep/a.d.ts',
     'deep/b.d.ts',
     'deep/b.js',
     'deep/c.js',
@@ -157,9 +179,14 @@ test('npm packs the code, what it loads by path and the reachable types, and lea
     'modules.json',
     'only-types.d.ts',
     'package.json',
+    'packages/lib/dist/a.d.ts',
+    'packages/lib/dist/index.js',
+    'packages/lib/dist/lib.chunk.js',
     'seedraft.chunk.js',
   ]);
-  expect(await outputOf(root, "console.log((await import('#own/a')).count)")).toBe('0');
+  expect(
+    await outputOf(root, "console.log((await import('./packages/seedraft/dist/a.js')).count)"),
+  ).toBe('0');
 });
 
 test('the probes of coverage work in a chunk', async () => {
@@ -168,7 +195,7 @@ test('the probes of coverage work in a chunk', async () => {
     instrument(name, code, 10 * at).code,
   ]);
   const program = `
-    (await import('#own/main')).Other.add();
+    (await import('./packages/seedraft/dist/main.js')).Other.add();
     console.log([...$probes.reached.keys()].filter((probe) => $probes.reached[probe]).join());`;
   expect(await outputOf(await linked(Object.fromEntries(probed)), program)).toBe('20,21');
 });
@@ -231,7 +258,7 @@ test.each([
   ['sim/dist', /^time\/host\.js/],
 ])('in %s, code stays where %s recognises it', (folder, pattern) => {
   const files = readdirSync(path.join(ROOT, folder), { recursive: true }).filter((name) =>
-    /^(?!tsc).*\.js$/.test(name),
+    name.endsWith('.js'),
   );
   expect(files.some((name) => pattern.test(name))).toBe(true);
   for (const name of files) {
@@ -274,10 +301,11 @@ test('a bundle has the libraries that Node loads lazily', async () => {
 
 test("the build's hash covers the linked code, whatever the line endings, facades and source maps", async () => {
   const root = temporaryFolder();
-  const filter = (file) => !/(\/src|\/tsc|\.ts|\.map)$/.test(file);
+  const filter = (file) => !/(\/src|\.ts|\.map)$/.test(file);
   for (const name of ['package.json', 'packages', 'sim'])
     cpSync(path.join(ROOT, name), path.join(root, name), { recursive: true, filter });
-  const print = "console.log((await import('#support/build-identity')).buildIdentity().build);";
+  const print =
+    "console.log((await import('./packages/support/dist/build-identity.js')).buildIdentity().build);";
   const original = await outputOf(ROOT, print);
 
   const core = path.join(root, 'packages/core/dist');

@@ -5,7 +5,7 @@
  */
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import type { RunningNode } from '#node';
+import type { RunningNode } from '../../packages/node/src/index.ts';
 import { S3Backups } from '../../packages/server/src/s3/backups.ts';
 import { S3Bucket } from '../../packages/server/src/s3/bucket.ts';
 import {

@@ -1,7 +1,7 @@
 /** Proves that an empty list of tokens never opens a port to everybody unnoticed. */
 
 import { expect, test } from 'vitest';
-import { Credentials } from '#node';
+import { Credentials } from '../../packages/node/src/index.ts';
 import { problemOf } from '../../packages/server/src/member-options.ts';
 
 const [local, exposed] = ['127.0.0.1', '0.0.0.0'].map((host) => ({ host, port: 1 }));

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished, test } from 'vitest';
 
-const MODULE = new URL('../../packages/server/dist/exports/local-cluster.js', import.meta.url);
+const MODULE = new URL('../../packages/server/dist/index.js', import.meta.url);
 
 /** Evaluates an expression in a process that keeps its ports until the test ends. */
 async function inProcessOfItsOwn(expression: string) {

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Credentials, formatAddress, type RunningNode } from '#node';
+import { Credentials, formatAddress, type RunningNode } from '../../packages/node/src/index.ts';
 import { type Apis, openApis } from '../../packages/server/src/serve/apis.ts';
 import { type HttpListener, openHttpListener } from '../../packages/server/src/serve/http.ts';
 import { MonitoredMember } from '../../packages/server/src/serve/monitored-member.ts';

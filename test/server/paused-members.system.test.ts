@@ -6,7 +6,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { connect } from 'seedraft/client';
 import { expect, onTestFinished, test } from 'vitest';
-import { get } from '#kv';
+import { get } from '../../packages/kv/src/index.ts';
 import { freePorts } from '../node/free-ports.ts';
 import { TcpProxy } from '../node/proxy.ts';
 import { RawClient } from '../node/raw.ts';

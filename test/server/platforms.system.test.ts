@@ -8,8 +8,8 @@ import {
   claimDirectory,
   readClusterFile,
   writeClusterFile,
-} from '#server/local-cluster/cluster-file';
-import { LocalCluster } from '#server/local-cluster/local-cluster';
+} from '../../packages/server/src/local-cluster/cluster-file.ts';
+import { LocalCluster } from '../../packages/server/src/local-cluster/local-cluster.ts';
 import { freePorts } from '../node/free-ports.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { claimWindows } from '../tools/like-windows.ts';

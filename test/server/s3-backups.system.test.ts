@@ -7,12 +7,12 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Configuration } from 'seedraft/core';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import type { BackupAbout } from '#store';
-import { readBackup } from '#store/level';
 import { openLocation, selectBackup } from '../../packages/seedraft/src/cli/shared/s3-flags.ts';
 import { lineageOf, S3Backups } from '../../packages/server/src/s3/backups.ts';
 import { S3Bucket } from '../../packages/server/src/s3/bucket.ts';
 import { folderOf, nameOf, readLocation, readName } from '../../packages/server/src/s3/location.ts';
+import type { BackupAbout } from '../../packages/store/src/index.ts';
+import { readBackup } from '../../packages/store/src/level/index.ts';
 import { S3Server } from './s3-server.ts';
 
 let server: S3Server;

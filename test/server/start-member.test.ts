@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { Credentials } from '#node';
+import { Credentials } from '../../packages/node/src/index.ts';
 import { startMember } from '../../packages/server/src/start-member.ts';
 import { memberPorts } from '../node/free-ports.ts';
 

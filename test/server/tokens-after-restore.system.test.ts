@@ -8,16 +8,16 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { connect } from 'seedraft/client';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { KvMachine } from '#kv';
-import { parseAddress } from '#node';
+import { KvMachine } from '../../packages/kv/src/index.ts';
+import { parseAddress } from '../../packages/node/src/index.ts';
+import { restoreMember } from '../../packages/server/src/restore.ts';
 import {
   encodeBackup,
   forceConfiguration,
   openDirectory,
   readBackup,
   writeBackup,
-} from '#store/level';
-import { restoreMember } from '../../packages/server/src/restore.ts';
+} from '../../packages/store/src/level/index.ts';
 import { freePort } from '../node/free-ports.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { startAgain } from '../tools/members.ts';

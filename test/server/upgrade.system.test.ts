@@ -13,7 +13,7 @@ import { checkHistory, type HistoryEvent, kv } from 'seedraft/check';
 import { type Client, connect, type SeedraftError } from 'seedraft/client';
 import type { MemberStatus } from 'seedraft/wire';
 import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
-import { VERSION } from '#node';
+import { VERSION } from '../../packages/node/src/index.ts';
 import {
   LocalCluster,
   type LocalMember,

@@ -6,7 +6,7 @@ import nodeCrypto, { getRandomValues, randomInt, randomUUID } from 'node:crypto'
 import { freemem } from 'node:os';
 import { hrtime } from 'node:process';
 import { describe, expect, test } from 'vitest';
-import { type RunResult, run, setTraps } from '#simulator';
+import { type RunResult, run, setTraps } from '../../sim/src/index.ts';
 import { plainPlan } from './plans.ts';
 import { counters } from './user-machines.ts';
 

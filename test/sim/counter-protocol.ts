@@ -8,7 +8,7 @@ import {
   type ProtocolMember,
   type ProtocolPorts,
   violation,
-} from '#simulator';
+} from '../../sim/src/index.ts';
 
 export type Message =
   | { readonly type: 'Copy'; readonly count: number }

@@ -5,8 +5,8 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { KvMachine } from '#kv';
-import { firstDivergence, type Plan, type RunOptions, run, runTwice } from '#simulator';
+import { KvMachine } from '../../packages/kv/src/index.ts';
+import { firstDivergence, type Plan, type RunOptions, run, runTwice } from '../../sim/src/index.ts';
 import { Run } from '../../sim/src/run/run.ts';
 import { plainPlan, plannedFault } from './plans.ts';
 

@@ -1,7 +1,7 @@
 /** Tests links with limited bandwidth on the simulated network alone, without any members. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { EventQueue, Network, Randomness } from '#simulator';
+import { EventQueue, Network, Randomness } from '../../sim/src/index.ts';
 import { CALM_NETWORK } from '../../sim/src/scenario/defaults.ts';
 import { property } from '../tools/property.ts';
 

@@ -5,7 +5,13 @@
 import * as fc from 'fast-check';
 import type { PeerMessage } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
-import { EventQueue, type Flight, Network, type NetworkKnobs, Randomness } from '#simulator';
+import {
+  EventQueue,
+  type Flight,
+  Network,
+  type NetworkKnobs,
+  Randomness,
+} from '../../sim/src/index.ts';
 import { property } from '../tools/property.ts';
 
 const CALM: NetworkKnobs = {

@@ -4,7 +4,13 @@
  */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { ChoiceLog, Clock, decodeChoices, EventQueue, firstDifference } from '#simulator';
+import {
+  ChoiceLog,
+  Clock,
+  decodeChoices,
+  EventQueue,
+  firstDifference,
+} from '../../sim/src/index.ts';
 import { property } from '../tools/property.ts';
 
 describe('the event queue', () => {

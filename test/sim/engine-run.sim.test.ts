@@ -5,8 +5,8 @@
  */
 import type { MemberId } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
-import type { StateMachine } from '#replica';
-import { type FaultPlan, type Plan, type RunResult, run, Violation } from '#simulator';
+import type { StateMachine } from '../../packages/replica/src/index.ts';
+import { type FaultPlan, type Plan, type RunResult, run, Violation } from '../../sim/src/index.ts';
 import { withSomeSeed } from '../tools/seeds.ts';
 import { plannedFault as fault, type PlanOverrides, plainPlan } from './plans.ts';
 

@@ -1,7 +1,7 @@
 /** Proves: a rule exemption for a disk or clock fault lasts exactly as long as its cause. */
 
 import { describe, expect, test } from 'vitest';
-import { defineScenario, scenarioToPlan } from '#simulator';
+import { defineScenario, scenarioToPlan } from '../../sim/src/index.ts';
 import { leasesHold } from '../../sim/src/plan/drift.ts';
 import { DiskFaults } from '../../sim/src/raft/disk-faults.ts';
 

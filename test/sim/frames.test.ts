@@ -4,7 +4,7 @@
  */
 import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { encodePeer, FrameDecoder, readPeerFrame } from '#wire';
+import { encodePeer, FrameDecoder, readPeerFrame } from '../../packages/wire/src/index.ts';
 import { throughCodec } from '../../sim/src/clients/frame-codec.ts';
 import { framed, fromStream, roundTrip } from '../../sim/src/engine/frames.ts';
 import { raftWire } from '../../sim/src/engine/wire.ts';

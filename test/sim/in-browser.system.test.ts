@@ -5,7 +5,7 @@
 import vm from 'node:vm';
 import { build } from 'esbuild';
 import { expect, test } from 'vitest';
-import { defineScenario, run, scenarioToPlan } from '#simulator';
+import { defineScenario, run, scenarioToPlan } from '../../sim/src/index.ts';
 
 const bundle = (contents: string): Promise<string> =>
   build({
@@ -16,13 +16,12 @@ const bundle = (contents: string): Promise<string> =>
     globalName: 'answer',
     platform: 'browser',
     target: 'es2022',
-    conditions: ['@seedraft/source'],
     logLevel: 'silent',
   }).then((result) => result.outputFiles[0]!.text);
 
 test('sim bundles for a browser and gives the same hash there', async () => {
   const code = await bundle(`
-    import { defineScenario, run, scenarioToPlan } from '#simulator';
+    import { defineScenario, run, scenarioToPlan } from './sim/dist/index.js';
     const scenario = defineScenario({ name: 'browser', story: 'anything', swarm: 'all' });
     export const hash = run(scenarioToPlan(scenario, '7')).hash;
   `);

@@ -5,7 +5,7 @@
  */
 import { defineModel, type Model } from 'seedraft/check';
 import { describe, expect, it } from 'vitest';
-import type { ApplyContext, StateMachine } from '#replica';
+import type { ApplyContext, StateMachine } from '../../packages/replica/src/index.ts';
 import {
   defineScenario,
   type Plan,
@@ -14,7 +14,7 @@ import {
   scenarioToPlan,
   type UserSystem,
   violation,
-} from '#simulator';
+} from '../../sim/src/index.ts';
 import { withSomeSeed } from '../tools/seeds.ts';
 import { type PlanOverrides, plainPlan, plannedFault } from './plans.ts';
 import { Counters, counters, countersModel } from './user-machines.ts';

@@ -1,6 +1,6 @@
 /** Fixed plans for the engine's tests. Nothing is drawn, so a test specifies its whole run. */
 import { defaultConfig } from 'seedraft/core';
-import { expandSeed, type FaultPlan, faultNamed, type Plan } from '#simulator';
+import { expandSeed, type FaultPlan, faultNamed, type Plan } from '../../sim/src/index.ts';
 
 const LATENCY = { distribution: 'uniform', minimum: 50, mean: 200 } as const;
 

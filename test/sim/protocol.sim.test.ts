@@ -25,7 +25,7 @@ import {
   scenarioToPlan,
   shrinkPlan,
   violation,
-} from '#simulator';
+} from '../../sim/src/index.ts';
 import { reasonOf } from '../../sim/src/protocol/describe-event.ts';
 import { withSomeSeed } from '../tools/seeds.ts';
 import { Counter, distinct, type Effects, echo, hasty, type Message } from './counter-protocol.ts';

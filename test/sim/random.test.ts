@@ -4,7 +4,7 @@
  */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { expandSeed, Randomness, Stream, scale } from '#simulator';
+import { expandSeed, Randomness, Stream, scale } from '../../sim/src/index.ts';
 import { property } from '../tools/property.ts';
 
 describe('the stream is pinned', () => {

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { parseScenario } from 'seedraft';
 import { expect, it } from 'vitest';
-import { type MemberView, type Observer, run, scenarioToPlan } from '#simulator';
+import { type MemberView, type Observer, run, scenarioToPlan } from '../../sim/src/index.ts';
 
 const FILE = new URL('../../scenarios/disks/repair-in-silence.yaml', import.meta.url);
 /**

@@ -6,8 +6,14 @@
 import * as fc from 'fast-check';
 import type { Message } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';
-import { formatStep, readScenario, run, type ScheduleStep, scenarioToPlan } from '#simulator';
 import { DISK_STEPS } from '../../sim/src/engine/scheduled-faults.ts';
+import {
+  formatStep,
+  readScenario,
+  run,
+  type ScheduleStep,
+  scenarioToPlan,
+} from '../../sim/src/index.ts';
 import type { MemberView } from '../../sim/src/plan/observer.ts';
 import { onlySteps, sendsOf } from '../../sim/src/shrink/sends.ts';
 import { recordSchedule } from '../../sim/src/shrink/steps-of-run.ts';

@@ -5,7 +5,7 @@
  */
 import { parseScenario } from 'seedraft';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { defineScenario, planOptionsOf, run, scenarioToPlan } from '#simulator';
+import { defineScenario, planOptionsOf, run, scenarioToPlan } from '../../sim/src/index.ts';
 import { withFound } from '../../sim/src/run/found.ts';
 import { MUTANTS } from '../mutants/mutants.ts';
 import { switchable } from '../mutants/switchable.ts';

@@ -1,7 +1,7 @@
 /** Proves which members the rule L10 counts as healthy, and which as waiting for a bootstrap. */
 
 import { expect, test } from 'vitest';
-import { defineScenario, run, scenarioToPlan } from '#simulator';
+import { defineScenario, run, scenarioToPlan } from '../../sim/src/index.ts';
 import { Health } from '../../sim/src/raft/steady/health.ts';
 
 test.each([

@@ -5,9 +5,15 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { KvMachine, type KvResult } from '#kv';
-import type { ApplyContext, StateMachine } from '#replica';
-import { builtInSystem, type Plan, type RunResult, run, type UserSystem } from '#simulator';
+import { KvMachine, type KvResult } from '../../packages/kv/src/index.ts';
+import type { ApplyContext, StateMachine } from '../../packages/replica/src/index.ts';
+import {
+  builtInSystem,
+  type Plan,
+  type RunResult,
+  run,
+  type UserSystem,
+} from '../../sim/src/index.ts';
 import { type PlanOverrides, plainPlan } from './plans.ts';
 
 type Kind = 'ring' | 'expiry' | 'sketches' | 'locks' | 'kv';

@@ -5,8 +5,14 @@
  */
 import type { Message } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
-import type { ClientRequest } from '#replica';
-import { type MemberView, type Observer, run, runTwice, type WorldView } from '#simulator';
+import type { ClientRequest } from '../../packages/replica/src/index.ts';
+import {
+  type MemberView,
+  type Observer,
+  run,
+  runTwice,
+  type WorldView,
+} from '../../sim/src/index.ts';
 import { withSomeSeed } from '../tools/seeds.ts';
 import { type PlanOverrides, plainPlan, plannedFault } from './plans.ts';
 

@@ -3,8 +3,8 @@
  * of bug.
  */
 import { defineModel, type Model } from 'seedraft/check';
-import type { ApplyContext, StateMachine } from '#replica';
-import type { UserClient, UserSystem } from '#simulator';
+import type { ApplyContext, StateMachine } from '../../packages/replica/src/index.ts';
+import type { UserClient, UserSystem } from '../../sim/src/index.ts';
 
 type Command = readonly [name: string, by: number];
 

@@ -2,7 +2,7 @@
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { assertStorable } from '#machine';
+import { assertStorable } from '../../packages/machine/src/index.ts';
 import { differencesOf, firstDifferingPart, pathText } from '../../sim/src/values/compare.ts';
 import { copyOf } from '../../sim/src/values/copy.ts';
 import { clipped, showableJson, shown } from '../../sim/src/values/show.ts';

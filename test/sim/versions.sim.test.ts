@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { parseScenario } from 'seedraft';
 import { expect, it } from 'vitest';
-import { run, scenarioToPlan } from '#simulator';
+import { run, scenarioToPlan } from '../../sim/src/index.ts';
 
 const FILE = new URL('../../scenarios/membership/upgraded-one-by-one.yaml', import.meta.url);
 

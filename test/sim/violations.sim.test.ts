@@ -4,7 +4,9 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { KvMachine } from '#kv';
+import { KvMachine } from '../../packages/kv/src/index.ts';
+import { failureText } from '../../packages/testbed/src/reporters/failure.ts';
+import { runJson } from '../../packages/testbed/src/reporters/run.ts';
 import {
   CHECKS,
   defineScenario,
@@ -17,9 +19,7 @@ import {
   scenarioToPlan,
   shrinkPlan,
   Violation,
-} from '#simulator';
-import { failureText } from '../../packages/testbed/src/reporters/failure.ts';
-import { runJson } from '../../packages/testbed/src/reporters/run.ts';
+} from '../../sim/src/index.ts';
 import { msg, ref } from '../../sim/src/violations/text.ts';
 
 const plan = scenarioToPlan(

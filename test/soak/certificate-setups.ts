@@ -1,7 +1,7 @@
 /** Sound and flawed setups of certificates, for a member at 127.0.0.1. */
 import { generateKeyPairSync } from 'node:crypto';
 import { rootCertificates } from 'node:tls';
-import type { TlsMaterial } from '#node';
+import type { TlsMaterial } from '../../packages/node/src/index.ts';
 import { DAY, files, type Issued, issue, type Profile } from '../tools/certificates.ts';
 
 const EXPIRED = { from: -9 * DAY, to: -DAY };

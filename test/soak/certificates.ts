@@ -7,7 +7,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { Credentials, dial, parseAddress, startNode, type TlsMaterial } from '#node';
+import {
+  Credentials,
+  dial,
+  parseAddress,
+  startNode,
+  type TlsMaterial,
+} from '../../packages/node/src/index.ts';
 import { freePort } from '../node/free-ports.ts';
 import { files, issue } from '../tools/certificates.ts';
 import { CountingMachine } from '../tools/members/counting-machine.ts';

@@ -4,7 +4,13 @@
  */
 import { randomUUID } from 'node:crypto';
 import { parseArgs } from 'node:util';
-import { defineScenario, type Protocol, planOptionsOf, run, scenarioToPlan } from '#simulator';
+import {
+  defineScenario,
+  type Protocol,
+  planOptionsOf,
+  run,
+  scenarioToPlan,
+} from '../../sim/src/index.ts';
 import { loadProtocols } from './protocol-catalog.ts';
 
 const { values: flags } = parseArgs({

@@ -22,8 +22,13 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import type { Index } from 'seedraft/core';
-import { type Directory, describeRanges, type IndexRange, scanLevelDirectory } from '#store';
-import { forceConfiguration, openDirectory } from '#store/level';
+import {
+  type Directory,
+  describeRanges,
+  type IndexRange,
+  scanLevelDirectory,
+} from '../../packages/store/src/index.ts';
+import { forceConfiguration, openDirectory } from '../../packages/store/src/level/index.ts';
 import { type Draw, drawFrom, one } from './draw.ts';
 import { entryOf, live } from './life.ts';
 import { type Place, placesIn } from './places.ts';

@@ -21,7 +21,7 @@ import {
   readClientFrame,
   readRefusalFrame,
   WIRE_VERSION,
-} from '#wire';
+} from '../../packages/wire/src/index.ts';
 import { type Draw, drawFrom } from './draw.ts';
 import {
   clientFrames,

@@ -4,8 +4,8 @@
  * Anything else is a silent loss, which the return value describes.
  */
 import type { Recovered } from 'seedraft/core';
-import type { StoreEvents } from '#store';
-import { type OpenDirectory, openDirectory } from '#store/level';
+import type { StoreEvents } from '../../packages/store/src/index.ts';
+import { type OpenDirectory, openDirectory } from '../../packages/store/src/level/index.ts';
 import { type Acknowledged, entryOf, hardStateOf } from './life.ts';
 
 export interface Inspection {

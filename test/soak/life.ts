@@ -7,8 +7,12 @@
  */
 import { crc32c } from 'seedraft/codec';
 import type { Configuration, Entry, HardState, Index, SnapshotMetadata } from 'seedraft/core';
-import type { StoreEvents } from '#store';
-import { createDirectory, type OpenDirectory, openDirectory } from '#store/level';
+import type { StoreEvents } from '../../packages/store/src/index.ts';
+import {
+  createDirectory,
+  type OpenDirectory,
+  openDirectory,
+} from '../../packages/store/src/level/index.ts';
 
 export const INCARNATION = '0123456789abcdef0123456789abcdef';
 

@@ -20,7 +20,7 @@ import {
   HEADER_BYTES,
   type RequestFrame,
   WIRE_VERSION,
-} from '#wire';
+} from '../../packages/wire/src/index.ts';
 import { type Draw, one } from './draw.ts';
 
 const MUTATIONS = [

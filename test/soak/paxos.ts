@@ -3,7 +3,7 @@
  */
 import { parseArgs } from 'node:util';
 import { type ProtocolConfig, shrinkRun } from 'seedraft';
-import { defineScenario, planOptionsOf, run, scenarioToPlan } from '#simulator';
+import { defineScenario, planOptionsOf, run, scenarioToPlan } from '../../sim/src/index.ts';
 import { PAXOS_MISTAKES, paxosWith } from './paxos-mistakes.ts';
 
 const { values: flags } = parseArgs({

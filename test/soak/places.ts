@@ -1,7 +1,14 @@
 /** Classifies the bytes of a member's files, to choose which ones to damage. */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { CURRENT_FILE, readLog, SLOT_BYTES, SLOT_OFFSETS, TAIL_MARKER_FILE, Version } from '#store';
+import {
+  CURRENT_FILE,
+  readLog,
+  SLOT_BYTES,
+  SLOT_OFFSETS,
+  TAIL_MARKER_FILE,
+  Version,
+} from '../../packages/store/src/index.ts';
 
 export interface Place {
   readonly file: string;

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import type { ProtocolConfig } from 'seedraft';
-import type { Protocol } from '#simulator';
+import type { Protocol } from '../../sim/src/index.ts';
 import { ROOT } from '../mutants/root.ts';
 import { PAXOS_MISTAKES, paxosWith } from './paxos-mistakes.ts';
 

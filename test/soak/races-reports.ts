@@ -1,7 +1,7 @@
 /**
  * Says what `seedraft races` must find in each service of `races/reports`, and runs one of them.
  */
-import type { RaceFinding } from '#simulator';
+import type { RaceFinding } from '../../sim/src/index.ts';
 import { TempProject } from '../tools/temp-project.ts';
 
 interface Case {

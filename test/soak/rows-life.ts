@@ -2,8 +2,8 @@
  * A short workload with a few restarts, for a cluster of one with the key-value store on disk, and
  * the check of what is left after damage. Each value is a function of the number of its write.
  */
-import { KvMachine } from '#kv';
-import { type RunningNode, type Starting, startNode } from '#node';
+import { KvMachine } from '../../packages/kv/src/index.ts';
+import { type RunningNode, type Starting, startNode } from '../../packages/node/src/index.ts';
 import type { Inspection } from './inspect.ts';
 import type { Acknowledged } from './life.ts';
 

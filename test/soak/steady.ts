@@ -7,8 +7,8 @@ import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { loadConfig, parseScenario, simulate } from 'seedraft';
-import { TEMPORARY_STATES } from '#replica';
-import { run, scenarioToPlan } from '#simulator';
+import { TEMPORARY_STATES } from '../../packages/replica/src/index.ts';
+import { run, scenarioToPlan } from '../../sim/src/index.ts';
 
 /** With fewer seeds, a rare state may be missing by chance. */
 const SEEDS_FOR_ALL_STATES = 500;

@@ -16,7 +16,8 @@ import {
 import path from 'node:path';
 import { crc32c } from 'seedraft/codec';
 import { afterAll, expect, test } from 'vitest';
-import { type BackupAbout, encodeRecord, FORMAT_VERSION } from '#store';
+import { type BackupAbout, encodeRecord, FORMAT_VERSION } from '../../packages/store/src/index.ts';
+import { DurableFiles } from '../../packages/store/src/level/files.ts';
 import {
   type BackupFile,
   createDirectory,
@@ -25,8 +26,7 @@ import {
   readBackup,
   restoreDirectory,
   writeBackup,
-} from '#store/level';
-import { DurableFiles } from '../../packages/store/src/level/files.ts';
+} from '../../packages/store/src/level/index.ts';
 import { configuration } from '../sim/disk/fixtures.ts';
 import { TestHost } from '../sim/disk/host.ts';
 import { IDENTITY, Scratch } from './real-member.ts';

@@ -4,8 +4,8 @@
  */
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { RecoveredMember } from '#replica';
-import type { MemberStore } from '#store';
+import type { RecoveredMember } from '../../packages/replica/src/index.ts';
+import type { MemberStore } from '../../packages/store/src/index.ts';
 import {
   bootstrap,
   entries,

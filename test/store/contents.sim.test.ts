@@ -5,7 +5,13 @@
  */
 import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
-import { type Batch, MemberRows, type Page, type Place, type RowEngine } from '#store';
+import {
+  type Batch,
+  MemberRows,
+  type Page,
+  type Place,
+  type RowEngine,
+} from '../../packages/store/src/index.ts';
 import { ValueLog } from '../../packages/store/src/rows/value-log.ts';
 
 const POLICY = { shortest: 10, spare: 300 };

@@ -8,8 +8,13 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { crc32c } from 'seedraft/codec';
 import { afterAll, expect, test } from 'vitest';
-import { beginJoin, type Forceable, forceConfiguration, openDirectory } from '#store/level';
 import { DurableFiles } from '../../packages/store/src/level/files.ts';
+import {
+  beginJoin,
+  type Forceable,
+  forceConfiguration,
+  openDirectory,
+} from '../../packages/store/src/level/index.ts';
 import { configuration, entries, entry, INCARNATION, write } from '../sim/disk/fixtures.ts';
 import { TestHost } from '../sim/disk/host.ts';
 import { createMember, openMember, Scratch } from './real-member.ts';

@@ -17,11 +17,16 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { createByteDisk } from '#simulator';
-import { type Directory, readLog, recover, scanLevelDirectory } from '#store';
-import { beginJoin, createDirectory, openDirectory } from '#store/level';
+import {
+  type Directory,
+  readLog,
+  recover,
+  scanLevelDirectory,
+} from '../../packages/store/src/index.ts';
 import { DurableFiles, RealDirectory } from '../../packages/store/src/level/files.ts';
+import { beginJoin, createDirectory, openDirectory } from '../../packages/store/src/level/index.ts';
 import type { ByteDisk } from '../../sim/src/disk/byte.ts';
+import { createByteDisk } from '../../sim/src/index.ts';
 import {
   bootstrap,
   configuration,

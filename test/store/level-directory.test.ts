@@ -15,10 +15,15 @@ import {
 import path from 'node:path';
 import { defaultConfig } from 'seedraft/core';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { DurableFiles, type Opening, openDirectory, writeBackup } from '#store/level';
 import { HostClock } from '../../packages/node/src/runtime/clock.ts';
 import { LeasePromise } from '../../packages/node/src/storage/lease-promise.ts';
 import { bytesBelow } from '../../packages/store/src/level/files.ts';
+import {
+  DurableFiles,
+  type Opening,
+  openDirectory,
+  writeBackup,
+} from '../../packages/store/src/level/index.ts';
 import { entries, write } from '../sim/disk/fixtures.ts';
 import { TestHost } from '../sim/disk/host.ts';
 import { createMember, openMember, Scratch } from './real-member.ts';

@@ -8,9 +8,14 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { crc32c, utf8Encode } from '#codec';
-import { FORMAT_VERSION } from '#store';
-import { beginJoin, createDirectory, type Opening, openDirectory } from '#store/level';
+import { crc32c, utf8Encode } from '../../packages/codec/src/index.ts';
+import { FORMAT_VERSION } from '../../packages/store/src/index.ts';
+import {
+  beginJoin,
+  createDirectory,
+  type Opening,
+  openDirectory,
+} from '../../packages/store/src/level/index.ts';
 import { configuration, entries, INCARNATION, write } from '../sim/disk/fixtures.ts';
 import { TestHost } from '../sim/disk/host.ts';
 import { createMember, IDENTITY, openMember, type RealMember, Scratch } from './real-member.ts';

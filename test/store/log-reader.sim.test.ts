@@ -1,10 +1,10 @@
 /** Proves that a log within a value is never read as records, and that damage is still found. */
 import { crc32c } from 'seedraft/codec';
 import { expect, test } from 'vitest';
-import { createByteDisk } from '#simulator';
 import { readWhole } from '../../packages/store/src/leveldb-reader/directory.ts';
 import { readLog } from '../../packages/store/src/leveldb-reader/log-reader.ts';
 import { frameRecord } from '../../sim/src/disk/level-format.ts';
+import { createByteDisk } from '../../sim/src/index.ts';
 import { bootstrap, entries, entry, INCARNATION, knobs, write } from '../sim/disk/fixtures.ts';
 import { TestHost } from '../sim/disk/host.ts';
 

@@ -1,5 +1,10 @@
 /** Runs the compliance suite on the in-memory engine. */
-import { createDirectory, MemberStore, MemoryEngine, recover } from '#store';
+import {
+  createDirectory,
+  MemberStore,
+  MemoryEngine,
+  recover,
+} from '../../packages/store/src/index.ts';
 import { bootstrap, INCARNATION } from '../sim/disk/fixtures.ts';
 import { TestHost } from '../sim/disk/host.ts';
 import { describeEngine, type EngineDriver } from './compliance.ts';

@@ -5,7 +5,11 @@
 import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { createDirectory, type OpenDirectory, openDirectory } from '#store/level';
+import {
+  createDirectory,
+  type OpenDirectory,
+  openDirectory,
+} from '../../packages/store/src/level/index.ts';
 import type { Machine } from '../../packages/store/src/level/open.ts';
 import { configuration, INCARNATION } from '../sim/disk/fixtures.ts';
 import { TestHost } from '../sim/disk/host.ts';

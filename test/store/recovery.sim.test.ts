@@ -6,8 +6,9 @@
 
 import type { Persist } from 'seedraft/core';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { crc32c, utf8Encode } from '#codec';
-import type { Scan, Verdict } from '#store';
+import { crc32c, utf8Encode } from '../../packages/codec/src/index.ts';
+import { rowsInForce } from '../../packages/store/src/format/without-bytes.ts';
+import type { Scan, Verdict } from '../../packages/store/src/index.ts';
 import {
   createDirectory,
   encodeRecord,
@@ -17,8 +18,7 @@ import {
   MemberStore,
   MemoryEngine,
   recover,
-} from '#store';
-import { rowsInForce } from '../../packages/store/src/format/without-bytes.ts';
+} from '../../packages/store/src/index.ts';
 import { Collection } from '../../packages/store/src/recovery/collect.ts';
 import {
   bootstrap,

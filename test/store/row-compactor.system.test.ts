@@ -1,8 +1,8 @@
 /** Proves that deleted rows give their disk space back, and that the other rows stay. */
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { DurableFiles } from '#store/level';
 import { bytesBelow } from '../../packages/store/src/level/files.ts';
+import { DurableFiles } from '../../packages/store/src/level/index.ts';
 import { openRows } from '../../packages/store/src/level/level-rows.ts';
 import { temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';

@@ -1,8 +1,8 @@
 /** Proves that runs do not depend on the package manager. The soak `managers` has the real ones. */
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { bundleProgram } from '#programs';
-import { bundleConfig } from '#support/bundle';
+import { bundleProgram } from '../../packages/programs/src/index.ts';
+import { bundleConfig } from '../../packages/support/src/bundle.ts';
 import { ROOT } from '../mutants/root.ts';
 import { writeProject } from '../programs/project.ts';
 import { runProgram } from '../tools/command.ts';
@@ -33,8 +33,8 @@ async function inRun(hook, code) {
       Module._load = (...given) => Date.now() && _load(...given);`,
   });
   const program = `import { createRequire } from 'node:module';
-    import { withoutAmbient } from '#simulator';
-    import { parsedFunction } from '#testbed/function-source';
+    import { withoutAmbient } from './sim/dist/index.js';
+    import { parsedFunction } from './packages/testbed/dist/function-source.js';
     import { loadYaml } from '#yaml';
     const require = createRequire(import.meta.url);
     withoutAmbient(() => { console.log(${code}); Math.random(); });`;

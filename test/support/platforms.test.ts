@@ -1,7 +1,7 @@
 /** Proves that paths, positions and printed commands are right on Windows and with spaces. */
 import { afterEach, expect, test, vi } from 'vitest';
-import { describeWithLocation, userPositionOf } from '#support/import-bundle';
-import { shellWord, shownPath } from '#support/shell';
+import { describeWithLocation, userPositionOf } from '../../packages/support/src/import-bundle.ts';
+import { shellWord, shownPath } from '../../packages/support/src/shell.ts';
 import { locationOf } from '../../sim/src/engine/stop-reason.ts';
 import { claimWindows, withWindowsPaths } from '../tools/like-windows.ts';
 

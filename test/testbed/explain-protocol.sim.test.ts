@@ -6,6 +6,11 @@
 
 import { describe, expect, test } from 'vitest';
 import {
+  explain,
+  explanationNdjson,
+  explanationText,
+} from '../../packages/testbed/src/reporters/explanation.ts';
+import {
   defineProtocol,
   type Protocol,
   packRecording,
@@ -20,12 +25,7 @@ import {
   stateAt,
   unpackRecording,
   violation,
-} from '#simulator';
-import {
-  explain,
-  explanationNdjson,
-  explanationText,
-} from '../../packages/testbed/src/reporters/explanation.ts';
+} from '../../sim/src/index.ts';
 import { hastyPlan, hastyProtocol, soundProtocol } from './hasty.ts';
 
 const { result, recording } = record(hastyPlan(), { own: hastyProtocol });

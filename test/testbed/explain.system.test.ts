@@ -8,13 +8,13 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { afterAll, describe, expect, test } from 'vitest';
-import { type Recording, readScenario, record, scenarioToPlan } from '#simulator';
 import {
   explain,
   explanationNdjson,
   explanationText,
 } from '../../packages/testbed/src/reporters/explanation.ts';
 import { SHIVIZ_LINE, shivizLog } from '../../packages/testbed/src/reporters/shiviz.ts';
+import { type Recording, readScenario, record, scenarioToPlan } from '../../sim/src/index.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { importWithBug } from '../tools/planted.ts';
 

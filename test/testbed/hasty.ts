@@ -3,6 +3,8 @@
  * decision before that is durable. A small wrapper adds the bug, so nothing has to be copied and
  * compiled.
  */
+
+import config from '../../examples/two-phase-commit/seedraft.config.ts';
 import {
   type Plan,
   type Protocol,
@@ -13,8 +15,7 @@ import {
   record,
   run,
   scenarioToPlan,
-} from '#simulator';
-import config from '../../examples/two-phase-commit/seedraft.config.ts';
+} from '../../sim/src/index.ts';
 import { withSomeSeed } from '../tools/seeds.ts';
 
 const sound: Protocol = config.protocol;

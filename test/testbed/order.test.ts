@@ -3,8 +3,8 @@
  */
 
 import { expect, test } from 'vitest';
-import { defineScenario, scenarioToPlan } from '#simulator';
 import { estimateOf, UnitOrder } from '../../packages/testbed/src/campaign/order.ts';
+import { defineScenario, scenarioToPlan } from '../../sim/src/index.ts';
 
 /** From 1 to 101, in no order. */
 const cost = (unit: number): number => 1 + ((unit * 37) % 101);

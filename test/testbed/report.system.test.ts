@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { inflateRawSync } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
-import { unpackRecording } from '#simulator';
-import type { PackedReport, Report } from '#viewer';
+import type { PackedReport, Report } from '../../packages/viewer/src/index.ts';
+import { unpackRecording } from '../../sim/src/index.ts';
 import { runInProcess } from '../tools/in-process.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-report-'));

@@ -16,7 +16,6 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { defineScenario, run, scenarioToPlan } from '#simulator';
 import { UsageError } from '../../packages/support/src/exit-codes.ts';
 import { readPlan } from '../../packages/testbed/src/run-folder/plan-file.ts';
 import { readRunFolder } from '../../packages/testbed/src/run-folder/read.ts';
@@ -28,6 +27,7 @@ import {
 } from '../../packages/testbed/src/run-folder/record.ts';
 import { assertWritable } from '../../packages/testbed/src/run-folder/writable.ts';
 import { runFolderName, writeRunFolder } from '../../packages/testbed/src/run-folder/write.ts';
+import { defineScenario, run, scenarioToPlan } from '../../sim/src/index.ts';
 import { anyCharacter } from '../tools/any-character.ts';
 import { property } from '../tools/property.ts';
 

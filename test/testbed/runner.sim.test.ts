@@ -4,10 +4,10 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { type Plan, type RunOptions, type RunResult, run } from '#simulator';
 import { UnitRunner } from '../../packages/testbed/src/campaign/runner.ts';
 import { splitUnit } from '../../packages/testbed/src/campaign/unit-numbers.ts';
 import { loadScenario } from '../../packages/testbed/src/scenarios.ts';
+import { type Plan, type RunOptions, type RunResult, run } from '../../sim/src/index.ts';
 
 const scenarios = [
   { file: 'tiny.yaml', text: 'name: tiny\nworkload: { for: 1s }\nliveness: false\n' },

@@ -8,7 +8,7 @@ import path from 'node:path';
 import * as fc from 'fast-check';
 import { parseScenario } from 'seedraft';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { KvMachine } from '#kv';
+import { KvMachine } from '../../packages/kv/src/index.ts';
 import {
   defineScenario,
   failureOf,
@@ -20,7 +20,7 @@ import {
   sameFailureAs,
   scenarioToPlan,
   shrinkPlan,
-} from '#simulator';
+} from '../../sim/src/index.ts';
 import { ddmin } from '../../sim/src/shrink/ddmin.ts';
 import { knobEdits, modeEdits, timingEdits } from '../../sim/src/shrink/edits.ts';
 import type * as Lab from '../mutants/lab.ts';

@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
-import { defineScenario, scenarioToPlan } from '#simulator';
 import { coverageOf } from '../../packages/testbed/src/campaign/coverage.ts';
 import { Learner } from '../../packages/testbed/src/steering/learner.ts';
 import { newSeedsOf } from '../../packages/testbed/src/steering/new-seeds.ts';
 import { ranked } from '../../packages/testbed/src/steering/ranking.ts';
+import { defineScenario, scenarioToPlan } from '../../sim/src/index.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { installZod } from '../tools/temp-project.ts';
 

@@ -4,16 +4,6 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import {
-  defineScenario,
-  EVERYTHING,
-  isFullyRandom,
-  KNOB_CLASSES,
-  knobClassesOf,
-  NO_SUCCESS,
-  scenarioToPlan,
-  VACUITY_RUNS,
-} from '#simulator';
 import type { CampaignResult } from '../../packages/testbed/src/campaign/campaign.ts';
 import { CampaignTally } from '../../packages/testbed/src/campaign/tally.ts';
 import type { UnitVerdict } from '../../packages/testbed/src/campaign/unit.ts';
@@ -23,6 +13,16 @@ import {
   RARE_RUNS,
 } from '../../packages/testbed/src/campaign/vacuity.ts';
 import { campaignVerdict } from '../../packages/testbed/src/campaign/verdict.ts';
+import {
+  defineScenario,
+  EVERYTHING,
+  isFullyRandom,
+  KNOB_CLASSES,
+  knobClassesOf,
+  NO_SUCCESS,
+  scenarioToPlan,
+  VACUITY_RUNS,
+} from '../../sim/src/index.ts';
 import { unitResult } from './unit-results.ts';
 
 const FULL = { strictness: 'full', scenarios: [{ name: 'one' }] };

@@ -1,7 +1,7 @@
 /** Proves that the watchdog of `run` and `dev` never interrupts a thread whose handlers return. */
 import { expect, test, vi } from 'vitest';
-import { current } from '#simulator';
-import { withWatchdog } from '#testbed/endless/main-thread';
+import { withWatchdog } from '../../packages/testbed/src/endless/main-thread.ts';
+import { current } from '../../sim/src/index.ts';
 
 test('handlers that return are not probed', async () => {
   const probe = vi.fn();

@@ -2,7 +2,6 @@
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { ROOT } from '../mutants/root.ts';
 
 /**
@@ -28,10 +27,4 @@ export function copyRepository(copy: string): void {
   symlinkSync(path.join(ROOT, DEV_TOOLS), path.join(copy, DEV_TOOLS));
   // Tests build the released versions from the history.
   symlinkSync(path.join(ROOT, '.git'), path.join(copy, '.git'));
-}
-
-/** Makes the changes to the modules in a copy's `dist/tsc` take effect, with its own linker. */
-export async function linkCopy(copy: string): Promise<void> {
-  const linker = pathToFileURL(path.join(copy, 'scripts/link/link.mjs')).href;
-  await ((await import(linker)) as { link(root: string): Promise<void> }).link(copy);
 }

@@ -1,6 +1,6 @@
 /** `simulate` for the project's tests: a run that passes without a written fault proves nothing. */
 import { simulate as simulateAny } from 'seedraft';
-import type { RunResult } from '#simulator';
+import type { RunResult } from '../../sim/src/index.ts';
 
 /** Simulates a seed, and throws if it passed although a fault of the scenario never struck. */
 export const simulate: typeof simulateAny = (config, scenario, seed) => {

@@ -4,5 +4,5 @@
  */
 
 export { shrinkRun } from 'seedraft';
-export * from '#simulator';
 export { recordRun } from '../../packages/testbed/src/report/record-run.ts';
+export * from '../../sim/src/index.ts';

@@ -8,9 +8,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { readScenario, scenarioToPlan } from '#simulator';
 import { recordRun } from '../../packages/testbed/src/report/record-run.ts';
 import { writeReport } from '../../packages/testbed/src/report/write.ts';
+import { readScenario, scenarioToPlan } from '../../sim/src/index.ts';
 import { findChromium, silentPages } from './browser.ts';
 
 const executablePath = findChromium();

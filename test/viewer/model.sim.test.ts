@@ -4,13 +4,19 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { readScenario, record, relevantPast, scenarioToPlan, stateAt } from '#simulator';
 import { splitAtCode } from '../../packages/viewer/src/model/code-spans.ts';
 import { layoutOf, rowFrom } from '../../packages/viewer/src/model/layout.ts';
 import { lastIndex, logGrid } from '../../packages/viewer/src/model/log-grid.ts';
 import { modelOf } from '../../packages/viewer/src/model/run-model.ts';
 import { nextAmong, shownEvents } from '../../packages/viewer/src/model/shown-events.ts';
 import { StateTimeline } from '../../packages/viewer/src/model/state-timeline.ts';
+import {
+  readScenario,
+  record,
+  relevantPast,
+  scenarioToPlan,
+  stateAt,
+} from '../../sim/src/index.ts';
 import { withSomeSeed } from '../tools/seeds.ts';
 
 const read = readScenario({

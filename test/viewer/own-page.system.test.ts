@@ -9,11 +9,17 @@ import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
-import { type Protocol, planOptionsOf, readScenario, scenarioToPlan, violation } from '#simulator';
-import type { ReportedRun } from '#viewer';
 import paxos from '../../examples/multi-paxos/seedraft.config.ts';
 import { pageOf, readTemplate } from '../../packages/testbed/src/report/page.ts';
 import { recordRun } from '../../packages/testbed/src/report/record-run.ts';
+import type { ReportedRun } from '../../packages/viewer/src/index.ts';
+import {
+  type Protocol,
+  planOptionsOf,
+  readScenario,
+  scenarioToPlan,
+  violation,
+} from '../../sim/src/index.ts';
 import { hastyPlan, hastyProtocol } from '../testbed/hasty.ts';
 import { findChromium, silentPages } from './browser.ts';
 

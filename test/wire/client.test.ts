@@ -7,7 +7,8 @@ import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { encode } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
-import type { MemberMessage } from '#replica';
+import { encodePacket, readPacket } from '../../packages/protocol/src/packets.ts';
+import type { MemberMessage } from '../../packages/replica/src/index.ts';
 import {
   type AddressUpdate,
   backupHeaderTuple,
@@ -33,8 +34,7 @@ import {
   readHandshakeFrame,
   readProofFrame,
   readRefusalFrame,
-} from '#wire';
-import { encodePacket, readPacket } from '../../packages/protocol/src/packets.ts';
+} from '../../packages/wire/src/index.ts';
 import { clientFrame } from './messages.ts';
 
 const opened = (bytes: Uint8Array) => decodeFrame(bytes) as Frame;

@@ -5,7 +5,14 @@
  */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { bytePort, encodeClient, Flow, FrameDecoder, PartDecoder, readClientFrame } from '#wire';
+import {
+  bytePort,
+  encodeClient,
+  Flow,
+  FrameDecoder,
+  PartDecoder,
+  readClientFrame,
+} from '../../packages/wire/src/index.ts';
 
 const STEP = 5;
 

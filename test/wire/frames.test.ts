@@ -13,7 +13,7 @@ import {
   HEADER_BYTES,
   MAX_PAYLOAD_BYTES,
   WIRE_VERSION,
-} from '#wire';
+} from '../../packages/wire/src/index.ts';
 
 const payload = fc.uint8Array({ maxLength: 200, size: 'max' }).map((b) => Uint8Array.from(b));
 const kind = fc.nat(255);

@@ -2,8 +2,8 @@
 
 import * as fc from 'fast-check';
 import type { Configuration, Entry, Member, SnapshotMetadata } from 'seedraft/core';
-import type { MemberMessage } from '#replica';
-import type { ClientFrame } from '#wire';
+import type { MemberMessage } from '../../packages/replica/src/index.ts';
+import type { ClientFrame } from '../../packages/wire/src/index.ts';
 
 const EMPTY = new Uint8Array(0);
 const id = fc

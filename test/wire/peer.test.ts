@@ -8,7 +8,7 @@ import * as fc from 'fast-check';
 import { encode } from 'seedraft/codec';
 import { type AppendEntries, InvariantError } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';
-import type { MemberMessage } from '#replica';
+import type { MemberMessage } from '../../packages/replica/src/index.ts';
 import {
   decodeFrame,
   decodePeer,
@@ -21,7 +21,7 @@ import {
   PeerEncoder,
   proofInput,
   readHandshakeFrame,
-} from '#wire';
+} from '../../packages/wire/src/index.ts';
 import { peerMessage } from './messages.ts';
 
 const framed = (value: unknown) => encodeFrame(FRAME_KIND.peer, encode(value));

@@ -4,7 +4,12 @@
  */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { encodeClient, encodeEventValue, eventFrame, sharingPort } from '#wire';
+import {
+  encodeClient,
+  encodeEventValue,
+  eventFrame,
+  sharingPort,
+} from '../../packages/wire/src/index.ts';
 
 test('an event and its parts are encoded as if the value had been copied', async () => {
   const size = fc.constantFrom(0, 4092, 4093, 70_000);

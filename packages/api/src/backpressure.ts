@@ -4,7 +4,7 @@
  * is not. The socket's own timeout would not do, since every byte that arrives resets it.
  */
 import type { Socket } from 'node:net';
-import { MIN_BANDWIDTH } from '#core';
+import { MIN_BANDWIDTH } from '../../core/src/index.ts';
 import type { ApiLimits } from './limits.ts';
 
 type StallLimits = Pick<ApiLimits, 'stall' | 'kernelBytes'>;

@@ -8,7 +8,7 @@
  * wrong answer. An address is valid only for the cluster and data directory that announced it,
  * because a restored backup still contains the addresses of the old cluster.
  */
-import { get, type KvResult, type KvValue, put, scan } from '#kv';
+import { get, type KvResult, type KvValue, put, scan } from '../../kv/src/index.ts';
 import type { Gateway } from './gateway.ts';
 import { DIRECTORY_NAMESPACE } from './namespace.ts';
 

@@ -5,8 +5,8 @@
  * `Refused` means that it had no effect and never will; after `Unknown` it may or may not take
  * effect.
  */
-import type { ClientReply, ClientRequest } from '#replica';
-import type { MemberStatus } from '#wire';
+import type { ClientReply, ClientRequest } from '../../replica/src/index.ts';
+import type { MemberStatus } from '../../wire/src/index.ts';
 
 /** A ClientRequest without a session: the gateway manages the session. */
 export type GatewayRequest =

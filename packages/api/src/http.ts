@@ -13,7 +13,7 @@ import {
 } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { MIN_BANDWIDTH } from '#core';
+import { MIN_BANDWIDTH } from '../../core/src/index.ts';
 import { isStillReading } from './backpressure.ts';
 import { type Body, HttpBodies, REQUEST_TIMEOUT_MS } from './http-bodies.ts';
 import { HttpRequestQueue } from './http-request-queue.ts';

@@ -15,6 +15,6 @@ export {
   openMachineApi,
   openNativePort,
 } from './open-api.ts';
-export type { Access, Membership, Protocol, TestingControls } from './protocol.ts';
+export type { Access, Membership, TestingControls } from './protocol.ts';
 export type { ProtocolName } from './protocols.ts';
 export type { Reason } from './reason.ts';

@@ -5,8 +5,8 @@
  */
 
 import { isUtf8 } from 'node:buffer';
-import type { KvValue } from '#kv';
-import { parseJsonText } from '#parse-json';
+import type { KvValue } from '../../kv/src/index.ts';
+import { parseJsonText } from '../../machine/src/index.ts';
 
 /**
  * Strings match as a whole, so that digits inside them do not count as numbers; a number includes

@@ -11,9 +11,9 @@
  * All clients share one session, because opening one costs a log entry and many clients connect for
  * a single request.
  */
-import { Session, verdictOn } from '#client/engine';
-import type { ClientRefusalCode, ClientReply, ClientRequest } from '#replica';
-import type { MemberStatus } from '#wire';
+import { Session, verdictOn } from '../../client/src/engine/index.ts';
+import type { ClientRefusalCode, ClientReply, ClientRequest } from '../../replica/src/index.ts';
+import type { MemberStatus } from '../../wire/src/index.ts';
 import { Deadline, MAX_BACKOFF_MS } from './deadline.ts';
 import {
   defaultGatewayLimits,

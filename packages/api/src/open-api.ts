@@ -4,7 +4,7 @@
  */
 
 import type { Socket } from 'node:net';
-import type { HideError, StateMachine } from '#replica';
+import type { HideError, StateMachine } from '../../replica/src/index.ts';
 import { Directory } from './directory.ts';
 import type { Gateway } from './gateway.ts';
 import { type ApiLimits, defaultApiLimits, RateGate } from './limits.ts';

@@ -1,9 +1,9 @@
 /**
  * Describes why a request failed, for all protocols: a code for programs and a message for people.
  */
-import type { KvRefused } from '#kv';
-import { type ClientReply, refusalMessage } from '#replica';
-import type { MemberStatus } from '#wire';
+import type { KvRefused } from '../../kv/src/index.ts';
+import { type ClientReply, refusalMessage } from '../../replica/src/index.ts';
+import type { MemberStatus } from '../../wire/src/index.ts';
 
 export interface Reason {
   readonly code: string;

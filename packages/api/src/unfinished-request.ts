@@ -2,7 +2,7 @@
  * Gives a request a deadline that grows with the bytes received. A client on a slow link meets the
  * deadline, but a client that sends only a few bytes now and then does not.
  */
-import { MIN_BANDWIDTH } from '#core';
+import { MIN_BANDWIDTH } from '../../core/src/index.ts';
 
 export class UnfinishedRequest {
   readonly #grace: number;

@@ -5,8 +5,8 @@
  * commands with small results are batched, since the results of an entry share a size limit. Batches
  * are sent in the order of their writes.
  */
-import { type KvResult, revisedKeys, smallWriteBytes } from '#kv';
-import type { ClientReply } from '#replica';
+import { type KvResult, revisedKeys, smallWriteBytes } from '../../kv/src/index.ts';
+import type { ClientReply } from '../../replica/src/index.ts';
 import type { GatewayRequest } from './gateway.ts';
 
 export type Write = Extract<GatewayRequest, { type: 'Command' | 'Batch' }>;

@@ -1,5 +1,5 @@
 /** The protocols that `--api` accepts, and the client for each. */
-import { PROTOCOLS, type ProtocolName } from '#api/protocols';
+import { PROTOCOLS, type ProtocolName } from '../../api/src/protocols.ts';
 import { openDistraft } from './clients/distraft.ts';
 import { openNative } from './clients/native.ts';
 import { openRaftify } from './clients/raftify.ts';

@@ -3,8 +3,15 @@
  * pass false evidence. A run passes only if everything was decided: a history that could not be
  * checked, or a cluster that did not converge, is never a pass.
  */
-import { checkHistory, explain, type HistoryEvent, kv, type Model, ring } from '#check';
-import { EXIT } from '#support/exit-codes';
+import {
+  checkHistory,
+  explain,
+  type HistoryEvent,
+  kv,
+  type Model,
+  ring,
+} from '../../check/src/index.ts';
+import { EXIT } from '../../support/src/index.ts';
 import type { Convergence } from './converge.ts';
 import type { MachineEvidence } from './machine-history.ts';
 import { machineKind } from './machine-kinds.ts';

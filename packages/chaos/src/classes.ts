@@ -3,7 +3,13 @@
  * are drawn in the format of scenario files, so that a drawn plan reads like a written one. The
  * schedule is reproducible; its effect on a cluster in real time is not.
  */
-import { type Draw, expandSeed, type FaultPlan, faultNamed, Randomness } from '#simulator';
+import {
+  type Draw,
+  expandSeed,
+  type FaultPlan,
+  faultNamed,
+  Randomness,
+} from '../../../sim/src/index.ts';
 
 interface Drawn {
   readonly fault: string;

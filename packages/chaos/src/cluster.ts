@@ -6,16 +6,16 @@
 
 import { createWriteStream, mkdirSync, readFileSync, type WriteStream } from 'node:fs';
 import path from 'node:path';
-import { timerDelay } from '#basics';
+import type { Plan } from '../../../sim/src/index.ts';
+import { timerDelay } from '../../basics/src/index.ts';
 import {
   type Exit,
   LocalCluster,
   type LocalMember,
   type LogRecord,
-} from '#server/exports/local-cluster';
-import type { Plan } from '#simulator';
-import { masked } from '#support/secrets/masked';
-import type { MemberStatus } from '#wire';
+} from '../../server/src/index.ts';
+import { masked } from '../../support/src/index.ts';
+import type { MemberStatus } from '../../wire/src/index.ts';
 import type { ChaosApi } from './apis.ts';
 import { LinkRules } from './link-rules.ts';
 import { ChaosMember } from './member.ts';

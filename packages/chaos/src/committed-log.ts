@@ -3,10 +3,10 @@
  * command took effect: a repeated one is answered at a later index, and no answer has the time.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SeedraftError } from '#client';
-import { encode } from '#codec';
-import type { Entry } from '#core';
-import { describeCommand } from '#replica';
+import { SeedraftError } from '../../client/src/index.ts';
+import { encode } from '../../codec/src/index.ts';
+import type { Entry } from '../../core/src/index.ts';
+import { describeCommand } from '../../replica/src/index.ts';
 import { tryConnect } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';
 

@@ -3,8 +3,8 @@
  * state within a time limit, and return all acknowledged writes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Client, type Kv, SeedraftError } from '#client';
-import type { MemberStatus } from '#wire';
+import { type Client, type Kv, SeedraftError } from '../../client/src/index.ts';
+import type { MemberStatus } from '../../wire/src/index.ts';
 import { NAMESPACE, tryConnect } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';
 import { WRITE_ONCE_PREFIX } from './operations.ts';

@@ -6,12 +6,10 @@
 
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { type HistoryEvent, printHistory } from '#check';
-import type { Plan } from '#simulator';
-import { UsageError } from '#support/exit-codes';
-import { hasSecret, maskedValue } from '#support/secrets/masked';
-import { writeProblem } from '#support/write-problem';
-import { createFolder, runFolderName } from '#testbed/exports/runs';
+import type { Plan } from '../../../sim/src/index.ts';
+import { type HistoryEvent, printHistory } from '../../check/src/index.ts';
+import { hasSecret, maskedValue, UsageError, writeProblem } from '../../support/src/index.ts';
+import { createFolder, runFolderName } from '../../testbed/src/index.ts';
 import { splitHistory } from './check.ts';
 
 export class ChaosFolder {

@@ -3,8 +3,9 @@
  * separately, and their combined effect on one link. A link is directed, from the member that dials
  * to the one that is dialed, since a member only sends on connections that it dialed.
  */
-import type { MemberId } from '#core';
-import type { NetworkKnobs } from '#simulator';
+
+import type { NetworkKnobs } from '../../../sim/src/index.ts';
+import type { MemberId } from '../../core/src/index.ts';
 
 /** The effect on every link of the rule. */
 export interface LinkRule {

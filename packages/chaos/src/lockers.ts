@@ -4,7 +4,7 @@
  * compares it with the previous one.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Client, type Lock, SeedraftError } from '#client';
+import { type Client, type Lock, SeedraftError } from '../../client/src/index.ts';
 import { tryConnect } from './clients/native.ts';
 
 export interface LockCounts {

@@ -2,9 +2,15 @@
  * Checks the history of a user's machine in the order of the log, as the simulator does. A search
  * would try every order of the concurrent commands whose results do not tell them apart.
  */
-import { checkClaimedOrder, type HistoryEvent, type Operation, pairHistory } from '#check';
-import type { UserSystem } from '#simulator';
-import { runUserCode, withTimeOf } from '#simulator';
+
+import type { UserSystem } from '../../../sim/src/index.ts';
+import { runUserCode, withTimeOf } from '../../../sim/src/index.ts';
+import {
+  checkClaimedOrder,
+  type HistoryEvent,
+  type Operation,
+  pairHistory,
+} from '../../check/src/index.ts';
 import type { HistoryVerdict } from './check.ts';
 import type { CommittedLog } from './committed-log.ts';
 

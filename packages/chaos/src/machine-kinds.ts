@@ -1,7 +1,7 @@
 /** How a chaos test differs between a definition with tables and a replayed machine. */
 
-import { type Answer, decodeAnswer, type Rejection } from '#machine';
-import type { UserSystem } from '#simulator';
+import type { UserSystem } from '../../../sim/src/index.ts';
+import { type Answer, decodeAnswer, type Rejection } from '../../machine/src/index.ts';
 import { checkMachineHistory } from './machine-history.ts';
 import { checkTablesHistory, hasNotRun } from './tables-history.ts';
 

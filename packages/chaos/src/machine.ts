@@ -2,9 +2,6 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type Client, SeedraftError } from '#client';
-import type { Spec } from '#machine';
-import type { LoadedMachine } from '#server/load-machine';
 import {
   type Plan,
   Randomness,
@@ -13,14 +10,17 @@ import {
   type UserOperation,
   type UserSystem,
   WorkloadDraw,
-} from '#simulator';
-import { UsageError } from '#support/exit-codes';
+} from '../../../sim/src/index.ts';
+import { type Client, SeedraftError } from '../../client/src/index.ts';
+import type { Spec } from '../../machine/src/index.ts';
+import type { LoadedMachine } from '../../server/src/index.ts';
+import { UsageError } from '../../support/src/index.ts';
 import {
   configOf,
   type MachineConfig,
   machineSystemOf,
   validateConfig,
-} from '#testbed/exports/config';
+} from '../../testbed/src/index.ts';
 import { tryConnect } from './clients/native.ts';
 import { identify } from './committed-log.ts';
 import type { Request } from './machine-history.ts';

@@ -9,8 +9,8 @@
  */
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
-import type { MemberId } from '#core';
-import { FrameDecoder, readHandshakeFrame } from '#wire';
+import type { MemberId } from '../../core/src/index.ts';
+import { FrameDecoder, readHandshakeFrame } from '../../wire/src/index.ts';
 import type { LinkRules } from './link-rules.ts';
 import { ProxyConnection, type ProxyConnectionOptions } from './proxy-connection.ts';
 

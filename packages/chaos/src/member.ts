@@ -2,10 +2,11 @@
  * A member as the nemesis knows it: the faults applied to its process, and the last status that it
  * reported.
  */
-import type { MemberId, Raft } from '#core';
-import type { LocalMember } from '#server/exports/local-cluster';
-import type { MemberView } from '#simulator';
-import type { MemberStatus } from '#wire';
+
+import type { MemberView } from '../../../sim/src/index.ts';
+import type { MemberId, Raft } from '../../core/src/index.ts';
+import type { LocalMember } from '../../server/src/index.ts';
+import type { MemberStatus } from '../../wire/src/index.ts';
 import type { MemberProxy } from './member-proxy.ts';
 
 export class ChaosMember implements MemberView {

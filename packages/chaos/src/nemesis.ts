@@ -4,7 +4,6 @@
  * joining member gets its id from the cluster, so the operator makes all membership changes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { timerDelay } from '#basics';
 import {
   type Draw,
   type FaultPlan,
@@ -12,7 +11,8 @@ import {
   type Injected,
   Randomness,
   resolveTarget,
-} from '#simulator';
+} from '../../../sim/src/index.ts';
+import { timerDelay } from '../../basics/src/index.ts';
 import type { ChaosCluster } from './cluster.ts';
 import type { ChaosMember } from './member.ts';
 import type { ChaosWorld } from './world.ts';

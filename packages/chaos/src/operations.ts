@@ -5,7 +5,7 @@
  * nodes are also added and removed. For a failed operation, the history records exactly what the
  * protocol guarantees.
  */
-import type { Draw, Plan } from '#simulator';
+import type { Draw, Plan } from '../../../sim/src/index.ts';
 import { type ChaosApi, sharedKey } from './apis.ts';
 import type { HistoryRecorder } from './recorder.ts';
 import { OperationError, type RingStore, type Store, UnexpectedAnswer } from './store.ts';

@@ -7,9 +7,9 @@
  * A loss counts as repaired once the configuration without the lost member is committed.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { timerDelay } from '#basics';
-import { type Client, SeedraftError } from '#client';
-import type { Configuration } from '#core';
+import { timerDelay } from '../../basics/src/index.ts';
+import { type Client, SeedraftError } from '../../client/src/index.ts';
+import type { Configuration } from '../../core/src/index.ts';
 import { tryConnect } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';
 import type { ChaosMember } from './member.ts';

@@ -10,8 +10,8 @@
  * Bytes are never reordered, and nothing follows a lost byte: the connection ends instead.
  */
 import { connect, type Socket } from 'node:net';
-import { timerDelay } from '#basics';
-import { sliceBytes, transmissionTime } from '#simulator';
+import { sliceBytes, transmissionTime } from '../../../sim/src/index.ts';
+import { timerDelay } from '../../basics/src/index.ts';
 import type { LinkState } from './link-rules.ts';
 
 export interface ProxyConnectionOptions {

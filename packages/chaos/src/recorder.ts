@@ -3,7 +3,7 @@
  * that must still exist at the end. A process has one open operation at a time. If an operation is
  * never answered, its process ends, and another one replaces it.
  */
-import type { HistoryEvent, Phase } from '#check';
+import type { HistoryEvent, Phase } from '../../check/src/index.ts';
 import type { ChaosApi } from './apis.ts';
 
 export interface Counts {

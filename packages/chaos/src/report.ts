@@ -1,7 +1,15 @@
 /** The output of `chaos`: a progress line, and the result with its statistics. */
-import { bold, green, red, yellow } from '#support/colours';
-import { sanitizeBlock, sanitizeLine } from '#support/escape';
-import { commandLine, shellWord, shownPath } from '#support/shell';
+import {
+  bold,
+  commandLine,
+  green,
+  red,
+  sanitizeBlock,
+  sanitizeLine,
+  shellWord,
+  shownPath,
+  yellow,
+} from '../../support/src/index.ts';
 import type { ChaosFolder } from './folder.ts';
 import type { ChaosMachine } from './machine.ts';
 import type { ChaosProgress, ChaosResult } from './run.ts';

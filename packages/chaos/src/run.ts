@@ -3,7 +3,7 @@
  * back, and check. Whatever happens, every process that it started has exited when it returns.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { NetworkKnobs, Plan } from '#simulator';
+import type { NetworkKnobs, Plan } from '../../../sim/src/index.ts';
 import { type ChaosApi, STORES, sharedKey } from './apis.ts';
 import { type CheckResult, checkRun, type Evidence } from './check.ts';
 import { ChaosCluster } from './cluster.ts';

@@ -13,7 +13,7 @@ import {
   type Plan,
   type Scenario,
   scenarioToPlan,
-} from '#simulator';
+} from '../../../sim/src/index.ts';
 
 /** Returns why a fault cannot be injected with these parameters, or null if it can. */
 type Support = (parameters: Readonly<Record<string, unknown>>) => string | null;

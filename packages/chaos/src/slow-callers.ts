@@ -2,8 +2,8 @@
  * Calls the slow operations in bursts, so that the workload's calls share their turns and entries.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Client, SeedraftError } from '#client';
-import { type Answer, encodeRequest } from '#machine';
+import { type Client, SeedraftError } from '../../client/src/index.ts';
+import { type Answer, encodeRequest } from '../../machine/src/index.ts';
 import { tryConnect } from './clients/native.ts';
 import { SLOW_HANDLERS } from './slow-handlers.ts';
 

@@ -2,7 +2,7 @@
  * The slow operations that members under chaos have beside those of the user's definition. They
  * change no row. This file is bundled with the definition, so it imports only types.
  */
-import type { Operation, Spec } from '#machine';
+import type { Operation, Spec } from '../../machine/src/index.ts';
 
 /** This is longer than the budget of a turn, and within the time limit of chaos's members. */
 const BUSY_MS = 30;

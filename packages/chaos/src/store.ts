@@ -3,7 +3,7 @@
  * more than its protocol guarantees: a lost answer is `unknown`, and only a request that was
  * refused or never sent is `not applied`. Operations that a store does not support are absent.
  */
-import type { RingNodes } from '#check';
+import type { RingNodes } from '../../check/src/index.ts';
 
 export interface Store {
   /** Returns the value, or null if the key does not exist. */

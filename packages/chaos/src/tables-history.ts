@@ -2,11 +2,18 @@
  * Checks the history of a definition with tables. A real member's clock and chance cannot be
  * repeated, so this follows the rows in the log, and repeats only the calls that use neither.
  */
-import type { HistoryEvent, Model, Operation } from '#check';
-import { defaultConfig, EMPTY_CONFIGURATION, type Entry } from '#core';
-import { type Answer, decodeAnswer, type EntryWithSteps, type Spec, TableMachine } from '#machine';
-import { ClusterTime, COMMAND, decodeEnvelope, ReplicatedState } from '#replica';
-import { setTraps, withSubstitutes } from '#simulator';
+
+import { setTraps, withSubstitutes } from '../../../sim/src/index.ts';
+import type { HistoryEvent, Model, Operation } from '../../check/src/index.ts';
+import { defaultConfig, EMPTY_CONFIGURATION, type Entry } from '../../core/src/index.ts';
+import {
+  type Answer,
+  decodeAnswer,
+  type EntryWithSteps,
+  type Spec,
+  TableMachine,
+} from '../../machine/src/index.ts';
+import { ClusterTime, COMMAND, decodeEnvelope, ReplicatedState } from '../../replica/src/index.ts';
 import {
   agree,
   type EntryInput,
@@ -14,7 +21,7 @@ import {
   showRequest,
   showReturned,
   type TimerRun,
-} from '#testbed/exports/machines';
+} from '../../testbed/src/index.ts';
 import type { HistoryVerdict } from './check.ts';
 import { CommittedLog, identify } from './committed-log.ts';
 import { checkMachineHistory, type MachineEvidence, type Request } from './machine-history.ts';

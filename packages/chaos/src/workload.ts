@@ -4,7 +4,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Plan, Randomness } from '#simulator';
+import { type Plan, Randomness } from '../../../sim/src/index.ts';
 import type { ChaosApi } from './apis.ts';
 import type { MachineClients } from './machine.ts';
 import { OperationRunner } from './operations.ts';

@@ -5,17 +5,17 @@
  * that is a bug.
  */
 
-import { timerDelay } from '#basics';
-import { openBackup } from '#client';
-import type { MemberId } from '#core';
-import type { ClientRequest } from '#replica';
 import {
   currentVoters,
   type MemberView,
   type NetworkKnobs,
   type Plan,
   type RaftFaultWorld,
-} from '#simulator';
+} from '../../../sim/src/index.ts';
+import { timerDelay } from '../../basics/src/index.ts';
+import { openBackup } from '../../client/src/index.ts';
+import type { MemberId } from '../../core/src/index.ts';
+import type { ClientRequest } from '../../replica/src/index.ts';
 import { tryConnect } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';
 import { ruleOf } from './link-rules.ts';

@@ -56,4 +56,4 @@ export {
   sketches,
   type TextNode,
   type Verdict,
-} from '#check';
+} from './index.ts';

@@ -1,10 +1,16 @@
 /** Waits for a lock in its queue, through outages, and takes it. */
 
 import { randomUUID } from 'node:crypto';
-import { timerDelay } from '#basics';
-import type { KvValue } from '#kv';
-import { keepLock, type LockClaim, releaseLock, takeLock, tokenOf, whileHeld } from '#kv/lock';
-import { assertOptions, type OptionNames } from '#nearest';
+import { assertOptions, type OptionNames, timerDelay } from '../../basics/src/index.ts';
+import type { KvValue } from '../../kv/src/index.ts';
+import {
+  keepLock,
+  type LockClaim,
+  releaseLock,
+  takeLock,
+  tokenOf,
+  whileHeld,
+} from '../../kv/src/lock.ts';
 import { CALL_OPTIONS, type CallOptions, type Driver } from './driver.ts';
 import { failure, SeedraftError } from './error.ts';
 import { followKey, LOCKS } from './holders.ts';

@@ -6,10 +6,9 @@
  */
 
 import type { Socket } from 'node:net';
-import { timerDelay } from '#basics';
-import { crc32c } from '#codec';
-import { assertOptions, type OptionNames } from '#nearest';
-import type { BackupHeader, ReadMode } from '#replica';
+import { assertOptions, type OptionNames, timerDelay } from '../../basics/src/index.ts';
+import { crc32c } from '../../codec/src/index.ts';
+import type { BackupHeader, ReadMode } from '../../replica/src/index.ts';
 import {
   aliveUntil,
   type ClientFrame,
@@ -26,7 +25,7 @@ import {
   readBackupHeader,
   readClientFrame,
   WIRE_VERSION,
-} from '#wire';
+} from '../../wire/src/index.ts';
 import { assertAddress, rejectionOf, verdictOn, wrongPort } from './engine/index.ts';
 import { TRICKLES } from './engine/link-meter.ts';
 import { failure, SeedraftError } from './error.ts';

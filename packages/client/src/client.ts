@@ -4,11 +4,18 @@
  * `transfer`, `snapshot`). Each method is one call of the engine.
  */
 
-import type { Configuration, Entry, Member, MemberChange, MemberId } from '#core';
-import type { KvValue } from '#kv';
-import { assertOptions, type OptionNames } from '#nearest';
-import type { ReadMode, Received, Sent, StateMachine, Switch, SwitchRequest } from '#replica';
-import type { MemberStatus } from '#wire';
+import { assertOptions, type OptionNames } from '../../basics/src/index.ts';
+import type { Configuration, Entry, Member, MemberChange, MemberId } from '../../core/src/index.ts';
+import type { KvValue } from '../../kv/src/index.ts';
+import type {
+  ReadMode,
+  Received,
+  Sent,
+  StateMachine,
+  Switch,
+  SwitchRequest,
+} from '../../replica/src/index.ts';
+import type { MemberStatus } from '../../wire/src/index.ts';
 import { acquire, ELECTION_OPTIONS, type LockOptions } from './acquire.ts';
 import { CALL_OPTIONS, type CallOptions, type Driver } from './driver.ts';
 import type { Answered, Ask } from './engine/index.ts';

@@ -1,8 +1,7 @@
 /** Creates a client from its options. All default values are defined here. */
 
-import { assertOptions, type OptionNames } from '#nearest';
-import { assertSoundNode } from '#node-version';
-import type { ReadMode, StateMachine } from '#replica';
+import { assertOptions, assertSoundNode, type OptionNames } from '../../basics/src/index.ts';
+import type { ReadMode, StateMachine } from '../../replica/src/index.ts';
 import { Client, type TypedClient } from './client.ts';
 import { type CallOptions, Driver } from './driver.ts';
 import { assertAddress } from './engine/index.ts';

@@ -4,10 +4,9 @@
  * make after the replies of that turn.
  */
 
-import { timerDelay } from '#basics';
-import { assertOptions, type OptionNames } from '#nearest';
-import type { ReadMode } from '#replica';
-import type { ClientFrame } from '#wire';
+import { assertOptions, type OptionNames, timerDelay } from '../../basics/src/index.ts';
+import type { ReadMode } from '../../replica/src/index.ts';
+import type { ClientFrame } from '../../wire/src/index.ts';
 import {
   type Answered,
   type Ask,

@@ -1,5 +1,5 @@
 /** The error type of all failed calls. */
-import type { KvRefusalCode } from '#kv';
+import type { KvRefusalCode } from '../../kv/src/index.ts';
 import type { Failure, FailureCode } from './engine/index.ts';
 
 /**

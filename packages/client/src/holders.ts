@@ -1,8 +1,8 @@
 /** Follows one key, and by it the holder of a lock or the winner of an election. */
 
-import type { KvChange, KvItem, KvValue } from '#kv';
-import { holderOf } from '#kv/lock';
-import type { OptionNames } from '#nearest';
+import type { OptionNames } from '../../basics/src/index.ts';
+import type { KvChange, KvItem, KvValue } from '../../kv/src/index.ts';
+import { holderOf } from '../../kv/src/lock.ts';
 import type { Driver } from './driver.ts';
 import { unlessMissing } from './kv-answers.ts';
 import { keepWatching } from './watch.ts';

@@ -2,7 +2,7 @@
  * Converts the built-in state machine's results to the return values of `Kv` methods. Refusals and
  * unexpected results are thrown.
  */
-import type { KvCommand, KvResult, KvTransact } from '#kv';
+import type { KvCommand, KvResult, KvTransact } from '../../kv/src/index.ts';
 import type { Answered } from './engine/index.ts';
 import { failure, type SeedraftError } from './error.ts';
 

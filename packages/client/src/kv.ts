@@ -4,7 +4,7 @@
  * an effect. Commands for different keys that are called in the same turn share a request.
  */
 
-import { firstFrom } from '#basics';
+import { assertOptions, firstFrom, type OptionNames } from '../../basics/src/index.ts';
 import type {
   BloomOptions,
   KvBloomFacts,
@@ -19,10 +19,9 @@ import type {
   KvRingStrategy,
   KvValue,
   PutOptions,
-} from '#kv';
-import { MAX_LIST_LENGTH } from '#kv/lock';
-import { assertOptions, type OptionNames } from '#nearest';
-import type { ReadMode } from '#replica';
+} from '../../kv/src/index.ts';
+import { MAX_LIST_LENGTH } from '../../kv/src/lock.ts';
+import type { ReadMode } from '../../replica/src/index.ts';
 import { CALL_OPTIONS, type CallOptions, type Driver } from './driver.ts';
 import type { Answered } from './engine/index.ts';
 import { failure } from './error.ts';

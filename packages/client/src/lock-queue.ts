@@ -5,7 +5,7 @@
  * clients that ignore the queue are excluded too.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import type { KvDelete, KvPut } from '#kv';
+import type { KvDelete, KvPut } from '../../kv/src/index.ts';
 import type { CallOptions, Driver } from './driver.ts';
 import { answeredAs } from './kv-answers.ts';
 

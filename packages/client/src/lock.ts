@@ -5,10 +5,9 @@
  * it writes to can refuse the lower `token`.
  */
 
-import { timerDelay } from '#basics';
-import type { KvResult } from '#kv';
-import { heldGuard, keepLock, type LockClaim, releaseLock } from '#kv/lock';
-import { assertOptions } from '#nearest';
+import { assertOptions, timerDelay } from '../../basics/src/index.ts';
+import type { KvResult } from '../../kv/src/index.ts';
+import { heldGuard, keepLock, type LockClaim, releaseLock } from '../../kv/src/lock.ts';
 import { CALL_OPTIONS, type CallOptions, type Driver } from './driver.ts';
 import { failure, type SeedraftError } from './error.ts';
 import type { KvDone, KvStep, KvUnmet } from './kv-answers.ts';

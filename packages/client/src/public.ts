@@ -4,6 +4,12 @@
  *
  * @module seedraft/client
  */
+
+// A project that emits declarations needs a name for the type of each result that it exports.
+export type { Configuration, Entry, Member } from '../../core/src/index.ts';
+export type { KvItem, KvResult, KvRing, KvValue } from '../../kv/src/index.ts';
+export type { BackupHeader } from '../../replica/src/index.ts';
+export type { MemberStatus, Problem } from '../../wire/src/index.ts';
 export {
   type AddressOptions,
   type Backup,
@@ -40,9 +46,4 @@ export {
   type TypedClient,
   type WatchEvent,
   type Watcher,
-} from '#client';
-// A project that emits declarations needs a name for the type of each result that it exports.
-export type { Configuration, Entry, Member } from '#core';
-export type { KvItem, KvResult, KvRing, KvValue } from '#kv';
-export type { BackupHeader } from '#replica';
-export type { MemberStatus, Problem } from '#wire';
+} from './index.ts';

@@ -5,7 +5,7 @@
 
 import net from 'node:net';
 import tls from 'node:tls';
-import type { OptionNames } from '#nearest';
+import type { OptionNames } from '../../basics/src/index.ts';
 import {
   bytePort,
   type ClientFrame,
@@ -17,7 +17,7 @@ import {
   type FrameError,
   PartDecoder,
   readClientFrame,
-} from '#wire';
+} from '../../wire/src/index.ts';
 import type { DrivenPort, PortEvents } from './driver.ts';
 import {
   encodeWithin,

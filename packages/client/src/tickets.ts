@@ -9,9 +9,9 @@
  * so each can be repeated after a lost reply, and by several callers at once.
  */
 
-import type { Configuration, Member, MemberChange, MemberId } from '#core';
-import { assertOptions, type OptionNames } from '#nearest';
-import { isConfigurationCommitted, type MemberStatus } from '#wire';
+import { assertOptions, type OptionNames } from '../../basics/src/index.ts';
+import type { Configuration, Member, MemberChange, MemberId } from '../../core/src/index.ts';
+import { isConfigurationCommitted, type MemberStatus } from '../../wire/src/index.ts';
 import { CALL_OPTIONS, type CallOptions } from './driver.ts';
 import { parseAddress } from './engine/index.ts';
 import { failure, SeedraftError, type SeedraftErrorCode } from './error.ts';

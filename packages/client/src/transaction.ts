@@ -1,6 +1,6 @@
 /** Sends the transactions of `kv.transact` and `lock.write`, and throws if a step has failed. */
-import type { KvGuard, KvStepFailure, KvTransact } from '#kv';
-import { atomic, isStepFailure } from '#kv/lock';
+import type { KvGuard, KvStepFailure, KvTransact } from '../../kv/src/index.ts';
+import { atomic, isStepFailure } from '../../kv/src/lock.ts';
 import type { Answered } from './engine/index.ts';
 import { failure, SeedraftError } from './error.ts';
 import { answeredAs, type KvDone, type KvStep, type KvUnmet } from './kv-answers.ts';

@@ -17,7 +17,7 @@ export {
   sortKeys,
   tryEncode,
 } from './encode.ts';
-export { CodecError, type Refused } from './error.ts';
+export { CodecError } from './error.ts';
 export { type Digest, Hash64, hash64, hexOf } from './hash64.ts';
 export { cutText, isFields, isObject, messageOf } from './helpers.ts';
 export {

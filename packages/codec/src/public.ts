@@ -3,4 +3,4 @@
  *
  * @module seedraft/codec
  */
-export { crc32c, type Digest, decodeOrThrow, encode, hash64 } from '#codec';
+export { crc32c, type Digest, decodeOrThrow, encode, hash64 } from './index.ts';

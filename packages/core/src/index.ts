@@ -9,9 +9,9 @@ export {
   newMember,
 } from './configuration.ts';
 export type { CreateOptions, Stored } from './create.ts';
+/** @public Knip cannot see that programs/src/run/observed-core.ts uses it. */
 export { completeOptions } from './create.ts';
 export type { Digest } from './digest.ts';
-export { digestOf } from './digest.ts';
 export { InvariantError } from './invariants.ts';
 export type { LogView } from './log.ts';
 export { entrySize } from './log.ts';

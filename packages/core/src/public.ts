@@ -80,4 +80,4 @@ export {
   type TransferLeadership,
   type TransferOutcome,
   validateConfig,
-} from '#core';
+} from './index.ts';

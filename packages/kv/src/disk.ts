@@ -2,7 +2,7 @@
  * Connects the key-value machine to a state on disk: names the rows and ranges that an operation
  * will read, and converts between rows and snapshots.
  */
-import type { Digester, MachineOnDisk, Row, RowRange, Rows } from '#replica';
+import type { Digester, MachineOnDisk, Row, RowRange, Rows } from '../../replica/src/index.ts';
 import { validateCommand, validateQuery } from './commands/validate.ts';
 import type { KvCommand, KvGuard, KvMeets, KvTransact } from './contract/command.ts';
 import type { Keyspace } from './keyspace/keyspace.ts';

@@ -9,7 +9,17 @@ export { fitsEach } from './commands/validate.ts';
 export * from './contract/builders.ts';
 export * from './contract/command.ts';
 export type * from './contract/result.ts';
-export * from './lock.ts';
+export {
+  atomic,
+  isAtomic,
+  isStepFailure,
+  keepLock,
+  type LockClaim,
+  releaseLock,
+  takeLock,
+  tokenOf,
+  whileHeld,
+} from './lock.ts';
 export { KvMachine, type KvOptions } from './machine.ts';
 export { isFirstChunk, keysInChunk } from './storage/snapshot.ts';
 export { contentOf } from './values/value.ts';

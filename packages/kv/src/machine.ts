@@ -7,7 +7,7 @@
  * command gets an answer, however malformed, and a refused one changes nothing; answers never share
  * objects with a client's values.
  */
-import type { ApplyContext, MachineOnDisk, Row, StateMachine } from '#replica';
+import type { ApplyContext, MachineOnDisk, Row, StateMachine } from '../../replica/src/index.ts';
 import { Answers, MAX_ANSWER_BYTES } from './commands/answers.ts';
 import { neverGrows } from './commands/growth.ts';
 import { firstUnmet } from './commands/guards.ts';

@@ -1,5 +1,5 @@
 /** `defineBase`: gives handlers in other files their types, and lets them share guards. */
-import { isPromise } from '#codec';
+import { isPromise } from '../../codec/src/index.ts';
 import type { Access } from './access.ts';
 import type { Effects, TimerContext } from './effect-spec.ts';
 import { Rejection } from './rejection.ts';

@@ -1,5 +1,5 @@
 /** The options that the typed calls take, in every client. */
-import type { OptionNames } from '#nearest';
+import type { OptionNames } from '../../basics/src/index.ts';
 import type { CommandOptions, LiveOptions, QueryOptions } from './types.ts';
 
 export const LIVE_OPTIONS: OptionNames<LiveOptions> = { signal: true, token: true };

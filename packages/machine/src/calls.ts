@@ -1,7 +1,7 @@
 /** The typed methods of a client or a member: one for each operation of a definition. */
 
-import { isSchemaException, parseInput, type Schema } from '#codec';
-import { assertOptions } from '#nearest';
+import { assertOptions } from '../../basics/src/index.ts';
+import { isSchemaException, parseInput, type Schema } from '../../codec/src/index.ts';
 import type { Group } from './access.ts';
 import { COMMAND_OPTIONS, LIVE_OPTIONS, QUERY_OPTIONS } from './call-options.ts';
 import { type LivePort, LiveQuery } from './live-query.ts';

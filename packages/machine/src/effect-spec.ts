@@ -1,5 +1,5 @@
 /** An effect as a definition declares it, and after its validation. */
-import type { Schema } from '#codec';
+import type { Schema } from '../../codec/src/index.ts';
 import { anyFunctionOf, fail, fieldsOf, functionOf, schemaOf } from './spec-checks.ts';
 import type { Key } from './tables/rows/keys.ts';
 import type { HandlerContext, InputOf, OutputOf } from './types.ts';

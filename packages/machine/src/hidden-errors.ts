@@ -7,8 +7,8 @@
  * queries share.
  */
 
-import { isSchemaException } from '#codec';
-import type { HideError } from '#replica';
+import { isSchemaException } from '../../codec/src/index.ts';
+import type { HideError } from '../../replica/src/index.ts';
 import { type Answer, decodeAnswer, encodeAnswer } from './protocol.ts';
 import { Rejection } from './rejection.ts';
 import type { Call } from './tables/operations.ts';

@@ -1,4 +1,4 @@
-export { isSchemaException, parseInput, type Schema } from '#codec';
+export { isSchemaException, parseInput, type Schema } from '../../codec/src/index.ts';
 export {
   allowedNames,
   assertMayCall,
@@ -136,4 +136,5 @@ export { decodeState, decodeWritten, encodeState } from './values/cbor.ts';
 export { digestOfState } from './values/digest.ts';
 export { fromJson, toJson } from './values/json.ts';
 export { ownCopy } from './values/own-copy.ts';
+export { parseJsonText } from './values/parse-json.ts';
 export { assertStorable, UnstorableError } from './values/storable.ts';

@@ -12,7 +12,7 @@
  *
  * Input, result, details and culprit are bytes (values/cbor.ts).
  */
-import { Hash64, isPromise, isWellFormed } from '#codec';
+import { Hash64, isPromise, isWellFormed } from '../../codec/src/index.ts';
 import { type Culprit, RejectedError, Rejection } from './rejection.ts';
 import { decodeValue, decodeWritten, encodeValue } from './values/cbor.ts';
 import { unorderedDigest } from './values/digest.ts';

@@ -1,5 +1,5 @@
 /** How a definition answers an input that its schema refuses. */
-import type { InvalidInput } from '#codec';
+import type { InvalidInput } from '../../codec/src/index.ts';
 import { Rejection } from './rejection.ts';
 
 export const rejectInput = ({

@@ -2,7 +2,7 @@
  * Identifies the definition that wrote a snapshot. With or without tables, the first chunk begins
  * with `['seedraft-machine', format, name, version]`.
  */
-import { HAS_NO_TABLES, HAS_TABLES, type MachineInfo } from '#replica';
+import { HAS_NO_TABLES, HAS_TABLES, type MachineInfo } from '../../replica/src/index.ts';
 
 export const MARK = 'seedraft-machine';
 /** See tables/rows/snapshot.ts. */

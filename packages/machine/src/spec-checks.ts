@@ -1,5 +1,5 @@
 /** Checks of the parts of a definition. Each throws a TypeError that names the part's path. */
-import type { Schema } from '#codec';
+import type { Schema } from '../../codec/src/index.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 

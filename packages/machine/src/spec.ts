@@ -1,7 +1,7 @@
 /** A definition after validation, without its types: what the rest of the package works with. */
 
-import type { Schema } from '#codec';
-import type { MachineInfo } from '#replica';
+import type { Schema } from '../../codec/src/index.ts';
+import type { MachineInfo } from '../../replica/src/index.ts';
 import type { Access, Group } from './access.ts';
 import { assertResultCommands, type EffectSpec, effectOf } from './effect-spec.ts';
 import { anyFunctionOf, fail, fieldsOf, functionOf, schemaOf } from './spec-checks.ts';

@@ -1,7 +1,7 @@
 /** The types of a definition, and how they reach the caller. */
 
-import type { Schema } from '#codec';
-import type { ReadMode } from '#replica';
+import type { Schema } from '../../codec/src/index.ts';
+import type { ReadMode } from '../../replica/src/index.ts';
 import type { Access } from './access.ts';
 import type { TimerContext } from './effect-spec.ts';
 import type { BuiltInRejection, RejectedError, Rejection } from './rejection.ts';

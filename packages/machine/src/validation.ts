@@ -1,6 +1,6 @@
 /** Finds the operation that a request names, and validates its input. */
 
-import { invalidInput, type ParsedInput, parseInput } from '#codec';
+import { invalidInput, type ParsedInput, parseInput } from '../../codec/src/index.ts';
 import { refusalOfCall } from './access.ts';
 import {
   type Answer,

@@ -37,7 +37,6 @@ export { PROBLEMS } from './runtime/problems.ts';
 export { Turn } from './runtime/turn.ts';
 export { describeCode, describeError } from './runtime/user-code.ts';
 export { VERSION } from './runtime/version.ts';
-export { Tokens } from './settings/client-roles.ts';
 export { Credentials, type Security } from './settings/credentials.ts';
 export { stateLimits } from './settings/memory-limits.ts';
 export {

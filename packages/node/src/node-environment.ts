@@ -3,8 +3,13 @@
  * log and problems. A joining node needs these to request an id; the member is then built on them.
  */
 import type { Socket } from 'node:net';
-import { isUsersClass, ownsDirectory, type StateMachine, streamsRestore } from '#replica';
-import { encodeClient, encodeRefusal } from '#wire';
+import {
+  isUsersClass,
+  ownsDirectory,
+  type StateMachine,
+  streamsRestore,
+} from '../../replica/src/index.ts';
+import { encodeClient, encodeRefusal } from '../../wire/src/index.ts';
 import type { ReplicaDriver } from './driver/driver.ts';
 import { GuardedClass } from './driver/guarded-class.ts';
 import { watchHeadroom } from './driver/headroom.ts';

@@ -6,7 +6,7 @@
 
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { type MemberId, memberOf } from '#core';
+import { type MemberId, memberOf } from '../../core/src/index.ts';
 import {
   type Capture,
   type ClientRefusalCode,
@@ -16,9 +16,9 @@ import {
   ownsDirectory,
   type Replica,
   refusalMessage,
-} from '#replica';
-import type { MemberStatus } from '#wire';
-import { isSameCluster } from '#wire';
+} from '../../replica/src/index.ts';
+import type { MemberStatus } from '../../wire/src/index.ts';
+import { isSameCluster } from '../../wire/src/index.ts';
 import type { Notify } from './clients/clients.ts';
 import { LocalRequests } from './clients/local-requests.ts';
 import { describeBootstrap } from './driver/bootstrap-progress.ts';

@@ -1,8 +1,8 @@
 /** The interface of a member that runs in this process. */
 import type { Socket } from 'node:net';
-import type { MemberId } from '#core';
-import type { ClientReply, ClientRequest } from '#replica';
-import type { MemberStatus } from '#wire';
+import type { MemberId } from '../../core/src/index.ts';
+import type { ClientReply, ClientRequest } from '../../replica/src/index.ts';
+import type { MemberStatus } from '../../wire/src/index.ts';
 import type { Notify } from './clients/clients.ts';
 import type { NodeMetrics } from './health/status.ts';
 import type { TlsMaterial } from './net/secure-context.ts';

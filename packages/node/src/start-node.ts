@@ -3,8 +3,13 @@
  * locked.
  */
 
-import { faultOfNode } from '#node-version';
-import { BREACHES, type StateMachine, unwrapped, whySchemasRefused } from '#replica';
+import { faultOfNode } from '../../basics/src/index.ts';
+import {
+  BREACHES,
+  type StateMachine,
+  unwrapped,
+  whySchemasRefused,
+} from '../../replica/src/index.ts';
 import { validateNewMember } from './join/advertised-addresses.ts';
 import { findCluster, type Joining } from './join/join.ts';
 import { openMember } from './join/open-member.ts';

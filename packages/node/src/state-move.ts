@@ -2,7 +2,7 @@
  * Handles a start that moves the state between disk and memory. It logs the move, and completes a
  * move into memory, after which no record in the directory refers to rows on disk.
  */
-import type { Replica } from '#replica';
+import type { Replica } from '../../replica/src/index.ts';
 import type { NodeEnvironment } from './node-environment.ts';
 import type { Cancel } from './runtime/clock.ts';
 import type { OpenedStorage } from './storage/storage.ts';

@@ -1,9 +1,9 @@
 /** Builds a member's peer connections, client connections and driver, and connects them. */
 
 import { randomBytes } from 'node:crypto';
-import { type Event, isVoterIn, type MemberId, memberOf } from '#core';
-import type { DataDirectory, ReplicaOptions } from '#replica';
-import type { MemberStatus, PeerRefusal } from '#wire';
+import { type Event, isVoterIn, type MemberId, memberOf } from '../../core/src/index.ts';
+import type { DataDirectory, ReplicaOptions } from '../../replica/src/index.ts';
+import type { MemberStatus, PeerRefusal } from '../../wire/src/index.ts';
 import { ClientConnections } from './clients/clients.ts';
 import { archiveOptions, watchArchive } from './driver/archive-driver.ts';
 import { type Requests, withCallers } from './driver/callers.ts';

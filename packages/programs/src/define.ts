@@ -5,9 +5,9 @@
  * @module seedraft/programs
  */
 
-import type { ProtocolName } from '#api';
-import type { Model } from '#check';
-import type { KnownFinding, Waivers } from '#simulator';
+import type { KnownFinding, Waivers } from '../../../sim/src/index.ts';
+import type { ProtocolName } from '../../api/src/index.ts';
+import type { Model } from '../../check/src/index.ts';
 
 /** A service: a file with everything that it imports, as `node FILE` would run it. */
 export interface ProgramDefinition {

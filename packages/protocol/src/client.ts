@@ -6,12 +6,12 @@
 
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SeedraftError, type SeedraftErrorCode } from '#client';
-import { decodeOrThrow, tryEncode } from '#codec';
-import { assertSoundNode } from '#node-version';
-import type { ProtocolOperation } from '#simulator';
-import { CLIENT_IDS, ID_STEP, MAX_VALUE_BYTES, tooLarge } from '#simulator';
-import { sanitizeLine } from '#support/escape';
+import type { ProtocolOperation } from '../../../sim/src/index.ts';
+import { CLIENT_IDS, ID_STEP, MAX_VALUE_BYTES, tooLarge } from '../../../sim/src/index.ts';
+import { assertSoundNode } from '../../basics/src/index.ts';
+import { SeedraftError, type SeedraftErrorCode } from '../../client/src/index.ts';
+import { decodeOrThrow, tryEncode } from '../../codec/src/index.ts';
+import { sanitizeLine } from '../../support/src/index.ts';
 import { Channel, type Question } from './channel.ts';
 import { endpointOf } from './connection.ts';
 import type { ProtocolConnection } from './index.ts';

@@ -15,9 +15,9 @@ import {
   type SocketContext,
   type TlsMaterial,
   Turn,
-} from '#node';
-import { ArrivalMeter } from '#replica';
-import { sanitizeLine } from '#support/escape';
+} from '../../node/src/index.ts';
+import { ArrivalMeter } from '../../replica/src/index.ts';
+import { sanitizeLine } from '../../support/src/index.ts';
 import {
   encodeProof,
   encodeRefusal,
@@ -29,7 +29,7 @@ import {
   type PeerRefusal,
   readProofFrame,
   readRefusalFrame,
-} from '#wire';
+} from '../../wire/src/index.ts';
 import { encodePacket, type Packet, readPacket, VERSION } from './packets.ts';
 import { type Transferring, Transfers } from './transfers.ts';
 

@@ -1,10 +1,10 @@
 /** A member's data directory: the protocol's records, and what the driver must remember. */
 
 import { randomBytes } from 'node:crypto';
-import { decodeOrThrow, encode } from '#codec';
-import { NodeStartError } from '#server/exports/node';
-import { frozen, lossLimitOf, roleOf } from '#simulator';
-import { type OpenRecords, openRecords, type RecordChange } from '#store/level';
+import { frozen, lossLimitOf, roleOf } from '../../../sim/src/index.ts';
+import { decodeOrThrow, encode } from '../../codec/src/index.ts';
+import { NodeStartError } from '../../server/src/index.ts';
+import { type OpenRecords, openRecords, type RecordChange } from '../../store/src/level/index.ts';
 import type { Settings } from './options.ts';
 
 /** The keys of the protocol's records get this prefix, which no key of `Metadata` has. */

@@ -1,5 +1,5 @@
 /** Allocates ids for requests and operations, from ranges that are first reserved on disk. */
-import { counterOfDate, ID_STEP, IdCounter } from '#simulator';
+import { counterOfDate, ID_STEP, IdCounter } from '../../../sim/src/index.ts';
 
 const YEAR = 365 * 86_400_000;
 

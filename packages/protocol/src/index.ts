@@ -1,5 +1,5 @@
 /** The functions that the main entry point exports. Sockets and LevelDB are loaded on first use. */
-import type { Protocol, ProtocolMessage, ProtocolOperation } from '#simulator';
+import type { Protocol, ProtocolMessage, ProtocolOperation } from '../../../sim/src/index.ts';
 import type { ConnectProtocolOptions, ServeProtocolOptions } from './options.ts';
 
 export type { ConnectProtocolOptions, ServeProtocolOptions };

@@ -2,7 +2,7 @@
  * Carries a member's messages to one other member, and dials again when the connection ends.
  * Messages wait for one attempt to connect and are then dropped: a protocol expects losses.
  */
-import { formatAddress } from '#node';
+import { formatAddress } from '../../node/src/index.ts';
 import { type Closing, Connection, type Endpoint, MAX_BACKLOG, type Target } from './connection.ts';
 import type { Log } from './options.ts';
 

@@ -4,7 +4,6 @@
  */
 import { randomUUID } from 'node:crypto';
 import { format } from 'node:util';
-import { HostClock } from '#node';
 import {
   expandSeed,
   memberFailure,
@@ -15,7 +14,8 @@ import {
   Randomness,
   roleOf,
   StreamDraw,
-} from '#simulator';
+} from '../../../sim/src/index.ts';
+import { HostClock } from '../../node/src/index.ts';
 import type { Settings } from './options.ts';
 
 type Untimed<Input> = Input extends unknown ? Omit<Input, 'at'> : never;

@@ -3,7 +3,7 @@
  * stays open, so that a late answer is accepted. If several attempts are waiting for a connection,
  * only the first to connect is sent.
  */
-import { timerDelay } from '#basics';
+import { timerDelay } from '../../basics/src/index.ts';
 import type { Channel, Question, Unanswered } from './channel.ts';
 import type { Answer } from './packets.ts';
 

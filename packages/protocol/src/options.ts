@@ -1,4 +1,12 @@
 /** The options of members and clients, and their validation. Invalid ones throw TypeError. */
+
+import {
+  type Protocol,
+  type Roster,
+  rosterOf,
+  sizesOf,
+  validateProtocol,
+} from '../../../sim/src/index.ts';
 import {
   type Address,
   type PeerSecurity,
@@ -6,9 +14,8 @@ import {
   type TlsMaterial,
   validateSecret,
   validateTls,
-} from '#node';
-import { isLoopbackHost } from '#node/address';
-import { type Protocol, type Roster, rosterOf, sizesOf, validateProtocol } from '#simulator';
+} from '../../node/src/index.ts';
+import { isLoopbackHost } from '../../node/src/net/address.ts';
 
 interface ClusterOptions {
   /** The address of each member, `host:port`, by its name. */

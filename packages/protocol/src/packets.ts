@@ -1,6 +1,13 @@
 /** The payloads that members and clients exchange. packages/wire/PROTOCOL.md gives their order. */
-import { encodeAfter } from '#codec';
-import { FRAME_KIND, type Frame, type FrameError, field, HEADER_BYTES, sealFrame } from '#wire';
+import { encodeAfter } from '../../codec/src/index.ts';
+import {
+  FRAME_KIND,
+  type Frame,
+  type FrameError,
+  field,
+  HEADER_BYTES,
+  sealFrame,
+} from '../../wire/src/index.ts';
 
 export const VERSION = 1;
 

@@ -1,6 +1,7 @@
 /** The requests that are open at a member, and the connections on which they came. */
-import { encode } from '#codec';
-import type { ProtocolReply } from '#simulator';
+
+import type { ProtocolReply } from '../../../sim/src/index.ts';
+import { encode } from '../../codec/src/index.ts';
 import type { Connection } from './connection.ts';
 import { type Answer, encodePacket } from './packets.ts';
 

@@ -1,12 +1,12 @@
 /** Joins a member to its disk, its links, and the connections that it accepts. */
 
 import type { Socket } from 'node:net';
-import { decode, encode } from '#codec';
-import { connectionLimit, type Listener, listen, turnAway } from '#node';
-import { LogThrottle } from '#server/serve/log-throttle';
-import type { ProtocolMessage } from '#simulator';
-import { CLIENT_IDS, frozen, lossLimitOf, roleOf, tooLarge } from '#simulator';
-import { encodeRefusal, type PeerRefusal } from '#wire';
+import type { ProtocolMessage } from '../../../sim/src/index.ts';
+import { CLIENT_IDS, frozen, lossLimitOf, roleOf, tooLarge } from '../../../sim/src/index.ts';
+import { decode, encode } from '../../codec/src/index.ts';
+import { connectionLimit, type Listener, listen, turnAway } from '../../node/src/index.ts';
+import { LogThrottle } from '../../server/src/index.ts';
+import { encodeRefusal, type PeerRefusal } from '../../wire/src/index.ts';
 import { Connection, type Endpoint, endpointOf, type Hello } from './connection.ts';
 import { type Disk, writeFailure } from './disk.ts';
 import { Ids } from './ids.ts';

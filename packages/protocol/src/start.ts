@@ -1,9 +1,9 @@
 /** Starts a member, and turns each obstacle into a NodeStartError. */
 
-import { formatAddress, listeningFailed } from '#node';
-import { faultOfNode } from '#node-version';
-import { NodeStartError } from '#server/exports/node';
-import type { Protocol } from '#simulator';
+import type { Protocol } from '../../../sim/src/index.ts';
+import { faultOfNode } from '../../basics/src/index.ts';
+import { formatAddress, listeningFailed } from '../../node/src/index.ts';
+import { NodeStartError } from '../../server/src/index.ts';
 import { openDisk } from './disk.ts';
 import { type ServeProtocolOptions, type Settings, serverSettings } from './options.ts';
 import { Server } from './server.ts';

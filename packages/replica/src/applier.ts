@@ -3,7 +3,7 @@
  * rows are read or written, and the store's completions resume them.
  */
 
-import { type Entry, type Index, InvariantError } from '#core';
+import { type Entry, type Index, InvariantError } from '../../core/src/index.ts';
 import { Backlog } from './backlog.ts';
 import type { Clients } from './clients/clients.ts';
 import type { Components } from './components.ts';

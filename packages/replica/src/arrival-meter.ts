@@ -1,4 +1,4 @@
-import { MIN_BANDWIDTH } from '#core';
+import { MIN_BANDWIDTH } from '../../core/src/index.ts';
 
 /**
  * Measures how fast one connection's unfinished message arrives. A sender cannot see through the

@@ -1,4 +1,4 @@
-import type { Arriving, MemberId, Raft, Term } from '#core';
+import type { Arriving, MemberId, Raft, Term } from '../../core/src/index.ts';
 import { ArrivalMeter } from './arrival-meter.ts';
 
 /**

@@ -3,7 +3,7 @@
  * being read. They stay in the log. If they take too much memory there, the core unloads them, and
  * they are read back from disk in parts.
  */
-import type { Entry, Index } from '#core';
+import type { Entry, Index } from '../../core/src/index.ts';
 import { logUnreadable } from './contract/stopped.ts';
 import type { Member } from './member.ts';
 

@@ -2,7 +2,7 @@
  * The watches of one client connection (docs/reference/wire-protocol.md): a first event,
  * then the changes, then one reply. The node and the simulator only carry these frames.
  */
-import type { Index } from '#core';
+import type { Index } from '../../core/src/index.ts';
 import type { ClientRefusalCode, ClientReply } from './contract/request.ts';
 import type { Replica } from './replica.ts';
 import type { Watch } from './state/watches.ts';

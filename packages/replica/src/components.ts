@@ -1,6 +1,6 @@
 /** Builds the components of a replica from its options. */
 
-import { type Configuration, type MemberId, Raft, type RaftConfig } from '#core';
+import { type Configuration, type MemberId, Raft, type RaftConfig } from '../../core/src/index.ts';
 import { Archiver } from './archive/archiver.ts';
 import { type ClientLimits, Clients } from './clients/clients.ts';
 import { StateLimits } from './clients/state-limits.ts';

@@ -3,7 +3,7 @@
  * leaves out those that may last, and those that another problem reports: a bootstrap, an
  * election, a full disk, stalled commits, a wrong state and the archive.
  */
-import { memberOf } from '#core';
+import { memberOf } from '../../core/src/index.ts';
 import type { Components } from './components.ts';
 import type { HeldState } from './contract/temporary-states.ts';
 import { RETAIN_ELECTION_TIMEOUTS } from './snapshots/sender.ts';

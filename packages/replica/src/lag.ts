@@ -7,7 +7,7 @@
  * another entry. So noticing a lag can take twice the time that TIMEOUTS allows. No timer is
  * needed, since heartbeats or election timeouts keep arriving as inputs.
  */
-import type { Index, PeerMessage, Term } from '#core';
+import type { Index, PeerMessage, Term } from '../../core/src/index.ts';
 import type { Input, Member } from './member.ts';
 
 /** How long a committed entry may stay unapplied, as a multiple of `electionTimeoutMax`. */

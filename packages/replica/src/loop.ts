@@ -6,7 +6,15 @@
  * client that sends again from within its reply) is queued, so nothing is re-entered.
  */
 
-import type { Effects, Message, PeerMessage, Persist, Receive, Reply, Tick } from '#core';
+import type {
+  Effects,
+  Message,
+  PeerMessage,
+  Persist,
+  Receive,
+  Reply,
+  Tick,
+} from '../../core/src/index.ts';
 import type { Applier } from './applier.ts';
 import { followLeadersTime, restampForwarded } from './clients/timestamps.ts';
 import type { Components } from './components.ts';

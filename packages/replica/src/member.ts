@@ -3,8 +3,8 @@
  * of the main loop. Components never call the core directly; they put inputs into the inbox, and
  * only the loop (replica.ts) executes steps, one at a time.
  */
-import { Hash64, hexOf } from '#codec';
-import type { MemberId, Message, Raft, RaftConfig } from '#core';
+import { Hash64, hexOf } from '../../codec/src/index.ts';
+import type { MemberId, Message, Raft, RaftConfig } from '../../core/src/index.ts';
 import type { Fork } from './contract/cluster-state.ts';
 import type { Store, Tracer, Transport } from './contract/ports.ts';
 import type { AskedRequest } from './contract/request.ts';

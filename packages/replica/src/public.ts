@@ -3,4 +3,4 @@
  *
  * @module seedraft/replica
  */
-export type { MachineOnDisk, Row, RowRange, Rows } from '#replica';
+export type { MachineOnDisk, Row, RowRange, Rows } from './index.ts';

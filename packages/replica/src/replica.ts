@@ -14,7 +14,7 @@ import {
   memberOf,
   type Raft,
   type TimeoutNow,
-} from '#core';
+} from '../../core/src/index.ts';
 import { Applier } from './applier.ts';
 import { Arrivals } from './arrivals.ts';
 import { type Components, createComponents, type ReplicaOptions } from './components.ts';

@@ -4,7 +4,7 @@
  * until there is free space. Any other failure stops the member (loop.ts), because only NO_SPACE
  * guarantees that nothing was written.
  */
-import type { Persist } from '#core';
+import type { Persist } from '../../core/src/index.ts';
 import type { Store } from './contract/ports.ts';
 
 export class Writes {

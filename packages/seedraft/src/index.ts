@@ -6,6 +6,30 @@
  *
  * @module seedraft
  */
+
+export {
+  defineProtocol,
+  logsAgree,
+  type MemberPorts,
+  NOTHING_TO_CHECK,
+  type Protocol,
+  type ProtocolClient,
+  type ProtocolEffects,
+  type ProtocolInput,
+  type ProtocolMember,
+  type ProtocolPorts,
+  type ProtocolRequest,
+  type ProtocolRule,
+  violation,
+} from '../../../sim/src/index.ts';
+export {
+  type ConnectProtocolOptions,
+  connectProtocol,
+  type ProtocolConnection,
+  type ProtocolNode,
+  type ServeProtocolOptions,
+  serveProtocol,
+} from '../../protocol/src/index.ts';
 export {
   type ApplyContext,
   type Base,
@@ -56,74 +80,45 @@ export {
   type TimerContext,
   type TypedNodeHandle,
   table,
-} from 'seedraft/server';
-export {
-  type ConnectProtocolOptions,
-  connectProtocol,
-  type ProtocolConnection,
-  type ProtocolNode,
-  type ServeProtocolOptions,
-  serveProtocol,
-} from '#protocol';
-export {
-  defineProtocol,
-  logsAgree,
-  type MemberPorts,
-  NOTHING_TO_CHECK,
-  type Protocol,
-  type ProtocolClient,
-  type ProtocolEffects,
-  type ProtocolInput,
-  type ProtocolMember,
-  type ProtocolPorts,
-  type ProtocolRequest,
-  type ProtocolRule,
-  violation,
-} from '#simulator';
-export { EXIT, UsageError } from '#support/exit-codes';
-export {
-  type CampaignOptions,
-  type CampaignProgress,
-  type CampaignResult,
-  runCampaign,
-  type ScenarioSource,
-  type SeedRange,
-  type UnitResult,
-} from '#testbed/exports/campaigns';
-export {
-  type Config,
-  type DefinitionConfig,
-  defineConfig,
-  type FileProblem,
-  findScenarios,
-  loadConfig,
-  type MachineConfig,
-  type ProtocolConfig,
-  parseScenario,
-  type ScenarioFile,
-} from '#testbed/exports/config';
-export {
-  type KeptRun,
-  type RunFolder,
-  readRunFolder,
-  type ShrinkRunOptions,
-  type ShrunkRun,
-  shrinkRun,
-  writeRunFolder,
-} from '#testbed/exports/runs';
+} from '../../server/src/public.ts';
+export { EXIT, UsageError } from '../../support/src/index.ts';
 export {
   assertFixed,
   assertLinearizable,
   assertPass,
+  type CampaignOptions,
+  type CampaignProgress,
+  type CampaignResult,
+  type Config,
+  type DefinitionConfig,
+  defineConfig,
   describeRun,
   type FailureDetails,
+  type FileProblem,
+  findScenarios,
+  type KeptRun,
+  loadConfig,
+  type MachineConfig,
+  type ProtocolConfig,
+  parseScenario,
+  type RunFolder,
+  readRunFolder,
+  runCampaign,
+  type ScenarioFile,
   type ScenarioRunOptions,
+  type ScenarioSource,
   type ScenarioTest,
+  type SeedRange,
+  type ShrinkRunOptions,
+  type ShrunkRun,
   SimulationFailure,
   scenarioTests,
+  shrinkRun,
   simulate,
   type TestCalls,
   type TestEffect,
   type TestMachine,
   testMachine,
-} from '#testbed/exports/testing';
+  type UnitResult,
+  writeRunFolder,
+} from '../../testbed/src/index.ts';

@@ -1,6 +1,6 @@
 /** Decides how the CLI is loaded. Either way it does the same, so a guess is enough. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
-import { SIMULATING, SIMULATOR_FLAGS } from '#support/simulator-flags';
+import { SIMULATING, SIMULATOR_FLAGS } from '../../support/src/index.ts';
 
 function seemsToTestServices(words: readonly string[]): boolean {
   if (!SIMULATING.includes(words[0] ?? '') || words.includes('--no-config')) return false;
@@ -21,8 +21,8 @@ function seemsToTestServices(words: readonly string[]): boolean {
 
 // Other commands gain too little to make up for filling the cache.
 if (seemsToTestServices(process.argv.slice(2))) {
-  const { importCached } = await import('#support/import-cached');
+  const { importCached } = await import('../../support/src/import-cached.ts');
   // Before the imports, since bytecode is valid only under the flags at the time of saving.
-  (await import('#support/v8-flags')).setV8Flags(SIMULATOR_FLAGS);
+  (await import('../../support/src/v8-flags.ts')).setV8Flags(SIMULATOR_FLAGS);
   await importCached(new URL('./main.js', import.meta.url));
 } else await import('./main.ts');

@@ -2,12 +2,12 @@
  * Computes the digest of a backup from its bytes. The digest in its header is the member's running
  * sum, and its checksums were computed from the same rows, so neither shows that those were corrupt.
  */
-import { type Digest, hexOf } from '#codec';
-import { defaultConfig } from '#core';
-import { isFirstChunk, KvMachine } from '#kv';
-import { machineWithoutCode, writerOf } from '#machine';
-import { PieceReader, replaceFirstChunk, SnapshotDigest } from '#replica';
-import type { BackupFile } from '#store/level';
+import { type Digest, hexOf } from '../../codec/src/index.ts';
+import { defaultConfig } from '../../core/src/index.ts';
+import { isFirstChunk, KvMachine } from '../../kv/src/index.ts';
+import { machineWithoutCode, writerOf } from '../../machine/src/index.ts';
+import { PieceReader, replaceFirstChunk, SnapshotDigest } from '../../replica/src/index.ts';
+import type { BackupFile } from '../../store/src/level/index.ts';
 import { partsOf, withBeginning } from './restore.ts';
 
 type Digester = ConstructorParameters<typeof SnapshotDigest>[0];

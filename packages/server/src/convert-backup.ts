@@ -1,16 +1,15 @@
 /** Converts the backup of a definition without tables, keeping its sessions and cluster time. */
-import { defaultConfig } from '#core';
-import { type Conversion, convertToTables, type TableMachine } from '#machine';
+import { defaultConfig } from '../../core/src/index.ts';
+import { type Conversion, convertToTables, type TableMachine } from '../../machine/src/index.ts';
 import {
   Capture,
   ClusterTime,
   EVALUATION_LEVEL,
   ReplicatedState,
   type StateMachine,
-} from '#replica';
-import { type BackupFile, encodeBackup } from '#store/level';
-import { version } from '#support/installation';
-import { ROW_TIMEOUT, timeLimit } from '#support/time-limit';
+} from '../../replica/src/index.ts';
+import { type BackupFile, encodeBackup } from '../../store/src/level/index.ts';
+import { ROW_TIMEOUT, timeLimit, version } from '../../support/src/index.ts';
 import { partsOf } from './restore.ts';
 
 export interface ConvertedBackup extends Conversion {

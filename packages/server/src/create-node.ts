@@ -1,13 +1,23 @@
 /** `createNode`: translates its options for `startMember`, and returns a handle. */
-import { PROTOCOLS } from '#api/protocols';
-import type { Ticket } from '#client';
-import type { RaftConfig } from '#core';
-import type { Calls, MachineDefinition, MachineOf } from '#machine';
-import type { Address, ClientRole, NodeEvent, NodeOptions, Start, StartCode } from '#node';
-import type { StateMachine } from '#replica';
-import { isBundled, KEEP_OUTSIDE_BUNDLE } from '#support/bundled';
-import { UsageError } from '#support/exit-codes';
-import { withLocalCommands } from '#support/shell';
+import { PROTOCOLS } from '../../api/src/protocols.ts';
+import type { Ticket } from '../../client/src/index.ts';
+import type { RaftConfig } from '../../core/src/index.ts';
+import type { Calls, MachineDefinition, MachineOf } from '../../machine/src/index.ts';
+import type {
+  Address,
+  ClientRole,
+  NodeEvent,
+  NodeOptions,
+  Start,
+  StartCode,
+} from '../../node/src/index.ts';
+import type { StateMachine } from '../../replica/src/index.ts';
+import {
+  isBundled,
+  KEEP_OUTSIDE_BUNDLE,
+  UsageError,
+  withLocalCommands,
+} from '../../support/src/index.ts';
 import type { MemberOptions } from './member-options.ts';
 import type { NodeHandle } from './node-handle.ts';
 import { withOptionNames } from './option-names.ts';
@@ -227,7 +237,7 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
 }
 
 async function memberOptionsOf(options: ReadOptions): Promise<MemberOptions> {
-  const { Credentials, parseAddress, validateTls } = await import('#node');
+  const { Credentials, parseAddress, validateTls } = await import('../../node/src/index.ts');
   const listen = (text?: string): Address | null =>
     text === undefined ? null : parseAddress(text);
 

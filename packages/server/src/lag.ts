@@ -1,5 +1,5 @@
 /** Whether a member's log lacks entries that its leader has committed. */
-import type { MemberStatus } from '#wire';
+import type { MemberStatus } from '../../wire/src/index.ts';
 
 /**
  * Returns null if the member has all committed entries. This compares its log and not its commit

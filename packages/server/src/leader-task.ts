@@ -1,5 +1,5 @@
 /** Runs a task of the user's program for each term in which a member leads with a sound state. */
-import type { RunningNode } from '#node';
+import type { RunningNode } from '../../node/src/index.ts';
 
 export type LeaderTask = (signal: AbortSignal, term: number) => unknown;
 

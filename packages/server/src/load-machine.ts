@@ -1,11 +1,14 @@
 /** Loads the state machine of `--machine FILE`, with the loader of configs. */
 import { rmSync } from 'node:fs';
 import path from 'node:path';
-import type { StateMachine } from '#replica';
-import { type Bundle, bundleToImport } from '#support/bundle';
-import { UsageError } from '#support/exit-codes';
-import { describeWithLocation } from '#support/import-bundle';
-import { importRepeatable } from '#support/repeatable-bundle';
+import type { StateMachine } from '../../replica/src/index.ts';
+import {
+  type Bundle,
+  bundleToImport,
+  describeWithLocation,
+  importRepeatable,
+  UsageError,
+} from '../../support/src/index.ts';
 
 export interface LoadedMachine {
   /** The path, as shown to the user. */

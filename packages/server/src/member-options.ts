@@ -5,9 +5,9 @@ import {
   formatAddress,
   type NodeEvent,
   type NodeOptions,
-} from '#node';
-import { isLoopbackHost } from '#node/address';
-import type { StateMachine } from '#replica';
+} from '../../node/src/index.ts';
+import { isLoopbackHost } from '../../node/src/net/address.ts';
+import type { StateMachine } from '../../replica/src/index.ts';
 import { unfitApi } from './serve/api-names.ts';
 import type { ApiPorts } from './serve/apis.ts';
 import type { BackupSchedule } from './serve/backup-schedule.ts';

@@ -5,8 +5,13 @@
  * and a promise resolves only when its change is committed.
  */
 
-import { type GatewayRequest, isTransient, livePortOf, MemberGateway } from '#api';
-import { timerDelay } from '#basics';
+import {
+  type GatewayRequest,
+  isTransient,
+  livePortOf,
+  MemberGateway,
+} from '../../api/src/index.ts';
+import { assertOptions, timerDelay } from '../../basics/src/index.ts';
 import {
   assertReadMode,
   CALL_OPTIONS,
@@ -22,12 +27,16 @@ import {
   SeedraftError,
   type Ticket,
   type TicketDesk,
-} from '#client';
-import type { Member, MemberChange, MemberId } from '#core';
-import { callsOf, DefinedMachine, TableMachine, type Transport } from '#machine';
-import { assertOptions } from '#nearest';
-import type { RunningNode } from '#node';
-import { type ClientReply, type ReadMode, refusalMessage, type StateMachine } from '#replica';
+} from '../../client/src/index.ts';
+import type { Member, MemberChange, MemberId } from '../../core/src/index.ts';
+import { callsOf, DefinedMachine, TableMachine, type Transport } from '../../machine/src/index.ts';
+import type { RunningNode } from '../../node/src/index.ts';
+import {
+  type ClientReply,
+  type ReadMode,
+  refusalMessage,
+  type StateMachine,
+} from '../../replica/src/index.ts';
 import { type LeaderTask, whileLeader } from './leader-task.ts';
 import type { Apis } from './serve/apis.ts';
 import { askStatus, leaderAsker } from './serve/ask-leader.ts';

@@ -9,9 +9,9 @@ import {
   SWITCHES,
   type Switch,
   whyNoSwitch,
-} from '#replica';
-import type { BackupFile } from '#store/level';
-import { UsageError } from '#support/exit-codes';
+} from '../../replica/src/index.ts';
+import type { BackupFile } from '../../store/src/level/index.ts';
+import { UsageError } from '../../support/src/index.ts';
 import type { LoadedMachine } from './load-machine.ts';
 import { machineOfBackup, withBeginning } from './restore.ts';
 

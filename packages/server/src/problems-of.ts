@@ -1,4 +1,4 @@
-import type { MemberStatus, Problem } from '#wire';
+import type { MemberStatus, Problem } from '../../wire/src/index.ts';
 
 /** A member's problems, without those in the fields `damaged` and `founding`. */
 export function problemsOf({ problems }: MemberStatus): readonly Problem[] {

@@ -3,10 +3,11 @@
  * Each value is checked by the kind of the same setting of `serve`. Combinations of values are
  * checked in member-options.ts.
  */
-import { isFields, isObject } from '#codec';
-import { defaultConfig } from '#core';
-import { describeUnknownOption, didYouMean } from '#nearest';
-import { UsageError } from '#support/exit-codes';
+
+import { describeUnknownOption, didYouMean } from '../../basics/src/index.ts';
+import { isFields, isObject } from '../../codec/src/index.ts';
+import { defaultConfig } from '../../core/src/index.ts';
+import { UsageError } from '../../support/src/index.ts';
 import type { CreateNodeOptions } from './create-node.ts';
 import { camelCase, OPTION_FOR } from './option-names.ts';
 import { API_NAMES } from './serve/api-names.ts';

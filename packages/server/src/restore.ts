@@ -6,15 +6,30 @@
  */
 
 import { createHash, randomBytes } from 'node:crypto';
-import { messageOf } from '#codec';
-import { firstConfiguration } from '#core';
-import { KvMachine } from '#kv';
-import { assertRestorable, writerOf } from '#machine';
-import { describeMachine, type FirstMember, mayContinue, stateLimits, tablesMismatch } from '#node';
-import { machineChunksIn, restoreAtOnce, type StateMachine, snapshotFits } from '#replica';
-import { ChunkIndex } from '#store';
-import { type BackupFile, restoreDirectory, writeMachineMark } from '#store/level';
-import { UsageError } from '#support/exit-codes';
+import { messageOf } from '../../codec/src/index.ts';
+import { firstConfiguration } from '../../core/src/index.ts';
+import { KvMachine } from '../../kv/src/index.ts';
+import { assertRestorable, writerOf } from '../../machine/src/index.ts';
+import {
+  describeMachine,
+  type FirstMember,
+  mayContinue,
+  stateLimits,
+  tablesMismatch,
+} from '../../node/src/index.ts';
+import {
+  machineChunksIn,
+  restoreAtOnce,
+  type StateMachine,
+  snapshotFits,
+} from '../../replica/src/index.ts';
+import { ChunkIndex } from '../../store/src/index.ts';
+import {
+  type BackupFile,
+  restoreDirectory,
+  writeMachineMark,
+} from '../../store/src/level/index.ts';
+import { UsageError } from '../../support/src/index.ts';
 import { originalName } from './cluster-name.ts';
 import type { LoadedMachine } from './load-machine.ts';
 import { TemporaryMachine } from './temporary-machine.ts';

@@ -2,9 +2,15 @@
  * Starts a member with all its ports. `createNode`, `seedraft serve` and `seedraft compat` only
  * translate their settings into `MemberOptions`, and a refusal into their kind of error.
  */
-import { KvMachine } from '#kv';
-import { hiddenErrorLog, type NameRetry, type RunningNode, type StartCode, startNode } from '#node';
-import type { StateMachine } from '#replica';
+import { KvMachine } from '../../kv/src/index.ts';
+import {
+  hiddenErrorLog,
+  type NameRetry,
+  type RunningNode,
+  type StartCode,
+  startNode,
+} from '../../node/src/index.ts';
+import type { StateMachine } from '../../replica/src/index.ts';
 import { type MemberOptions, problemOf } from './member-options.ts';
 import { announce } from './serve/announce.ts';
 import type { ApiPortError, Apis } from './serve/apis.ts';

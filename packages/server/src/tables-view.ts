@@ -1,9 +1,9 @@
 /** What `seedraft status` and the status page show of a definition with tables. */
-import { quorumSize } from '#core';
-import type { BuiltInStatus, TableStatus } from '#replica';
-import { commandLine } from '#support/shell';
-import type { ReportedRows } from '#viewer';
-import type { HandlerStatus, MemberStatus } from '#wire';
+import { quorumSize } from '../../core/src/index.ts';
+import type { BuiltInStatus, TableStatus } from '../../replica/src/index.ts';
+import { commandLine } from '../../support/src/index.ts';
+import type { ReportedRows } from '../../viewer/src/index.ts';
+import type { HandlerStatus, MemberStatus } from '../../wire/src/index.ts';
 import { describeLag } from './lag.ts';
 import { type ClusterView, nameOf } from './status/cluster-view.ts';
 

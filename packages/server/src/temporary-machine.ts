@@ -1,7 +1,7 @@
 /** A state machine that a tool runs, with the guards of a member and a temporary directory. */
-import { GuardedClass } from '#node';
-import { isUsersClass, ownsDirectory, type StateMachine } from '#replica';
-import { createTemporaryDirectory, removeTemporaryDirectory } from '#store';
+import { GuardedClass } from '../../node/src/index.ts';
+import { isUsersClass, ownsDirectory, type StateMachine } from '../../replica/src/index.ts';
+import { createTemporaryDirectory, removeTemporaryDirectory } from '../../store/src/index.ts';
 
 export class TemporaryMachine {
   readonly machine: StateMachine;

@@ -1,6 +1,6 @@
 /** The types that `createNode` infers from a state machine. */
-import type { CallOptions } from '#client';
-import type { ReadMode, Received, Sent, StateMachine } from '#replica';
+import type { CallOptions } from '../../client/src/index.ts';
+import type { ReadMode, Received, Sent, StateMachine } from '../../replica/src/index.ts';
 import type { NodeHandle } from './node-handle.ts';
 
 /** A member with the types of its state machine's `apply` and `query`. */

@@ -3,4 +3,4 @@
  *
  * @module seedraft/store
  */
-export { decodeWrites, encodeWrites } from '#store';
+export { decodeWrites, encodeWrites } from './index.ts';

@@ -2,7 +2,7 @@
  * Directories for the instances of a class outside a member. The simulator also runs in browsers,
  * so Node's modules are looked up only when a directory is needed.
  */
-import { hash64, hexOf } from '#codec';
+import { hash64, hexOf } from '../../codec/src/index.ts';
 
 interface Host {
   readonly pid: number;

@@ -3,7 +3,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type Frame, framesIn } from '#frames';
+import { type Frame, framesIn } from '../../basics/src/index.ts';
 import type { Bundle } from './bundle.ts';
 import { UsageError } from './exit-codes.ts';
 import { importBundle } from './link-bundle.ts';

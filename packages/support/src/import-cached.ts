@@ -1,6 +1,6 @@
 /** Tests of services load seedraft from cached bytecode, which is faster than Node's way. */
 import { isMainThread } from 'node:worker_threads';
-import { OwnCode } from '#programs/own-code';
+import { OwnCode } from '../../programs/src/index.ts';
 import { hasLoader } from './own-code.ts';
 
 /** Runs the entry point of a thread. A worker may be ended at any time, and must save by itself. */

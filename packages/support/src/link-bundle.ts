@@ -5,7 +5,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { threadId } from 'node:worker_threads';
-import type { OwnCode } from '#programs/own-code';
+import type { OwnCode } from '../../programs/src/index.ts';
 import { ownCode } from './own-code.ts';
 
 const INSTALLATION = new URL('../../..', import.meta.url).href;

@@ -1,5 +1,5 @@
 /** Who has loaded seedraft's modules in this thread. */
-import type { OwnCode } from '#programs/own-code';
+import type { OwnCode } from '../../programs/src/index.ts';
 
 /** Undefined if it was Node. */
 export let ownCode: OwnCode | undefined;

@@ -1,6 +1,6 @@
 import { statSync, writeFileSync } from 'node:fs';
-import { partialName, removeAbandoned } from '#partial-file';
-import { renameWithRetries } from '#rename';
+import { partialName, removeAbandoned } from '../../store/src/level/partial-file.ts';
+import { renameWithRetries } from '../../store/src/level/rename.ts';
 import { removePartialFile } from './write-problem.ts';
 
 /** Replaces a file atomically: readers see the old or the new text, even after a kill. */

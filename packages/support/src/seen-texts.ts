@@ -2,7 +2,7 @@
  * Recognizes repeated texts by their 64-bit hashes. It needs at most 32 bytes for each, outside the
  * heap, whereas a Set keeps the texts and is limited to 16 million.
  */
-import { hash64 } from '#codec';
+import { hash64 } from '../../codec/src/index.ts';
 
 export class SeenTexts {
   size = 0;

@@ -1,7 +1,7 @@
 /** The syntax tree of a user's function. */
 import { createRequire } from 'node:module';
 import type * as acorn from 'acorn';
-import { withAmbient } from '#simulator/results';
+import { withAmbient } from '../../../sim/src/index.ts';
 
 /** Most commands parse nothing, and should not wait for the parser to load. */
 const loadParser = (): typeof acorn =>

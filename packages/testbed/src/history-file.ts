@@ -3,9 +3,9 @@
  * the same verdict.
  */
 
-import type { HistoryEvent, Operation } from '#check';
-import { acceptedByJson } from '#simulator';
-import { maskedValue } from '#support/secrets/masked';
+import { acceptedByJson } from '../../../sim/src/index.ts';
+import type { HistoryEvent, Operation } from '../../check/src/index.ts';
+import { maskedValue } from '../../support/src/index.ts';
 
 interface Placed {
   readonly position: number;

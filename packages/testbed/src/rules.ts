@@ -9,7 +9,7 @@ import {
   RULES,
   type RunResult,
   TABLE_RULES,
-} from '#simulator';
+} from '../../../sim/src/index.ts';
 
 interface Definition {
   readonly id: string;

@@ -4,7 +4,7 @@
  */
 
 import type { Document, LineCounter, Node, Pair } from 'yaml';
-import { messageOf } from '#codec';
+import { loadYaml } from '#yaml';
 import {
   formatPath,
   kindNamed,
@@ -13,9 +13,9 @@ import {
   readScenario,
   type Scenario,
   WHOLE_EXAMPLE,
-} from '#simulator';
-import { commandLine } from '#support/shell';
-import { loadYaml } from '#yaml';
+} from '../../../sim/src/index.ts';
+import { messageOf } from '../../codec/src/index.ts';
+import { commandLine } from '../../support/src/index.ts';
 import { readPlan } from './run-folder/plan-file.ts';
 
 export interface FileProblem {

@@ -4,14 +4,23 @@
  */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { nearest } from '#nearest';
-import type { OwnOperations } from '#simulator';
-import { hasSearch, isUsersSystem, type Scenario, type ScenarioInput } from '#simulator';
-import { UsageError } from '#support/exit-codes';
-import { TOP } from '#support/installation';
-import { fileProblem } from '#support/read-input';
-import { readText } from '#support/read-text';
-import { commandLine, shownPath, withSlashes } from '#support/shell';
+import type { OwnOperations } from '../../../sim/src/index.ts';
+import {
+  hasSearch,
+  isUsersSystem,
+  type Scenario,
+  type ScenarioInput,
+} from '../../../sim/src/index.ts';
+import { nearest } from '../../basics/src/index.ts';
+import {
+  commandLine,
+  fileProblem,
+  readText,
+  shownPath,
+  TOP,
+  UsageError,
+  withSlashes,
+} from '../../support/src/index.ts';
 import type { ScenarioSource } from './campaign/task.ts';
 import type { JudgedScenario } from './campaign/waivers.ts';
 import { type Config, fixedMembers, hasDefinition, planOptions } from './config/define.ts';

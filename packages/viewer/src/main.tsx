@@ -1,7 +1,7 @@
 /** Unpacks the report in the page and shows it. */
 
 import { render } from 'preact';
-import { unpackRecording } from '#simulator';
+import { unpackRecording } from '../../../sim/src/index.ts';
 import { DATA_ELEMENT, type PackedReport, REPORT_FORMAT, type Report } from './report.ts';
 import './palette.css';
 import './styles.css';

@@ -3,7 +3,7 @@
  * The page draws recordings and does not run the core: they are exact, show lost messages and disk
  * contents, and need none of the user's code.
  */
-import type { EventNumber, PackedRecording, Recording } from '#simulator';
+import type { EventNumber, PackedRecording, Recording } from '../../../sim/src/index.ts';
 
 /** Raised when the format changes incompatibly. */
 export const REPORT_FORMAT = 1;

@@ -4,8 +4,8 @@
  * does not use it.
  */
 
-import { encodeAfter } from '#codec';
-import type { MemberId } from '#core';
+import { encodeAfter } from '../../codec/src/index.ts';
+import type { MemberId } from '../../core/src/index.ts';
 import * as field from './field.ts';
 import { FRAME_KIND, type Frame, HEADER_BYTES, sealFrame } from './frame.ts';
 import { type FrameError, frameError } from './validation.ts';

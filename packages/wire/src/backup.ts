@@ -4,7 +4,7 @@
  * client that can watch can read them. The final reply distinguishes a complete backup from an
  * interrupted one.
  */
-import type { BackupHeader } from '#replica';
+import type { BackupHeader } from '../../replica/src/index.ts';
 import * as field from './field.ts';
 import * as shape from './shapes.ts';
 import type { FrameError } from './validation.ts';

@@ -6,8 +6,8 @@
  * A decoded message is well-typed whatever the bytes were. Values of commands, queries and results
  * are not checked here, but by the state machine.
  */
-import { encodeAfter } from '#codec';
-import type { Index, MemberId } from '#core';
+import { encodeAfter } from '../../codec/src/index.ts';
+import type { Index, MemberId } from '../../core/src/index.ts';
 import type {
   ClientRefusalCode,
   ClientReply,
@@ -15,7 +15,7 @@ import type {
   RaiseLevelRequest,
   ReadMode,
   SwitchRequest,
-} from '#replica';
+} from '../../replica/src/index.ts';
 import * as field from './field.ts';
 import { FRAME_KIND, type Frame, HEADER_BYTES, sealFrame } from './frame.ts';
 import { whyTooManyItems } from './request-size.ts';
@@ -206,7 +206,7 @@ const SWITCHES = ['commands', 'timers', 'effects'] as const;
 /** COMMANDS_PAUSED travels as STATE_LIMIT, with a reason that begins like this. */
 const PAUSED_PREFIX = 'COMMANDS_PAUSED: ';
 
-type ClientOnly = Exclude<ClientRefusalCode, import('#core').RefusalCode>;
+type ClientOnly = Exclude<ClientRefusalCode, import('../../core/src/index.ts').RefusalCode>;
 const CLIENT_REFUSALS: Readonly<Record<ClientOnly, true>> = {
   SESSION_EXPIRED: true,
   STALE_SEQUENCE: true,

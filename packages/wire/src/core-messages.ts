@@ -1,5 +1,5 @@
 /** The frames of our members' messages, for a user's own driver of the core. */
-import type { PeerMessage } from '#core';
+import type { PeerMessage } from '../../core/src/index.ts';
 import { FrameDecoder } from './frame.ts';
 import { decodePeer, encodePeer, type PeerDecoded, readPeerFrame } from './peer.ts';
 

@@ -3,7 +3,7 @@
  * or throws BadField, which `readMessage` converts to a FrameError. Throwing keeps the readers of
  * messages simple.
  */
-import { type Decoded, decode, decodeShared } from '#codec';
+import { type Decoded, decode, decodeShared } from '../../codec/src/index.ts';
 import { type FrameError, frameError } from './validation.ts';
 
 class BadField extends Error {}

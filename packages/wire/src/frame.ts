@@ -15,7 +15,7 @@
  * All integers are big-endian. The length is checked against the limit before memory is allocated,
  * and the payload is used only after its checksum was verified. No input makes this code throw.
  */
-import { allocate, copyBytes, copyInto, crc32c } from '#codec';
+import { allocate, copyBytes, copyInto, crc32c } from '../../codec/src/index.ts';
 import { foreignProtocol } from './foreign.ts';
 import { type FrameError, frameError } from './validation.ts';
 

@@ -7,8 +7,8 @@
  * handshakes, including their nonces, and the direction, so that it cannot be replayed, reflected
  * or used on another connection. The driver computes the HMAC-SHA-256 over `proofInput`.
  */
-import { encodeAfter } from '#codec';
-import type { MemberId } from '#core';
+import { encodeAfter } from '../../codec/src/index.ts';
+import type { MemberId } from '../../core/src/index.ts';
 import * as field from './field.ts';
 import { FRAME_KIND, type Frame, HEADER_BYTES, sealFrame } from './frame.ts';
 import * as shape from './shapes.ts';

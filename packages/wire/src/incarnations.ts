@@ -3,7 +3,7 @@
  * incarnation. A member reports its own incarnation and those of its peers. Two members belong to
  * the same cluster if their reports have an incarnation in common.
  */
-import type { Configuration } from '#core';
+import type { Configuration } from '../../core/src/index.ts';
 
 interface Reported {
   readonly incarnation: string;

@@ -4,9 +4,9 @@
  * followers that byte and the checksum are changed in a copy. The result equals that of
  * `encodePeer`.
  */
-import { copyBytes, crc32cChange } from '#codec';
-import type { AppendEntries } from '#core';
-import type { MemberMessage } from '#replica';
+import { copyBytes, crc32cChange } from '../../codec/src/index.ts';
+import type { AppendEntries } from '../../core/src/index.ts';
+import type { MemberMessage } from '../../replica/src/index.ts';
 import { readChecksum, writeChecksum } from './frame.ts';
 import { encodePeer, ONE_BYTE_IDS, TO_OFFSET } from './peer.ts';
 

@@ -8,15 +8,15 @@
  * contiguous from prevLogIndex + 1, terms that never decrease, valid configurations. Whether a
  * *correct* peer would send it to this member now is for the core to decide.
  */
-import { encodeBy, putFlag, putList, putNumber, putValue } from '#codec';
+import { encodeBy, putFlag, putList, putNumber, putValue } from '../../codec/src/index.ts';
 import {
   type AppendEntries,
   type AppendEntriesReply,
   type Entry,
   type InstallSnapshot,
   InvariantError,
-} from '#core';
-import type { About, MemberMessage } from '#replica';
+} from '../../core/src/index.ts';
+import type { About, MemberMessage } from '../../replica/src/index.ts';
 import * as field from './field.ts';
 import {
   FRAME_KIND,

@@ -3,4 +3,4 @@
  *
  * @module seedraft/wire
  */
-export { decodeMessage, encodeMessage, type MemberStatus, MessageDecoder } from '#wire';
+export { decodeMessage, encodeMessage, type MemberStatus, MessageDecoder } from './index.ts';

@@ -6,7 +6,7 @@
  * reply to a command must not overtake a result that is already being sent. It may overtake queued
  * results, because those get their index only when they are sent.
  */
-import type { ClientReply } from '#replica';
+import type { ClientReply } from '../../replica/src/index.ts';
 import type { RequestFrame } from './client.ts';
 import { type Flow, laneOf, type Progress } from './client-flow.ts';
 

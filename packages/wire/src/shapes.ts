@@ -3,7 +3,7 @@
  * refusals, outcomes. The readers check the properties on which every member relies: sorted
  * members, known roles, terms that never decrease.
  */
-import { putBytes, putList, putNumber, putValue } from '#codec';
+import { putBytes, putList, putNumber, putValue } from '../../codec/src/index.ts';
 import type {
   Configuration,
   Entry,
@@ -12,7 +12,7 @@ import type {
   ProposalOutcome,
   RefusalCode,
   SnapshotMetadata,
-} from '#core';
+} from '../../core/src/index.ts';
 import * as field from './field.ts';
 
 const EMPTY = new Uint8Array(0);

@@ -2,7 +2,14 @@
  * Frames that share the bytes of an event's value. Each watcher needs a frame of its own, with its
  * request id and checksum, but a large value is not copied for each watcher.
  */
-import { allocate, copyInto, crc32c, crc32cChange, encode, encodeAfter } from '#codec';
+import {
+  allocate,
+  copyInto,
+  crc32c,
+  crc32cChange,
+  encode,
+  encodeAfter,
+} from '../../codec/src/index.ts';
 import type { Lane } from './client.ts';
 import { bytePort, type FlowPort } from './client-flow.ts';
 import {

@@ -3,7 +3,7 @@
  * of it may be outdated a moment later. It is sent as the value of an Ok; fields may be added, and
  * readers ignore unknown ones.
  */
-import type { Configuration, Index, MemberId, Term } from '#core';
+import type { Configuration, Index, MemberId, Term } from '../../core/src/index.ts';
 import type {
   ArchiveStatus,
   BackupScheduleStatus,
@@ -13,7 +13,7 @@ import type {
   MachineInfo,
   Switch,
   TableStatus,
-} from '#replica';
+} from '../../replica/src/index.ts';
 
 /** A lasting state of a member that an operator should know about. */
 export interface Problem {

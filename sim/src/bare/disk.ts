@@ -12,7 +12,7 @@ import type {
   Recovered,
   SnapshotChunk,
   SnapshotMetadata,
-} from '#core';
+} from '../../../packages/core/src/index.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Process } from '../engine/process.ts';
 import type { CrashFate, DiskFault, MemberView } from '../plan/observer.ts';

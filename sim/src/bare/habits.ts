@@ -3,7 +3,7 @@
  * behaves, so that the core relies on none of it.
  */
 
-import type { RaftConfig } from '#core';
+import type { RaftConfig } from '../../../packages/core/src/index.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
 

@@ -2,7 +2,7 @@
  * Generates proposals and reads at random times. They bypass the network, and are never retried.
  */
 
-import type { Message, Reply } from '#core';
+import type { Message, Reply } from '../../../packages/core/src/index.ts';
 import { NO_SUCCESS } from '../engine/outcomes.ts';
 import { inconclusive, PASS, type RunOutcome } from '../engine/stop-reason.ts';
 import { type Completion, type OperationCounts, Tally } from '../engine/tally.ts';

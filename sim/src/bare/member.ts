@@ -11,7 +11,7 @@ import {
   type Recovered,
   type Reply,
   type SnapshotMetadata,
-} from '#core';
+} from '../../../packages/core/src/index.ts';
 import type { Flight } from '../engine/link.ts';
 import { Process } from '../engine/process.ts';
 import type { CrashFate, MemberView } from '../plan/observer.ts';

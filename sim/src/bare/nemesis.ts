@@ -3,8 +3,13 @@
  * handled in engine/injector.ts.
  */
 
-import { type ChangeMembership, type MemberId, memberOf, type PeerMessage } from '#core';
-import type { ClientRequest } from '#replica';
+import {
+  type ChangeMembership,
+  type MemberId,
+  memberOf,
+  type PeerMessage,
+} from '../../../packages/core/src/index.ts';
+import type { ClientRequest } from '../../../packages/replica/src/index.ts';
 import { Injector } from '../engine/injector.ts';
 import type { HeldCopy } from '../engine/network.ts';
 import { faultNamed } from '../faults/index.ts';

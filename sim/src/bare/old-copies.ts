@@ -4,7 +4,7 @@
  * Nobody can replace a member here, so it gets its own log back if that leader is lost first.
  */
 
-import type { Index, MemberId, Term } from '#core';
+import type { Index, MemberId, Term } from '../../../packages/core/src/index.ts';
 import { once } from '../engine/network.ts';
 import { together } from '../faults/define.ts';
 import { type Memory, memoryOf } from '../raft/old-copies.ts';

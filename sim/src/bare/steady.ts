@@ -3,7 +3,7 @@
  * temporary state may last (L10). Goals that move with the log show only under such a load.
  */
 
-import type { HeldState } from '#replica';
+import type { HeldState } from '../../../packages/replica/src/index.ts';
 import type { Phase } from '../engine/system.ts';
 import { everySetting, longestTimeout } from '../plan/settings.ts';
 import { LastingStates } from '../properties/lasting-states.ts';

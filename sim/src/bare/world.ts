@@ -1,6 +1,10 @@
 /** The simulation engine (engine/engine.ts) for a cluster whose members are only Raft cores. */
 
-import { type Configuration, EMPTY_CONFIGURATION, type MemberId } from '#core';
+import {
+  type Configuration,
+  EMPTY_CONFIGURATION,
+  type MemberId,
+} from '../../../packages/core/src/index.ts';
 import { Engine } from '../engine/engine.ts';
 import { Atlas } from '../faults/atlas.ts';
 import type { Observer } from '../plan/observer.ts';

@@ -1,6 +1,6 @@
 /** The state of one client process, which clients.ts changes. */
 
-import type { MemberId } from '#core';
+import type { MemberId } from '../../../packages/core/src/index.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
 import type { Invocation } from '../workloads/history.ts';

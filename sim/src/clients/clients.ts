@@ -5,10 +5,10 @@
  * delay.
  */
 
-import { isFinal, type Outcome } from '#client/engine';
-import { tryEncode } from '#codec';
-import type { MemberId } from '#core';
-import { refusalMessage } from '#replica';
+import { isFinal, type Outcome } from '../../../packages/client/src/engine/index.ts';
+import { tryEncode } from '../../../packages/codec/src/index.ts';
+import type { MemberId } from '../../../packages/core/src/index.ts';
+import { refusalMessage } from '../../../packages/replica/src/index.ts';
 import type { ClientHandlers, Engine } from '../engine/engine.ts';
 import { CLIENT_BASE, type Loss, type Part } from '../engine/link.ts';
 import { once } from '../engine/network.ts';

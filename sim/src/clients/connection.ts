@@ -5,8 +5,13 @@
  * it.
  */
 
-import type { Index, MemberId, Raft } from '#core';
-import { type ClientReply, type ClientRequest, ClientWatches, type Replica } from '#replica';
+import type { Index, MemberId, Raft } from '../../../packages/core/src/index.ts';
+import {
+  type ClientReply,
+  type ClientRequest,
+  ClientWatches,
+  type Replica,
+} from '../../../packages/replica/src/index.ts';
 import {
   type Cancel,
   type ClusterNews,
@@ -17,7 +22,7 @@ import {
   type Receipt,
   type Welcome,
   WIRE_VERSION,
-} from '#wire';
+} from '../../../packages/wire/src/index.ts';
 import type { Part } from '../engine/link.ts';
 import { addressOf } from '../plan/addresses.ts';
 import type { ClientOperation } from '../plan/observer.ts';

@@ -13,10 +13,15 @@ import {
   type Outcome,
   type Port,
   type Unsendable,
-} from '#client/engine';
-import type { MemberId } from '#core';
-import type { ClientReply } from '#replica';
-import { type ClientFrame, MAX_PAYLOAD_BYTES, type Receipt, type RequestFrame } from '#wire';
+} from '../../../packages/client/src/engine/index.ts';
+import type { MemberId } from '../../../packages/core/src/index.ts';
+import type { ClientReply } from '../../../packages/replica/src/index.ts';
+import {
+  type ClientFrame,
+  MAX_PAYLOAD_BYTES,
+  type Receipt,
+  type RequestFrame,
+} from '../../../packages/wire/src/index.ts';
 import type { Engine } from '../engine/engine.ts';
 import { CLIENT_BASE } from '../engine/link.ts';
 import type { Process } from '../engine/process.ts';

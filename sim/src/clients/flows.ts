@@ -4,7 +4,7 @@
  * part carries the object, and the earlier parts are placeholders with only a size.
  */
 
-import { CodecError } from '#codec';
+import { CodecError } from '../../../packages/codec/src/index.ts';
 import {
   type ClientFrame,
   encodeClient,
@@ -13,7 +13,7 @@ import {
   type RequestFrame,
   replyKindOf,
   SendQueue,
-} from '#wire';
+} from '../../../packages/wire/src/index.ts';
 import type { Network } from '../engine/network.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';

@@ -1,6 +1,11 @@
 /** In runs with bytes, frames between clients and members pass through the production codec. */
-import type { ClientReply, ClientRequest } from '#replica';
-import { type ClientFrame, encodeClient, type ReplyFrame, readClientFrame } from '#wire';
+import type { ClientReply, ClientRequest } from '../../../packages/replica/src/index.ts';
+import {
+  type ClientFrame,
+  encodeClient,
+  type ReplyFrame,
+  readClientFrame,
+} from '../../../packages/wire/src/index.ts';
 import { roundTrip } from '../engine/frames.ts';
 import { addressOf } from '../plan/addresses.ts';
 

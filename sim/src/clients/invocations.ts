@@ -4,8 +4,8 @@
  * otherwise a lost write could not be told from a late one.
  */
 
-import type { Operation } from '#check';
-import type { Entry } from '#core';
+import type { Operation } from '../../../packages/check/src/index.ts';
+import type { Entry } from '../../../packages/core/src/index.ts';
 import { type Completion, type OperationCounts, Tally } from '../engine/tally.ts';
 import type { AnsweredQuery, AppliedCommand } from '../machine/system.ts';
 import type { MemberView, Observer } from '../plan/observer.ts';

@@ -2,7 +2,7 @@
  * The reads, watches and timers of the live queries of one client's engine, as
  * packages/client/src/live.ts has them. They wait for a cluster for ever.
  */
-import type { Failure, Outcome } from '#client/engine';
+import type { Failure, Outcome } from '../../../packages/client/src/engine/index.ts';
 import type { Engine } from '../engine/engine.ts';
 import { CLIENT_BASE } from '../engine/link.ts';
 import type { Process } from '../engine/process.ts';

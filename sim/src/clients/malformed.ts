@@ -1,6 +1,6 @@
 /** Malformed requests, which every member must refuse at once, whether it leads or not. */
 
-import type { ClientReply } from '#replica';
+import type { ClientReply } from '../../../packages/replica/src/index.ts';
 import { msg } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { Submission } from './connection.ts';

@@ -13,8 +13,8 @@
  * there is either one fault of this kind, or any number of others.
  */
 
-import type { Configuration, Persist, SnapshotMetadata } from '#core';
-import type { RowStore } from '#replica';
+import type { Configuration, Persist, SnapshotMetadata } from '../../../packages/core/src/index.ts';
+import type { RowStore } from '../../../packages/replica/src/index.ts';
 import {
   type Batch,
   type BatchPolicy,
@@ -31,7 +31,7 @@ import {
   TAIL_MARKER_BYTES,
   TAIL_MARKER_FILE,
   type Verdict,
-} from '#store';
+} from '../../../packages/store/src/index.ts';
 import type { DiskFault, RowStep } from '../plan/observer.ts';
 import type { Disk, DiskHost, DiskOptions, Recovery } from './disk.ts';
 import { resolveCrash, TransientFault } from './disk-faults.ts';

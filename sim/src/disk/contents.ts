@@ -1,4 +1,4 @@
-import { lengthOfWhole, type Place, type Space } from '#store';
+import { lengthOfWhole, type Place, type Space } from '../../../packages/store/src/index.ts';
 import { flipBit } from './flip-bit.ts';
 
 /** The large values of a state on disk, by the offset at which they were written. */

@@ -4,8 +4,8 @@
  * the production code must detect damaged bytes.
  */
 
-import type { RecoveredMember, Row, RowStore, Store } from '#replica';
-import type { StoreEvents } from '#store';
+import type { RecoveredMember, Row, RowStore, Store } from '../../../packages/replica/src/index.ts';
+import type { StoreEvents } from '../../../packages/store/src/index.ts';
 import type { DiskFault, RowStep } from '../plan/observer.ts';
 import type { DiskKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';

@@ -8,8 +8,8 @@
  * synced file whose name is not durable are lost. A crash keeps, drops or tears unsynced bytes, and
  * keeps a prefix of the journal. Bytes that were never written are zeros.
  */
-import { allocate, copyInto } from '#codec';
-import type { Directory } from '#store';
+import { allocate, copyInto } from '../../../packages/codec/src/index.ts';
+import type { Directory } from '../../../packages/store/src/index.ts';
 import { type Draw, type Fate, Inode, SECTOR_BYTES, withCapacity } from './inode.ts';
 
 type DirectoryChange =

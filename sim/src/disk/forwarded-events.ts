@@ -1,4 +1,4 @@
-import type { StoreEvents } from '#store';
+import type { StoreEvents } from '../../../packages/store/src/index.ts';
 
 /** Returns a plain object that passes every event on, so that an audit can replace some of them. */
 export const forwardedTo = (host: StoreEvents): StoreEvents => ({

@@ -1,5 +1,5 @@
 /** The bytes of one simulated file, in the cache and on the platter (see files.ts). */
-import { allocate, copyInto } from '#codec';
+import { allocate, copyInto } from '../../../packages/codec/src/index.ts';
 
 export const SECTOR_BYTES = 512;
 

@@ -3,7 +3,7 @@
  * packages/store/src/leveldb-reader writes its logs, and reads all these formats, both here and from
  * the real LevelDB.
  */
-import { copyInto, utf8Encode } from '#codec';
+import { copyInto, utf8Encode } from '../../../packages/codec/src/index.ts';
 import {
   ByteWriter,
   bytesOfKey,
@@ -24,7 +24,7 @@ import {
   TYPE_DELETION,
   TYPE_VALUE,
   writeFrames,
-} from '#store';
+} from '../../../packages/store/src/index.ts';
 
 /** Converts between keys as the simulator holds them (strings) and as files do (bytes). */
 export interface KeyCoding {

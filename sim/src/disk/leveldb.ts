@@ -10,7 +10,7 @@
  * bytes matters here.
  */
 
-import { utf8Decode, utf8Encode } from '#codec';
+import { utf8Decode, utf8Encode } from '../../../packages/codec/src/index.ts';
 import {
   type Batch,
   ByteWriter,
@@ -28,7 +28,7 @@ import {
   Version,
   writeBatch,
   writeFrames,
-} from '#store';
+} from '../../../packages/store/src/index.ts';
 import type { SimulatedFiles } from './files.ts';
 import {
   type BuiltTable,

@@ -6,8 +6,14 @@
  * take no time, draw no random number and use up no fault.
  */
 
-import type { Entry, Index, Persist, Recovered, SnapshotMetadata } from '#core';
-import type { Batch, MemberStore, Put, StoreEvents } from '#store';
+import type {
+  Entry,
+  Index,
+  Persist,
+  Recovered,
+  SnapshotMetadata,
+} from '../../../packages/core/src/index.ts';
+import type { Batch, MemberStore, Put, StoreEvents } from '../../../packages/store/src/index.ts';
 import { hasSameBytes, isSame } from '../values/equality.ts';
 import { forwardedTo } from './forwarded-events.ts';
 import { type Audited, storeViolation } from './store-violation.ts';

@@ -8,10 +8,17 @@
  * the durable state.
  */
 
-import { allocateOffHeap } from '#codec';
-import type { Configuration, Entry, HardState, Index, Persist, SnapshotMetadata } from '#core';
-import type { RowStore } from '#replica';
-import { assertStore, rowsInForce, withRows } from '#store';
+import { allocateOffHeap } from '../../../packages/codec/src/index.ts';
+import type {
+  Configuration,
+  Entry,
+  HardState,
+  Index,
+  Persist,
+  SnapshotMetadata,
+} from '../../../packages/core/src/index.ts';
+import type { RowStore } from '../../../packages/replica/src/index.ts';
+import { assertStore, rowsInForce, withRows } from '../../../packages/store/src/index.ts';
 import type { DiskFault, RowStep } from '../plan/observer.ts';
 import type { Disk, DiskHost, DiskOptions, Recovery } from './disk.ts';
 import { resolveCrash, TransientFault } from './disk-faults.ts';

@@ -4,8 +4,8 @@
  * writes. The store's own list of garbage is not consulted.
  */
 
-import type { Index } from '#core';
-import { type Batch, parseKey, type Resumption } from '#store';
+import type { Index } from '../../../packages/core/src/index.ts';
+import { type Batch, parseKey, type Resumption } from '../../../packages/store/src/index.ts';
 import { BOUNDS } from '../violations/checks.ts';
 import { type Audited, storeViolation } from './store-violation.ts';
 

@@ -3,7 +3,12 @@
  * it (S22.rows-space).
  */
 
-import { type FoundRows, openRow, recoverRows, spaceIn } from '#store';
+import {
+  type FoundRows,
+  openRow,
+  recoverRows,
+  spaceIn,
+} from '../../../packages/store/src/index.ts';
 import { BOUNDS } from '../violations/checks.ts';
 import type { ContentTable } from './contents.ts';
 import { type Audited, storeViolation } from './store-violation.ts';

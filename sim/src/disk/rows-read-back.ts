@@ -1,7 +1,7 @@
 /** The production store of rows, which is compared with what it was given (S22.read-back). */
 
-import type { Row, RowBatch } from '#replica';
-import { MemberRows, type StoreEvents } from '#store';
+import type { Row, RowBatch } from '../../../packages/replica/src/index.ts';
+import { MemberRows, type StoreEvents } from '../../../packages/store/src/index.ts';
 import { isSame } from '../values/equality.ts';
 import { forwardedTo } from './forwarded-events.ts';
 import { type Audited, storeViolation } from './store-violation.ts';

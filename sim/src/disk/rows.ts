@@ -3,7 +3,7 @@
  * objects, or over a simulated LevelDB. This file decides when things happen.
  */
 
-import type { RecoveredMember, Row, RowStore } from '#replica';
+import type { RecoveredMember, Row, RowStore } from '../../../packages/replica/src/index.ts';
 import {
   type Batch,
   type FoundRows,
@@ -18,7 +18,7 @@ import {
   spaceIn,
   tablesOf,
   type WriteFailure,
-} from '#store';
+} from '../../../packages/store/src/index.ts';
 import type { RowStep, StorePart } from '../plan/observer.ts';
 import { ContentTable } from './contents.ts';
 import type { DiskHost, DiskOptions } from './disk.ts';

@@ -4,8 +4,14 @@
  * it no longer needs (S22).
  */
 
-import type { HardState, Index } from '#core';
-import { type Batch, type BatchPolicy, openTailMarker, parseKey, type Resumption } from '#store';
+import type { HardState, Index } from '../../../packages/core/src/index.ts';
+import {
+  type Batch,
+  type BatchPolicy,
+  openTailMarker,
+  parseKey,
+  type Resumption,
+} from '../../../packages/store/src/index.ts';
 import { BOUNDS } from '../violations/checks.ts';
 import { type Audited, storeViolation } from './store-violation.ts';
 

@@ -1,5 +1,9 @@
 /** Copies, rolls back or deletes single stores of a disk of bytes between two boots. */
-import { parseKey, scanLevelDirectory, TAIL_MARKER_FILE } from '#store';
+import {
+  parseKey,
+  scanLevelDirectory,
+  TAIL_MARKER_FILE,
+} from '../../../packages/store/src/index.ts';
 import type { StorePart } from '../plan/observer.ts';
 import type { DiskHost } from './disk.ts';
 import type { SimulatedFiles } from './files.ts';

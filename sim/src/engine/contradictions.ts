@@ -2,7 +2,7 @@
  * Builds peer messages whose fields are well-typed but contradict each other. The production
  * decoder must refuse them.
  */
-import { PEER_TYPES } from '#wire';
+import { PEER_TYPES } from '../../../packages/wire/src/index.ts';
 
 type Type = (typeof PEER_TYPES)[number];
 /** The fields of a message, as packages/wire/PROTOCOL.md lists them. */

@@ -5,8 +5,8 @@
  */
 
 import type { ZodType } from 'zod';
-import type { MemberChange, MemberId } from '#core';
-import type { ClientRequest, Switch } from '#replica';
+import type { MemberChange, MemberId } from '../../../packages/core/src/index.ts';
+import type { ClientRequest, Switch } from '../../../packages/replica/src/index.ts';
 import type { DiskFault, MemberView, WorldView } from '../plan/observer.ts';
 import type { NetworkKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';

@@ -5,7 +5,7 @@
  * that the first bug does not hide another. If the known bug has broken one of the user's rules or
  * invariants, the whole run goes on, with that one muted.
  */
-import { isRecord } from '#codec';
+import { isRecord } from '../../../packages/codec/src/index.ts';
 import {
   type FindingIdentity,
   identityText,

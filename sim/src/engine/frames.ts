@@ -4,8 +4,19 @@
  * as it was sent, and an invalid one is refused.
  */
 
-import { allocate, copyBytes, decodeOrThrow, encodeAfter } from '#codec';
-import { type Frame, FrameDecoder, type FrameError, HEADER_BYTES, sealFrame } from '#wire';
+import {
+  allocate,
+  copyBytes,
+  decodeOrThrow,
+  encodeAfter,
+} from '../../../packages/codec/src/index.ts';
+import {
+  type Frame,
+  FrameDecoder,
+  type FrameError,
+  HEADER_BYTES,
+  sealFrame,
+} from '../../../packages/wire/src/index.ts';
 import { isSame } from '../values/equality.ts';
 import type { Text } from '../violations/text.ts';
 import { msg } from '../violations/text.ts';

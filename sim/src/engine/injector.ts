@@ -5,7 +5,7 @@
  * repeatedly, and has no effect on members that have crashed, restarted or left since.
  */
 
-import type { MemberId } from '#core';
+import type { MemberId } from '../../../packages/core/src/index.ts';
 import type { CrashFate, DiskFault, MemberView } from '../plan/observer.ts';
 import type { FaultPlan, NetworkKnobs, Plan } from '../plan/plan.ts';
 import { EventKind } from '../time/choices.ts';

@@ -4,7 +4,7 @@
  * belong to the link, and `Flight.key` provides the rest.
  */
 
-import type { PeerMessage } from '#core';
+import type { PeerMessage } from '../../../packages/core/src/index.ts';
 import type { NetworkKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Randomness, Stream } from '../time/random.ts';

@@ -1,5 +1,5 @@
 /** Turns what a protocol or a machine logs, also through `console`, into lines of the run. */
-import { isError } from '#codec';
+import { isError } from '../../../packages/codec/src/index.ts';
 import { clipped, shown } from '../values/show.ts';
 
 const METHODS = ['log', 'info', 'debug', 'warn', 'error'] as const;

@@ -10,8 +10,8 @@
  * message first passes through transmitter.ts.
  */
 
-import type { MemberId } from '#core';
-import type { MemberMessage } from '#replica';
+import type { MemberId } from '../../../packages/core/src/index.ts';
+import type { MemberMessage } from '../../../packages/replica/src/index.ts';
 import type { NetworkKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import { sampleLatency } from '../time/latency.ts';

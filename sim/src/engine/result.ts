@@ -1,5 +1,5 @@
-import type { Operation } from '#check';
-import type { StateMachine } from '#replica';
+import type { Operation } from '../../../packages/check/src/index.ts';
+import type { StateMachine } from '../../../packages/replica/src/index.ts';
 import type { Observer, WorldView } from '../plan/observer.ts';
 import type { FaultPlan, Plan } from '../plan/plan.ts';
 import type { PlannedCall, SearchDepth } from '../plan/search.ts';

@@ -3,8 +3,8 @@
  * claims more than was checked. Errors of the simulator itself are an `error`, and never a finding.
  */
 
-import { isError } from '#codec';
-import { type Frame, fileName, framesIn } from '#frames';
+import { type Frame, fileName, framesIn } from '../../../packages/basics/src/index.ts';
+import { isError } from '../../../packages/codec/src/index.ts';
 import type { Plan } from '../plan/plan.ts';
 import { shown } from '../values/show.ts';
 import { LogsDiffer } from '../violations/conflict.ts';

@@ -3,7 +3,7 @@
  * a user's protocol.
  */
 
-import type { Operation } from '#check';
+import type { Operation } from '../../../packages/check/src/index.ts';
 import type { Observer, WorldView } from '../plan/observer.ts';
 import type { Observers } from '../plan/observers.ts';
 import type { ChoiceLog } from '../time/choices.ts';

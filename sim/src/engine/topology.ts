@@ -3,7 +3,7 @@
  * per direction and pair of endpoints, each with its own settings and random draws.
  */
 
-import type { MemberId } from '#core';
+import type { MemberId } from '../../../packages/core/src/index.ts';
 import type { NetworkKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Randomness } from '../time/random.ts';

@@ -1,6 +1,6 @@
 /** What a user's rule may return or throw, for programs and protocols alike. */
 
-import { isError } from '#codec';
+import { isError } from '../../../packages/codec/src/index.ts';
 import { current } from '../time/host.ts';
 import { Violation } from '../violations/violation.ts';
 import { UserMistake } from './stop-reason.ts';

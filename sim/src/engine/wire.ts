@@ -2,8 +2,8 @@
  * The message types of a run, and their frames if messages are encoded. Raft uses the production
  * codec; each user's protocol has its own (protocol/).
  */
-import type { MemberMessage } from '#replica';
-import { PeerEncoder, readPeerFrame } from '#wire';
+import type { MemberMessage } from '../../../packages/replica/src/index.ts';
+import { PeerEncoder, readPeerFrame } from '../../../packages/wire/src/index.ts';
 import { isSame } from '../values/equality.ts';
 import { contradictory } from './contradictions.ts';
 import { fieldsOf, framed, fromStream, malformedFrame } from './frames.ts';

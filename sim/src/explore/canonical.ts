@@ -7,7 +7,12 @@
  * shortest timeout. This loses nothing: messages contain no times, and without CheckQuorum and
  * leases the core compares its clock only with its own deadlines.
  */
-import type { Configuration, MemberId, PeerMessage, Role } from '#core';
+import type {
+  Configuration,
+  MemberId,
+  PeerMessage,
+  Role,
+} from '../../../packages/core/src/index.ts';
 import type { Hashes } from './hash.ts';
 import { encodeConfiguration, type Logs } from './logs.ts';
 import { hashText, type MessageTable } from './messages.ts';

@@ -3,7 +3,7 @@
  * They check each step, with the current states of the other members and the recorded history.
  */
 
-import type { Configuration, MemberId, PeerMessage } from '#core';
+import type { Configuration, MemberId, PeerMessage } from '../../../packages/core/src/index.ts';
 import { nonVotersCounted } from '../properties/promises.ts';
 import type { Holds } from '../properties/quorum.ts';
 import { allVoters, isQuorum } from '../properties/quorum.ts';

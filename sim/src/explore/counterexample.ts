@@ -2,7 +2,7 @@
  * Describes a counterexample for people: repeats the moves from the first state, and shows each as
  * a step of a schedule, with the member's actions and its state afterwards.
  */
-import type { Effects, MemberId, Persist } from '#core';
+import type { Effects, MemberId, Persist } from '../../../packages/core/src/index.ts';
 import { formatEntries, formatMessage } from '../raft/trace.ts';
 import type { ScheduleStep } from '../steps/step.ts';
 import type { Exploration, Found } from './exploration.ts';

@@ -4,7 +4,7 @@
  * between calls.
  */
 
-import { type Configuration, firstConfiguration } from '#core';
+import { type Configuration, firstConfiguration } from '../../../packages/core/src/index.ts';
 import type { Violation } from '../violations/violation.ts';
 import type { Bounds } from './bounds.ts';
 import { checkCluster } from './cluster-rules.ts';

@@ -4,7 +4,7 @@
  * identity, since they may decide whether a later step breaks a rule. So they are dropped as soon
  * as no future step can need them (see `settle`), which makes no difference to the result.
  */
-import type { MemberId, Term } from '#core';
+import type { MemberId, Term } from '../../../packages/core/src/index.ts';
 import { type Hashes, hashesOf } from './hash.ts';
 import type { LogNode, Logs } from './logs.ts';
 import { type Renaming, rename } from './renaming.ts';

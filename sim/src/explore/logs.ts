@@ -4,7 +4,7 @@
  * durability are comparisons of references.
  */
 
-import type { Configuration, Entry, Index, Term } from '#core';
+import type { Configuration, Entry, Index, Term } from '../../../packages/core/src/index.ts';
 import type { Text } from '../violations/text.ts';
 import { ref } from '../violations/text.ts';
 import { type Hashes, hashesOf } from './hash.ts';

@@ -5,7 +5,7 @@
  * history come from there.
  */
 
-import type { PeerMessage, Persist } from '#core';
+import type { PeerMessage, Persist } from '../../../packages/core/src/index.ts';
 import { commitsOlderTerm } from '../properties/s07-commit-own-term.ts';
 import {
   NEED_DURABLE_TERM,

@@ -12,7 +12,7 @@ import type {
   Raft,
   Role,
   Term,
-} from '#core';
+} from '../../../packages/core/src/index.ts';
 import type { Text } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
 import type { Hashes } from './hash.ts';

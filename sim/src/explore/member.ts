@@ -18,7 +18,7 @@ import {
   Raft,
   type RaftConfig,
   type Term,
-} from '#core';
+} from '../../../packages/core/src/index.ts';
 import { overwritesTermOrVote } from '../properties/s10-one-durable-vote.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
 import { msg, ref } from '../violations/text.ts';

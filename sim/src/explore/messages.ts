@@ -2,7 +2,7 @@
  * Messages in transit. Each different content is stored once, and states refer to it by number. The
  * content is read field by field from the message itself, so new fields are included automatically.
  */
-import type { Entry, MemberId, PeerMessage } from '#core';
+import type { Entry, MemberId, PeerMessage } from '../../../packages/core/src/index.ts';
 import { type Hashes, hashesOf } from './hash.ts';
 import type { LogNode, Logs } from './logs.ts';
 import { type Renaming, rename } from './renaming.ts';

@@ -5,7 +5,7 @@
  * A lost message needs no move, since it is one that never arrives. Messages that can no longer
  * have an effect stay, because a core that wrongly obeys them is among the bugs to find.
  */
-import type { MemberId, Term } from '#core';
+import type { MemberId, Term } from '../../../packages/core/src/index.ts';
 import type { Bounds } from './bounds.ts';
 import type { MemberStates } from './member.ts';
 import { configurationOf, type Input, type MemberState } from './member-state.ts';

@@ -4,7 +4,7 @@
  * these voters. The id 0 (none) and members that join later keep their names. When a removed leader
  * hands over, its choice among equal successors is explored for one naming only.
  */
-import type { MemberId } from '#core';
+import type { MemberId } from '../../../packages/core/src/index.ts';
 
 /** renaming[id] is the new id; the first renaming changes nothing. */
 export type Renaming = readonly MemberId[];

@@ -9,7 +9,7 @@
  * a leader, and repairs or replaces the rest. A (term, votedFor) is lost only together with a disk
  * whose id never votes again.
  */
-import type { Configuration, Index, MemberId } from '#core';
+import type { Configuration, Index, MemberId } from '../../../packages/core/src/index.ts';
 import type { WorldView } from '../plan/observer.ts';
 
 export class Atlas {

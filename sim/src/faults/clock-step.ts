@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod';
-import type { StateMachine } from '#replica';
+import type { StateMachine } from '../../../packages/replica/src/index.ts';
 import { described, type RaftFaultWorld } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';

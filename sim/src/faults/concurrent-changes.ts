@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod';
-import type { MemberChange } from '#core';
+import type { MemberChange } from '../../../packages/core/src/index.ts';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import type { Text } from '../violations/text.ts';

@@ -1,6 +1,6 @@
 /** Begins work of several steps, and names a moment in the middle of it, for interrupt.ts. */
 
-import type { MemberChange } from '#core';
+import type { MemberChange } from '../../../packages/core/src/index.ts';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';

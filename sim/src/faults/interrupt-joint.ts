@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod';
-import type { Index } from '#core';
+import type { Index } from '../../../packages/core/src/index.ts';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';

@@ -4,8 +4,8 @@
  */
 
 import { z } from 'zod';
-import type { Member, MemberChange, MemberId } from '#core';
-import type { ClientRequest } from '#replica';
+import type { Member, MemberChange, MemberId } from '../../../packages/core/src/index.ts';
+import type { ClientRequest } from '../../../packages/replica/src/index.ts';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import { msg } from '../violations/text.ts';

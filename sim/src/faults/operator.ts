@@ -3,7 +3,7 @@
  * until a learner has caught up, and the usual procedure for replacing a member.
  */
 
-import type { Member, MemberChange, MemberId } from '#core';
+import type { Member, MemberChange, MemberId } from '../../../packages/core/src/index.ts';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';

@@ -7,7 +7,7 @@
  */
 
 import { z } from 'zod';
-import type { PeerMessage } from '#core';
+import type { PeerMessage } from '../../../packages/core/src/index.ts';
 import { CLIENTS, described, type FaultWorld } from '../engine/fault.ts';
 import { PEER_TYPES } from '../engine/link.ts';
 import type { MemberView } from '../plan/observer.ts';

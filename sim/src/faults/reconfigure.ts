@@ -5,7 +5,12 @@
  */
 
 import { z } from 'zod';
-import { changedMember, type Member, type MemberChange, memberOf } from '#core';
+import {
+  changedMember,
+  type Member,
+  type MemberChange,
+  memberOf,
+} from '../../../packages/core/src/index.ts';
 import { described, type RaftFaultWorld } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';

@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod';
-import type { Member, MemberId } from '#core';
+import type { Member, MemberId } from '../../../packages/core/src/index.ts';
 import type { FaultWorld } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import type { FaultPlan } from '../plan/plan.ts';

@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod';
-import { memberOf } from '#core';
+import { memberOf } from '../../../packages/core/src/index.ts';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import { msg } from '../violations/text.ts';

@@ -3,7 +3,7 @@
  * not affected.
  */
 
-import type { MemberId } from '#core';
+import type { MemberId } from '../../../packages/core/src/index.ts';
 import { described, type FaultWorld } from '../engine/fault.ts';
 import type { Micros } from '../time/clock.ts';
 import { signedDuration } from '../time/units.ts';

@@ -2,8 +2,8 @@
  * What a run of a definition with tables has besides commands and queries: effects, and live
  * queries. packages/testbed/src/machine/tables draws and checks them.
  */
-import type { Operation } from '#check';
-import type { About } from '#replica';
+import type { Operation } from '../../../packages/check/src/index.ts';
+import type { About } from '../../../packages/replica/src/index.ts';
 import type { HandlerFault } from '../engine/fault.ts';
 import type { Stream } from '../time/random.ts';
 

@@ -6,7 +6,7 @@
  * behaviour of a correct state machine.
  */
 
-import { encode, Hash64, isError } from '#codec';
+import { encode, Hash64, isError } from '../../../packages/codec/src/index.ts';
 import {
   type ApplyContext,
   BREACHES,
@@ -20,7 +20,7 @@ import {
   streamsRestore,
   WRAPPED,
   whySchemasRefused,
-} from '#replica';
+} from '../../../packages/replica/src/index.ts';
 import { describeThrown, locationOf, UserMistake } from '../engine/stop-reason.ts';
 import { HOSTS, onHost } from '../time/host.ts';
 import { encodedOr, frozen, isFrozenWrite } from '../values/copy.ts';

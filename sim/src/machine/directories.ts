@@ -1,6 +1,14 @@
 /** Gives temporary directories to the instances of a class that owns one, and closes them. */
-import { BREACHES, isThenable, ownsDirectory, type StateMachine } from '#replica';
-import { createTemporaryDirectory, removeTemporaryDirectory } from '#store';
+import {
+  BREACHES,
+  isThenable,
+  ownsDirectory,
+  type StateMachine,
+} from '../../../packages/replica/src/index.ts';
+import {
+  createTemporaryDirectory,
+  removeTemporaryDirectory,
+} from '../../../packages/store/src/index.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { withAmbient } from '../time/ambient.ts';
 import { runUserCode } from './system.ts';

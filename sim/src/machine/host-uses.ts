@@ -2,7 +2,7 @@
  * Notes what the handlers of a user's machine take from their host. Correct code may do each of
  * these, so they are warnings. A result that does differ between hosts is a finding elsewhere.
  */
-import { parseFrame } from '#frames';
+import { parseFrame } from '../../../packages/basics/src/index.ts';
 import { locationOf } from '../engine/stop-reason.ts';
 import { callingLibrary } from '../time/ambient.ts';
 import { current, type HostUse } from '../time/host.ts';

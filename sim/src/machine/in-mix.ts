@@ -1,6 +1,6 @@
 /** Makes a user's workload follow the weights that a scenario gives to its operations. */
 
-import { nearest } from '#nearest';
+import { nearest } from '../../../packages/basics/src/index.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import type { UserClient, UserDraw } from './system.ts';
 

@@ -2,8 +2,8 @@
  * A newer snapshot interrupts a restore only if it arrives within a few reads of the disk, which
  * few runs achieve. So every second streamed restore of a run follows half of an earlier one.
  */
-import { decodeOrThrow, encode } from '#codec';
-import { RestoreSteps, type StateMachine } from '#replica';
+import { decodeOrThrow, encode } from '../../../packages/codec/src/index.ts';
+import { RestoreSteps, type StateMachine } from '../../../packages/replica/src/index.ts';
 
 export class InterruptedRestores {
   #restores = 0;

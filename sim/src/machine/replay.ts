@@ -2,8 +2,17 @@
  * A machine outside of the cluster that applies each entry of the log once, in order, and never
  * restores a snapshot. If all members have lost the same state, only a replay shows it.
  */
-import { type Configuration, EMPTY_CONFIGURATION, type Entry, type Index } from '#core';
-import { ClusterTime, ReplicatedState, type StateMachine } from '#replica';
+import {
+  type Configuration,
+  EMPTY_CONFIGURATION,
+  type Entry,
+  type Index,
+} from '../../../packages/core/src/index.ts';
+import {
+  ClusterTime,
+  ReplicatedState,
+  type StateMachine,
+} from '../../../packages/replica/src/index.ts';
 
 export class Replay<Machine extends StateMachine = StateMachine> {
   readonly machine: Machine;

@@ -5,7 +5,12 @@
  * through each of these states.
  */
 
-import type { Configuration, Entry, Index, SnapshotMetadata } from '#core';
+import type {
+  Configuration,
+  Entry,
+  Index,
+  SnapshotMetadata,
+} from '../../../packages/core/src/index.ts';
 import type { Digest, MemberView, Observer } from '../plan/observer.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
 import { msg, ref } from '../violations/text.ts';

@@ -5,9 +5,14 @@
  * which says nothing about the cluster.
  */
 
-import type { Model } from '#check';
-import { type Digest, decodeOrThrow, encode } from '#codec';
-import { checkInput, type InputKind, type ReadMode, type StateMachine } from '#replica';
+import type { Model } from '../../../packages/check/src/index.ts';
+import { type Digest, decodeOrThrow, encode } from '../../../packages/codec/src/index.ts';
+import {
+  checkInput,
+  type InputKind,
+  type ReadMode,
+  type StateMachine,
+} from '../../../packages/replica/src/index.ts';
 import type { PlayOptions, RunResult } from '../engine/result.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import type { Plan, WrittenCall } from '../plan/plan.ts';

@@ -1,5 +1,5 @@
 /** Addresses of simulated members. */
-import type { MemberId } from '#core';
+import type { MemberId } from '../../../packages/core/src/index.ts';
 
 /** Returns the address of a member, or '' for id 0. */
 export function addressOf(member: MemberId): string {

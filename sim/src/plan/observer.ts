@@ -3,7 +3,7 @@
  * change a run. All times are simulated true time in integer microseconds, unless stated otherwise.
  */
 
-import type { Digest } from '#codec';
+import type { Digest } from '../../../packages/codec/src/index.ts';
 import type {
   Effects,
   Entry,
@@ -14,7 +14,7 @@ import type {
   RaftConfig,
   SnapshotMetadata,
   Term,
-} from '#core';
+} from '../../../packages/core/src/index.ts';
 import type {
   AskedRequest,
   ClientRequest,
@@ -22,7 +22,7 @@ import type {
   RecoveredMember,
   Replica,
   StateMachine,
-} from '#replica';
+} from '../../../packages/replica/src/index.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Plan } from './plan.ts';
 

@@ -4,7 +4,7 @@
  * million, since the text form of fractions could differ between engines.
  */
 
-import type { RaftConfig } from '#core';
+import type { RaftConfig } from '../../../packages/core/src/index.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
 import type { PlannedCall } from './search.ts';
 import type { TableLimits } from './table-limits.ts';

@@ -2,8 +2,8 @@
  * The settings and the software version of each member: those of the plan, or different ones at
  * each boot while they are changed member by member. Time limits use the longest of them.
  */
-import type { MemberId, RaftConfig } from '#core';
-import { HIGHEST_LEVEL } from '#replica';
+import type { MemberId, RaftConfig } from '../../../packages/core/src/index.ts';
+import { HIGHEST_LEVEL } from '../../../packages/replica/src/index.ts';
 import type { MixedSettings, Plan } from './plan.ts';
 
 export function memberLimits(plan: Plan): Required<NonNullable<Plan['memberLimits']>> {

@@ -3,7 +3,7 @@
  * their log. Each clock has a small offset, and in some runs one clock is a year ahead. The fault
  * `wall-clock-step` moves a wall clock. Faults that act on monotonic clocks do not affect it.
  */
-import { isVoterIn, type MemberId } from '#core';
+import { isVoterIn, type MemberId } from '../../../packages/core/src/index.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Randomness } from '../time/random.ts';
 import type { MemberView } from './observer.ts';

@@ -4,7 +4,12 @@
  * data is ever repeated, and still the follower never catches up.
  */
 
-import { type AppendEntriesReply, entrySize, type InstallSnapshot, type MemberId } from '#core';
+import {
+  type AppendEntriesReply,
+  entrySize,
+  type InstallSnapshot,
+  type MemberId,
+} from '../../../packages/core/src/index.ts';
 import { BOUNDS } from '../violations/checks.ts';
 import { msg, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';

@@ -1,7 +1,7 @@
 /** Tracks what is durable on a member's disk, and checks that a restart recovers it (S10, S11). */
 
-import type { HardState, Index, Persist, Term } from '#core';
-import type { RecoveredMember } from '#replica';
+import type { HardState, Index, Persist, Term } from '../../../packages/core/src/index.ts';
+import type { RecoveredMember } from '../../../packages/replica/src/index.ts';
 import { msg, ref } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
 import { LogShadow, type MemberShadow } from './shadow.ts';

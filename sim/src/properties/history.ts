@@ -18,7 +18,7 @@ import {
   type Operation,
   partitionOf,
   type Verdict,
-} from '#check';
+} from '../../../packages/check/src/index.ts';
 import { clipped, shown } from '../values/show.ts';
 import { NotLinearizable } from '../violations/impossible.ts';
 import { Text } from '../violations/text.ts';

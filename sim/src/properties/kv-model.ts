@@ -3,7 +3,7 @@
  * incremental. It knows neither hashes nor sizes in bytes, so it accepts the machine's answer where
  * that depends on them. Sketches have a workload with their own model.
  */
-import { utf8Encode } from '#codec';
+import { utf8Encode } from '../../../packages/codec/src/index.ts';
 import {
   isAtomic,
   type KvChangeKind,
@@ -16,7 +16,7 @@ import {
   type KvType,
   type KvValue,
   keysGuard,
-} from '#kv';
+} from '../../../packages/kv/src/index.ts';
 import { ringAfter } from './ring-model.ts';
 import type { Change } from './watch-oracle.ts';
 

@@ -4,8 +4,12 @@
  * every change starts the measurement again.
  */
 
-import type { MemberId, Raft, RaftConfig } from '#core';
-import { type HeldState, StateAges, TEMPORARY_STATES } from '#replica';
+import type { MemberId, Raft, RaftConfig } from '../../../packages/core/src/index.ts';
+import {
+  type HeldState,
+  StateAges,
+  TEMPORARY_STATES,
+} from '../../../packages/replica/src/index.ts';
 import type { Micros } from '../time/clock.ts';
 import { BOUNDS } from '../violations/checks.ts';
 import { msg, ref } from '../violations/text.ts';

@@ -9,8 +9,16 @@
  * were correct. Entries are immutable, so copies are compared by reference.
  */
 
-import type { Configuration, Entry, Index, MemberId, Persist, RaftConfig, Term } from '#core';
-import type { RecoveredMember } from '#replica';
+import type {
+  Configuration,
+  Entry,
+  Index,
+  MemberId,
+  Persist,
+  RaftConfig,
+  Term,
+} from '../../../packages/core/src/index.ts';
+import type { RecoveredMember } from '../../../packages/replica/src/index.ts';
 import { leasesHold } from '../plan/drift.ts';
 import type { ClientOperation, Digest, MemberView, WorldView } from '../plan/observer.ts';
 import { clocksKeepBound } from '../plan/settings.ts';

@@ -3,9 +3,9 @@
  * keys that have just changed, so that they share prefixes, lengths of prefixes and namespaces.
  */
 
-import type { Index } from '#core';
-import type { KvChange, KvWatch } from '#kv';
-import type { Replica } from '#replica';
+import type { Index } from '../../../packages/core/src/index.ts';
+import type { KvChange, KvWatch } from '../../../packages/kv/src/index.ts';
+import type { Replica } from '../../../packages/replica/src/index.ts';
 import type { Stream } from '../time/random.ts';
 import { msg, ref, type Text } from '../violations/text.ts';
 import { anyWatch, type Change, describeMismatch } from './watch-oracle.ts';

@@ -4,7 +4,12 @@
  * learner under `autoPromote`.
  */
 
-import type { ChangeMembership, Configuration, Member, MemberChange } from '#core';
+import type {
+  ChangeMembership,
+  Configuration,
+  Member,
+  MemberChange,
+} from '../../../packages/core/src/index.ts';
 import { msg, type Part, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { MemberShadow } from './shadow.ts';

@@ -9,7 +9,7 @@ import type {
   MemberId,
   PeerMessage,
   RequestVoteReply,
-} from '#core';
+} from '../../../packages/core/src/index.ts';
 import { allVoters, type Holds, incomingVoters, isQuorum } from './quorum.ts';
 
 type Promised = RequestVoteReply | AppendEntriesReply;

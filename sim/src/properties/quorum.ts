@@ -2,7 +2,7 @@
  * A second implementation of quorums, since the rules must not use that of the tested core. A joint
  * configuration needs a majority of both halves (section 6 of the paper).
  */
-import type { Configuration, MemberId } from '#core';
+import type { Configuration, MemberId } from '../../../packages/core/src/index.ts';
 import { isSame } from '../values/equality.ts';
 
 export type Holds = (id: MemberId) => boolean;

@@ -1,6 +1,6 @@
 /** The reference model of the ring: the checker's model, converted to the types of the machine. */
-import { placeAnew } from '#check';
-import type { KvRelocation, KvRing } from '#kv';
+import { placeAnew } from '../../../packages/check/src/index.ts';
+import type { KvRelocation, KvRing } from '../../../packages/kv/src/index.ts';
 
 export function ringAfter(
   before: KvRing,

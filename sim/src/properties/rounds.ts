@@ -3,7 +3,7 @@
  * lease needs a quorum's answers to a round that began after the read arrived. Older answers do not
  * prove that no other member led by then.
  */
-import type { MemberId, Term } from '#core';
+import type { MemberId, Term } from '../../../packages/core/src/index.ts';
 import type { Holds } from './quorum.ts';
 
 /** The id of a leader's own read, or `member:id` for one that a follower has passed on. */

@@ -19,8 +19,12 @@ import type {
   Role,
   SnapshotMetadata,
   Term,
-} from '#core';
-import type { ClientRequest, ReadMode, RecoveredMember } from '#replica';
+} from '../../../packages/core/src/index.ts';
+import type {
+  ClientRequest,
+  ReadMode,
+  RecoveredMember,
+} from '../../../packages/replica/src/index.ts';
 import type { ClientOperation, Digest, MemberView } from '../plan/observer.ts';
 import type { Text } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';

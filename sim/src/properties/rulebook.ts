@@ -17,8 +17,12 @@ import type {
   Role,
   SnapshotMetadata,
   Term,
-} from '#core';
-import type { ClientRequest, ReadMode, RecoveredMember } from '#replica';
+} from '../../../packages/core/src/index.ts';
+import type {
+  ClientRequest,
+  ReadMode,
+  RecoveredMember,
+} from '../../../packages/replica/src/index.ts';
 import type {
   ClientOperation,
   Digest,

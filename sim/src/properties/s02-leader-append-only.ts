@@ -8,7 +8,7 @@
  * after the step.
  */
 
-import type { Persist } from '#core';
+import type { Persist } from '../../../packages/core/src/index.ts';
 import { msg, ref } from '../violations/text.ts';
 import { describeEntries } from './ledger.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition } from './rule.ts';

@@ -9,8 +9,8 @@
  * had appended before.
  */
 
-import type { Entry, Persist, Term } from '#core';
-import type { RecoveredMember } from '#replica';
+import type { Entry, Persist, Term } from '../../../packages/core/src/index.ts';
+import type { RecoveredMember } from '../../../packages/replica/src/index.ts';
 import { hasSameBytes } from '../values/equality.ts';
 import { msg, ref } from '../violations/text.ts';
 import type { Recorded } from './ledger.ts';

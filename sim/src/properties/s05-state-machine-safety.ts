@@ -7,7 +7,7 @@
  * before it applies. Counted: entries applied at an index that another member had applied before.
  */
 
-import type { Entry } from '#core';
+import type { Entry } from '../../../packages/core/src/index.ts';
 import { msg, ref } from '../violations/text.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition } from './rule.ts';
 import { isSame } from './s03-log-matching.ts';

@@ -1,4 +1,4 @@
-import type { Index, MemberId, Term } from '#core';
+import type { Index, MemberId, Term } from '../../../packages/core/src/index.ts';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition } from './rule.ts';

@@ -8,7 +8,7 @@
  * another snapshot; until then it must not purge more. Counted: steps in which commitIndex moved.
  */
 
-import type { Compact, Entry, Index, SnapshotMetadata } from '#core';
+import type { Compact, Entry, Index, SnapshotMetadata } from '../../../packages/core/src/index.ts';
 import type { Part } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';

@@ -8,7 +8,7 @@
  * that hold committed entries.
  */
 
-import type { Index, Persist } from '#core';
+import type { Index, Persist } from '../../../packages/core/src/index.ts';
 import { msg, ref } from '../violations/text.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition } from './rule.ts';
 import { firstLost } from './shadow.ts';

@@ -8,7 +8,7 @@
  * twice, with different logs. Counted: votes granted, and restarts of members that had voted.
  */
 
-import type { MemberId, PeerMessage, Persist, Term } from '#core';
+import type { MemberId, PeerMessage, Persist, Term } from '../../../packages/core/src/index.ts';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition } from './rule.ts';

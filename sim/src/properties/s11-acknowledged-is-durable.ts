@@ -9,7 +9,13 @@
  * acknowledgements of new entries.
  */
 
-import type { AppendEntriesReply, Index, PeerMessage, Persist, Term } from '#core';
+import type {
+  AppendEntriesReply,
+  Index,
+  PeerMessage,
+  Persist,
+  Term,
+} from '../../../packages/core/src/index.ts';
 import { msg, ref } from '../violations/text.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition } from './rule.ts';
 import { firstLost, type MemberShadow } from './shadow.ts';

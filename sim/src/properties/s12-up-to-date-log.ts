@@ -8,7 +8,15 @@
  * Counted: RequestVotes from candidates whose log differs from the voter's, and transfers.
  */
 
-import type { Index, MemberId, PeerMessage, Persist, PreVote, RequestVote, Term } from '#core';
+import type {
+  Index,
+  MemberId,
+  PeerMessage,
+  Persist,
+  PreVote,
+  RequestVote,
+  Term,
+} from '../../../packages/core/src/index.ts';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition } from './rule.ts';

@@ -13,7 +13,7 @@
  * leaders received, and quorum checks of leaders that had not heard from everybody.
  */
 
-import type { Arriving, MemberId, PeerMessage } from '#core';
+import type { Arriving, MemberId, PeerMessage } from '../../../packages/core/src/index.ts';
 import { longestTimeout } from '../plan/settings.ts';
 import { BOUNDS } from '../violations/checks.ts';
 import { msg, ref } from '../violations/text.ts';

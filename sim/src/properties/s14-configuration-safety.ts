@@ -9,7 +9,14 @@
  * is truncated. Counted: configuration entries appended by a leader that change the voters.
  */
 
-import type { Entry, Index, MemberId, Persist, Raft, Term } from '#core';
+import type {
+  Entry,
+  Index,
+  MemberId,
+  Persist,
+  Raft,
+  Term,
+} from '../../../packages/core/src/index.ts';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';
 import { incomingVoters, isSameConfiguration, quorumsIntersect, sameVoters } from './quorum.ts';

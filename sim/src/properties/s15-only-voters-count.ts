@@ -10,8 +10,8 @@
  * amnesia.
  */
 
-import { memberOf, type PeerMessage } from '#core';
-import type { RecoveredMember } from '#replica';
+import { memberOf, type PeerMessage } from '../../../packages/core/src/index.ts';
+import type { RecoveredMember } from '../../../packages/replica/src/index.ts';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';
 import type { Decision } from './promises.ts';

@@ -10,8 +10,14 @@
  * acknowledged.
  */
 
-import type { AppendEntriesReply, Index, Message, PeerMessage, Term } from '#core';
-import type { ReadMode } from '#replica';
+import type {
+  AppendEntriesReply,
+  Index,
+  Message,
+  PeerMessage,
+  Term,
+} from '../../../packages/core/src/index.ts';
+import type { ReadMode } from '../../../packages/replica/src/index.ts';
 import type { ClientOperation } from '../plan/observer.ts';
 import { longestTimeout } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';

@@ -8,8 +8,8 @@
  * leader.
  */
 
-import type { Index, Raft } from '#core';
-import type { ReadMode } from '#replica';
+import type { Index, Raft } from '../../../packages/core/src/index.ts';
+import type { ReadMode } from '../../../packages/replica/src/index.ts';
 import type { ClientOperation } from '../plan/observer.ts';
 import { msg, ref } from '../violations/text.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition } from './rule.ts';

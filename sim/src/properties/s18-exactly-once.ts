@@ -9,7 +9,7 @@
  * answered and expired sessions refused.
  */
 
-import type { Entry, Index, MemberId } from '#core';
+import type { Entry, Index, MemberId } from '../../../packages/core/src/index.ts';
 import { isEqual } from '../values/equality.ts';
 import { msg, ref } from '../violations/text.ts';
 import { put, type SessionOutcome } from './ledger.ts';

@@ -8,8 +8,8 @@
  * it is restored. Counted: restores whose index another member had reached entry by entry.
  */
 
-import type { Persist, SnapshotMetadata } from '#core';
-import type { RecoveredMember } from '#replica';
+import type { Persist, SnapshotMetadata } from '../../../packages/core/src/index.ts';
+import type { RecoveredMember } from '../../../packages/replica/src/index.ts';
 import type { Digest } from '../plan/observer.ts';
 import { msg, ref, type Text } from '../violations/text.ts';
 import { isSameConfiguration, sameVoters } from './quorum.ts';

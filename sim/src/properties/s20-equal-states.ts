@@ -9,8 +9,8 @@
  * member.
  */
 
-import type { Entry, Index } from '#core';
-import type { KvChange } from '#kv';
+import type { Entry, Index } from '../../../packages/core/src/index.ts';
+import type { KvChange } from '../../../packages/kv/src/index.ts';
 import type { Digest } from '../plan/observer.ts';
 import { isEqual } from '../values/equality.ts';
 import { msg, ref } from '../violations/text.ts';

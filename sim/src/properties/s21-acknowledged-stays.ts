@@ -8,7 +8,7 @@
  * Counted: writes acknowledged.
  */
 
-import type { Configuration, Index } from '#core';
+import type { Configuration, Index } from '../../../packages/core/src/index.ts';
 import type { ClientOperation } from '../plan/observer.ts';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';

@@ -17,7 +17,7 @@ import {
   type PeerMessage,
   type Persist,
   type Term,
-} from '#core';
+} from '../../../packages/core/src/index.ts';
 import { BOUNDS } from '../violations/checks.ts';
 import { BrokenRule, MachineFailure, MachineViolation } from '../violations/machine.ts';
 import type { Text } from '../violations/text.ts';

@@ -21,7 +21,7 @@ import {
   type RefusalCode,
   type Reply,
   type TimeoutNowReply,
-} from '#core';
+} from '../../../packages/core/src/index.ts';
 import { longestTimeout } from '../plan/settings.ts';
 import { BOUNDS } from '../violations/checks.ts';
 import { msg, ref } from '../violations/text.ts';

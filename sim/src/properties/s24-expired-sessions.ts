@@ -13,8 +13,13 @@
  * Counted: entries written only to advance the time.
  */
 
-import type { Entry, PeerMessage, Persist, Raft, Reply } from '#core';
-import { CLOSE_SESSION, decodeEnvelope, OPEN_SESSION, TICK } from '#replica';
+import type { Entry, PeerMessage, Persist, Raft, Reply } from '../../../packages/core/src/index.ts';
+import {
+  CLOSE_SESSION,
+  decodeEnvelope,
+  OPEN_SESSION,
+  TICK,
+} from '../../../packages/replica/src/index.ts';
 import { longestTimeout } from '../plan/settings.ts';
 import { msg, ref } from '../violations/text.ts';
 import type { Ledger } from './ledger.ts';

@@ -7,7 +7,12 @@
  * network busy for ever and lose nothing. Counted: snapshot transfers that began.
  */
 
-import type { AppendEntriesReply, Index, MemberId, PeerMessage } from '#core';
+import type {
+  AppendEntriesReply,
+  Index,
+  MemberId,
+  PeerMessage,
+} from '../../../packages/core/src/index.ts';
 import { longestTimeout } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
 import { BOUNDS } from '../violations/checks.ts';

@@ -16,8 +16,8 @@ import {
   type PreVote,
   type RaftConfig,
   type RequestVote,
-} from '#core';
-import type { RecoveredMember } from '#replica';
+} from '../../../packages/core/src/index.ts';
+import type { RecoveredMember } from '../../../packages/replica/src/index.ts';
 import { BOUNDS } from '../violations/checks.ts';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';

@@ -4,7 +4,13 @@
  * metrics and back-pressure. Counted: refusals.
  */
 
-import { type Event, entrySize, type Index, type Raft, type Reply } from '#core';
+import {
+  type Event,
+  entrySize,
+  type Index,
+  type Raft,
+  type Reply,
+} from '../../../packages/core/src/index.ts';
 import { BOUNDS } from '../violations/checks.ts';
 import { msg, ref } from '../violations/text.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition } from './rule.ts';

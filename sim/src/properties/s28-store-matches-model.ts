@@ -5,9 +5,14 @@
  * commands compared.
  */
 
-import type { Entry, Index } from '#core';
-import { type KvCommand, KvMachine, type KvResult } from '#kv';
-import { BATCH, COMMAND, decodeEnvelope, ISOLATION_LEVEL } from '#replica';
+import type { Entry, Index } from '../../../packages/core/src/index.ts';
+import { type KvCommand, KvMachine, type KvResult } from '../../../packages/kv/src/index.ts';
+import {
+  BATCH,
+  COMMAND,
+  decodeEnvelope,
+  ISOLATION_LEVEL,
+} from '../../../packages/replica/src/index.ts';
 import { Randomness } from '../time/random.ts';
 import { isEqual } from '../values/equality.ts';
 import { msg, ref } from '../violations/text.ts';

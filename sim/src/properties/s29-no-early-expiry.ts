@@ -5,7 +5,7 @@
  * Counted: entries that follow one of another leader, or that a follower forwarded.
  */
 
-import type { Entry, Index, Persist, Term } from '#core';
+import type { Entry, Index, Persist, Term } from '../../../packages/core/src/index.ts';
 import { msg, ref } from '../violations/text.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition, seconds } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';

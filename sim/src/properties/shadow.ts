@@ -13,7 +13,7 @@ import type {
   Role,
   SnapshotMetadata,
   Term,
-} from '#core';
+} from '../../../packages/core/src/index.ts';
 import type { MemberView } from '../plan/observer.ts';
 
 /** The terms of a log by index. A snapshot covers everything up to `base`. */

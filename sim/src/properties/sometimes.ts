@@ -11,8 +11,12 @@ import {
   type PeerMessage,
   type Persist,
   type Term,
-} from '#core';
-import type { ClientRequest, ReadMode, RecoveredMember } from '#replica';
+} from '../../../packages/core/src/index.ts';
+import type {
+  ClientRequest,
+  ReadMode,
+  RecoveredMember,
+} from '../../../packages/replica/src/index.ts';
 import type { ClientOperation } from '../plan/observer.ts';
 import { longestTimeout } from '../plan/settings.ts';
 import type { Ledger } from './ledger.ts';

@@ -1,5 +1,5 @@
 /** The traits of a step as bits, so that the rulebook skips most rules with one comparison each. */
-import type { Message } from '#core';
+import type { Message } from '../../../packages/core/src/index.ts';
 import type { CoreStep, StepTrait } from './rule.ts';
 
 const BIT = {

@@ -2,7 +2,12 @@
  * Decides which membership changes are valid (dissertation 4.1, 4.3) and what they result in,
  * without the code of the core.
  */
-import type { ChangeMembership, Configuration, Member, MemberId } from '#core';
+import type {
+  ChangeMembership,
+  Configuration,
+  Member,
+  MemberId,
+} from '../../../packages/core/src/index.ts';
 
 /**
  * Returns the roles of the members that stay, or null if the change is invalid. The configuration

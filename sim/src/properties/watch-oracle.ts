@@ -1,5 +1,5 @@
 /** Computes the events that a watch must receive from the changes of the reference model. */
-import type { KvChange, KvWatch, WatchOptions } from '#kv';
+import type { KvChange, KvWatch, WatchOptions } from '../../../packages/kv/src/index.ts';
 import type { Stream } from '../time/random.ts';
 import { isEqual } from '../values/equality.ts';
 

@@ -2,8 +2,8 @@
  * How messages, inputs and outputs are copied and frozen in transit, in simulation and deployment.
  */
 
-import { isWellFormed, MAX_DEPTH, sortKeys } from '#codec';
-import { MAX_PAYLOAD_BYTES } from '#wire';
+import { isWellFormed, MAX_DEPTH, sortKeys } from '../../../packages/codec/src/index.ts';
+import { MAX_PAYLOAD_BYTES } from '../../../packages/wire/src/index.ts';
 import { frozen } from '../values/copy.ts';
 
 /**

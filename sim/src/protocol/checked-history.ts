@@ -6,7 +6,7 @@ import {
   type Operation,
   partitionOf,
   type Verdict,
-} from '#check';
+} from '../../../packages/check/src/index.ts';
 import { inconclusive, PASS, type RunOutcome } from '../engine/stop-reason.ts';
 import { runUserCode } from '../machine/system.ts';
 import { notLinearizable } from '../properties/history.ts';

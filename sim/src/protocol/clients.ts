@@ -4,7 +4,7 @@
  * unknown. There are no sessions: a protocol recognises a retry by the operation number.
  */
 
-import type { Operation } from '#check';
+import type { Operation } from '../../../packages/check/src/index.ts';
 import type { Mutable } from '../clients/client.ts';
 import { Pace } from '../clients/pace.ts';
 import type { ClientHandlers } from '../engine/engine.ts';

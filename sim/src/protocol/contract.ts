@@ -1,6 +1,6 @@
 /** How the simulator recognises a protocol, and frames its messages. */
 
-import { crc32c, decode, encodeAfter, tryEncode } from '#codec';
+import { crc32c, decode, encodeAfter, tryEncode } from '../../../packages/codec/src/index.ts';
 import type { Wire } from '../engine/wire.ts';
 import { shown } from '../values/show.ts';
 import type { Protocol } from './protocol.ts';

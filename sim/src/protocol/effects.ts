@@ -4,7 +4,7 @@
  * protocol.
  */
 
-import { CodecError, encodedLength, isMap } from '#codec';
+import { CodecError, encodedLength, isMap } from '../../../packages/codec/src/index.ts';
 import { describeThrown } from '../engine/stop-reason.ts';
 import { frozen, isFrozenWrite } from '../values/copy.ts';
 import { asReceived, asSent, MAX_VALUE_BYTES, seal } from './carried.ts';

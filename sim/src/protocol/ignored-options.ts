@@ -2,7 +2,7 @@
  * Finds the options of a protocol that have no effect. Released protocols have some, so they run.
  */
 
-import { nearest } from '#nearest';
+import { nearest } from '../../../packages/basics/src/index.ts';
 import { classesOf, KNOB_CLASSES, NAMED_FAULTS } from '../faults/index.ts';
 import type { Protocol, ProtocolOperation } from './protocol.ts';
 

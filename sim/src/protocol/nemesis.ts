@@ -5,7 +5,7 @@
  * lose data if the protocol defines how many may.
  */
 
-import type { MemberId } from '#core';
+import type { MemberId } from '../../../packages/core/src/index.ts';
 import { CLIENTS } from '../engine/fault.ts';
 import { Injector } from '../engine/injector.ts';
 import { type HeldCopy, once } from '../engine/network.ts';

@@ -1,6 +1,6 @@
 /** Checks the options of `defineProtocol`. */
 
-import { isFields } from '#codec';
+import { isFields } from '../../../packages/codec/src/index.ts';
 import { shown } from '../values/show.ts';
 import { CLIENT_TYPES } from './contract.ts';
 import type { Protocol } from './protocol.ts';

@@ -6,7 +6,7 @@
  * one later throws at that line.
  */
 
-import type { Model, Operation } from '#check';
+import type { Model, Operation } from '../../../packages/check/src/index.ts';
 import type { UserDraw } from '../machine/system.ts';
 import { Violation } from '../violations/violation.ts';
 

@@ -4,7 +4,7 @@
  * assertion, that is an error in the rule, and says nothing about the protocol.
  */
 
-import { isError } from '#codec';
+import { isError } from '../../../packages/codec/src/index.ts';
 import { HeldFinding } from '../engine/findings.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { askRule } from '../engine/user-rule.ts';

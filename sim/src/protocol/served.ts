@@ -1,6 +1,6 @@
 /** What members did with the clients' operations, including what no client has learned. */
 
-import type { Operation } from '#check';
+import type { Operation } from '../../../packages/check/src/index.ts';
 import type { HandlerCount } from '../engine/result.ts';
 import type { Invocation } from './early-observer.ts';
 import type { ProtocolEffects, ProtocolInput } from './protocol.ts';

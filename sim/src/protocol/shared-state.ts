@@ -4,7 +4,7 @@
  * must produce the same outputs.
  */
 
-import { isRecord } from '#codec';
+import { isRecord } from '../../../packages/codec/src/index.ts';
 import { withConsole } from '../engine/log-lines.ts';
 import type { RunResult } from '../engine/result.ts';
 import { withoutAmbient } from '../time/ambient.ts';

@@ -1,6 +1,14 @@
 /** Hashes the state that a member of a protocol reports. */
 
-import { type Digest, hash64, isMap, isSet, MAX_DEPTH, temporalClassOf, tryEncode } from '#codec';
+import {
+  type Digest,
+  hash64,
+  isMap,
+  isSet,
+  MAX_DEPTH,
+  temporalClassOf,
+  tryEncode,
+} from '../../../packages/codec/src/index.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { runUserCode } from '../machine/system.ts';
 import { clipped, shown } from '../values/show.ts';

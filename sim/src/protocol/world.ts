@@ -4,7 +4,7 @@
  * because its disk failed is restarted.
  */
 
-import type { Digest } from '#codec';
+import type { Digest } from '../../../packages/codec/src/index.ts';
 import { Engine } from '../engine/engine.ts';
 import { endpointName, type Flight } from '../engine/link.ts';
 import { logLine, withConsole } from '../engine/log-lines.ts';

@@ -3,9 +3,14 @@
  * the copy must have the digest that the member reported (S19).
  */
 
-import { hexOf } from '#codec';
-import type { SnapshotMetadata } from '#core';
-import { type Capture, ClusterTime, ReplicatedState, type StateMachine } from '#replica';
+import { hexOf } from '../../../packages/codec/src/index.ts';
+import type { SnapshotMetadata } from '../../../packages/core/src/index.ts';
+import {
+  type Capture,
+  ClusterTime,
+  ReplicatedState,
+  type StateMachine,
+} from '../../../packages/replica/src/index.ts';
 import { closeMachine } from '../machine/checked-class.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';

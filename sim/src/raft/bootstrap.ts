@@ -2,9 +2,14 @@
  * The initial state of members: the first configuration, with all incarnations set unless the plan
  * leaves that to the first leader, and the initial logs of the paper's figures.
  */
-import { hexOf } from '#codec';
-import { type Configuration, type Entry, firstConfiguration, type Member } from '#core';
-import type { RecoveredMember } from '#replica';
+import { hexOf } from '../../../packages/codec/src/index.ts';
+import {
+  type Configuration,
+  type Entry,
+  firstConfiguration,
+  type Member,
+} from '../../../packages/core/src/index.ts';
+import type { RecoveredMember } from '../../../packages/replica/src/index.ts';
 import type { MemberPlan, Plan } from '../plan/plan.ts';
 import type { Randomness } from '../time/random.ts';
 

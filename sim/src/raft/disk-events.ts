@@ -2,8 +2,8 @@
  * Connects a member's disk to the simulated world. Each operation that the disk completes becomes
  * an event, which the member later passes to its replica.
  */
-import type { Entry } from '#core';
-import type { Row } from '#replica';
+import type { Entry } from '../../../packages/core/src/index.ts';
+import type { Row } from '../../../packages/replica/src/index.ts';
 import type { DiskHost } from '../disk/disk.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';

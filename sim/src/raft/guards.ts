@@ -6,7 +6,7 @@ import type {
   StateMachine,
   Verdict,
   VerdictStore,
-} from '#replica';
+} from '../../../packages/replica/src/index.ts';
 import type { Plan } from '../plan/plan.ts';
 import { hasVersions } from '../plan/settings.ts';
 

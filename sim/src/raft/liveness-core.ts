@@ -6,8 +6,13 @@
  * prevents the bootstrap.
  */
 
-import { type Configuration, changedMember, type Entry, type MemberId } from '#core';
-import type { MemberMessage } from '#replica';
+import {
+  type Configuration,
+  changedMember,
+  type Entry,
+  type MemberId,
+} from '../../../packages/core/src/index.ts';
+import type { MemberMessage } from '../../../packages/replica/src/index.ts';
 import type { FaultWorld, RaftFaultWorld } from '../engine/fault.ts';
 import type { Ledger } from '../properties/ledger.ts';
 import { allVoters, isQuorum } from '../properties/quorum.ts';

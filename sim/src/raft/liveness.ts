@@ -11,7 +11,7 @@
  * which Raft guarantees nothing.
  */
 
-import type { Index, MemberId, Raft } from '#core';
+import type { Index, MemberId, Raft } from '../../../packages/core/src/index.ts';
 import type { Phase } from '../engine/system.ts';
 import type { ClientOperation, MemberView } from '../plan/observer.ts';
 import { everySetting, longestTimeout } from '../plan/settings.ts';

@@ -1,6 +1,6 @@
 /** The timers and proposals of a member's machine, in one boot. They run in its ticks. */
-import { isVoterIn, type MemberId } from '#core';
-import type { About } from '#replica';
+import { isVoterIn, type MemberId } from '../../../packages/core/src/index.ts';
+import type { About } from '../../../packages/replica/src/index.ts';
 import { CLOCK_READ, type ClockReading, type MachineHost } from '../machine/application.ts';
 import { allVoters } from '../properties/quorum.ts';
 import { MemberHandlerTime } from './handler-time.ts';

@@ -5,7 +5,15 @@
  * checks (checkers/member-checks.ts) and to the run's observers. It judges nothing itself.
  */
 
-import type { Effects, Entry, MemberId, Message, Raft, RaftConfig, SnapshotMetadata } from '#core';
+import type {
+  Effects,
+  Entry,
+  MemberId,
+  Message,
+  Raft,
+  RaftConfig,
+  SnapshotMetadata,
+} from '../../../packages/core/src/index.ts';
 import {
   type ArchiveAnswer,
   type AskedRequest,
@@ -22,7 +30,7 @@ import {
   type Tracer,
   type Transport,
   type Verdict,
-} from '#replica';
+} from '../../../packages/replica/src/index.ts';
 import { MemberConnections, type Submission } from '../clients/connection.ts';
 import type { Disk } from '../disk/disk.ts';
 import type { HandlerFault } from '../engine/fault.ts';

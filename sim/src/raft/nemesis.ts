@@ -5,8 +5,8 @@
  * The operations that work on any simulated system are in engine/injector.ts.
  */
 
-import type { MemberChange, MemberId } from '#core';
-import type { ClientRequest, MemberMessage, Switch } from '#replica';
+import type { MemberChange, MemberId } from '../../../packages/core/src/index.ts';
+import type { ClientRequest, MemberMessage, Switch } from '../../../packages/replica/src/index.ts';
 import type { Clients } from '../clients/clients.ts';
 import type { Fault, HandlerFault } from '../engine/fault.ts';
 import { Injector } from '../engine/injector.ts';

@@ -6,7 +6,7 @@
  * and a new member replaces it.
  */
 
-import type { Index, MemberId, Term } from '#core';
+import type { Index, MemberId, Term } from '../../../packages/core/src/index.ts';
 import type { Micros } from '../time/clock.ts';
 import { msg } from '../violations/text.ts';
 import type { CoreWorld } from './liveness-core.ts';

@@ -4,14 +4,14 @@
  * real operator has, and never access a replica directly.
  */
 
-import type { MemberChange, MemberId, RefusalCode } from '#core';
+import type { MemberChange, MemberId, RefusalCode } from '../../../packages/core/src/index.ts';
 import {
   type Capture,
   type ClientReply,
   type ClientRequest,
   HISTORY_LEVEL,
   type Switch,
-} from '#replica';
+} from '../../../packages/replica/src/index.ts';
 import { requestThroughCodec } from '../clients/frame-codec.ts';
 import { checkMalformedReply } from '../clients/malformed.ts';
 import type { RaftFaultWorld } from '../engine/fault.ts';

@@ -4,8 +4,8 @@
  * the operator then rolls some or all of them back, and upgrades them again.
  */
 
-import type { MemberId } from '#core';
-import type { MemberStopped, StateMachine } from '#replica';
+import type { MemberId } from '../../../packages/core/src/index.ts';
+import type { MemberStopped, StateMachine } from '../../../packages/replica/src/index.ts';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { isRunning, restartIfDown } from '../faults/crash.ts';
 import { NEWER_MACHINE } from '../machine/system.ts';

@@ -3,7 +3,7 @@
  * A member only boots from the data that the store's production code recovers from its disk.
  */
 
-import { hexOf } from '#codec';
+import { hexOf } from '../../../packages/codec/src/index.ts';
 import {
   type Configuration,
   EMPTY_CONFIGURATION,
@@ -11,7 +11,7 @@ import {
   isVoterIn,
   type MemberId,
   type Term,
-} from '#core';
+} from '../../../packages/core/src/index.ts';
 import {
   type ArchiveOptions,
   MemberStopped,
@@ -19,7 +19,7 @@ import {
   Replica,
   type ReplicaOptions,
   type StateMachine,
-} from '#replica';
+} from '../../../packages/replica/src/index.ts';
 import { hasBandwidth } from '../clients/flows.ts';
 import type { Disk, DiskOptions } from '../disk/disk.ts';
 import type { Network } from '../engine/network.ts';

@@ -1,7 +1,7 @@
 /** A Raft cluster as a system for a run. */
 
-import type { MemberId } from '#core';
-import { unwrapped } from '#replica';
+import type { MemberId } from '../../../packages/core/src/index.ts';
+import { unwrapped } from '../../../packages/replica/src/index.ts';
 import { Clients } from '../clients/clients.ts';
 import { hasBandwidth } from '../clients/flows.ts';
 import { createByteDisk } from '../disk/byte.ts';

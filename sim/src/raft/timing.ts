@@ -6,7 +6,7 @@
  * whole milliseconds.
  */
 
-import type { RaftConfig } from '#core';
+import type { RaftConfig } from '../../../packages/core/src/index.ts';
 import type { Micros } from '../time/clock.ts';
 
 /** Delays and clock drift stay within these limits for the members whose faults have ended. */

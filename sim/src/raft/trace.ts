@@ -13,8 +13,12 @@ import type {
   Persist,
   Reply,
   SnapshotMetadata,
-} from '#core';
-import type { ClientRequest, MemberMessage, RecoveredMember } from '#replica';
+} from '../../../packages/core/src/index.ts';
+import type {
+  ClientRequest,
+  MemberMessage,
+  RecoveredMember,
+} from '../../../packages/replica/src/index.ts';
 import { endpointName, type Flight, LINK_TYPES, type Loss } from '../engine/link.ts';
 import { linkWaitText } from '../engine/link-wait.ts';
 import type { NetworkTrace } from '../engine/network.ts';

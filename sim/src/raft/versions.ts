@@ -4,8 +4,8 @@
  * start.
  */
 
-import type { Configuration, MemberId, Message } from '#core';
-import type { MemberStopped } from '#replica';
+import type { Configuration, MemberId, Message } from '../../../packages/core/src/index.ts';
+import type { MemberStopped } from '../../../packages/replica/src/index.ts';
 import { OLDEST_LEVEL } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
 import type { SimMember } from './member.ts';

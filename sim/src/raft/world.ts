@@ -4,8 +4,8 @@
  * through Clients, operators through Operators.
  */
 
-import type { Configuration, Entry, Index, MemberId } from '#core';
-import type { ClientReply, Replica, StateMachine } from '#replica';
+import type { Configuration, Entry, Index, MemberId } from '../../../packages/core/src/index.ts';
+import type { ClientReply, Replica, StateMachine } from '../../../packages/replica/src/index.ts';
 import type { Disk, DiskOptions } from '../disk/disk.ts';
 import { Engine } from '../engine/engine.ts';
 import { UserMistake } from '../engine/stop-reason.ts';

@@ -5,7 +5,7 @@
  * recording, that cluster is run a second time with them.
  */
 
-import { hash64, hexOf } from '#codec';
+import { hash64, hexOf } from '../../../packages/codec/src/index.ts';
 import { outcomeOfLoad } from '../bare/load.ts';
 import type { PlayOptions, RunResult } from '../engine/result.ts';
 import type { Plan } from '../plan/plan.ts';

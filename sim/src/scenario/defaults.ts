@@ -3,7 +3,7 @@
  * good disks. They are independent of the defaults of the core, so that a change there does not
  * change the meaning of old scenarios.
  */
-import type { RaftConfig } from '#core';
+import type { RaftConfig } from '../../../packages/core/src/index.ts';
 import type { DiskKnobs, NetworkKnobs, Plan, WorkloadPlan } from '../plan/plan.ts';
 
 export const DEFAULTS = {

@@ -5,7 +5,7 @@
  * concerns only that fault.
  */
 import { z } from 'zod';
-import { nearest } from '#nearest';
+import { nearest } from '../../../packages/basics/src/index.ts';
 import type { Fault } from '../engine/fault.ts';
 import { faultNamed, NAMED_FAULTS } from '../faults/index.ts';
 import { MEMBER_NAME, target } from '../faults/target.ts';

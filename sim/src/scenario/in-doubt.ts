@@ -3,7 +3,11 @@
  * round loses answers in one way, and changes what the retries meet before they arrive. Whatever
  * refuses a retry, the write must not take effect twice, nor be reported as not applied.
  */
-import { type ClientRefusalCode, HIGHEST_LEVEL, HISTORY_LEVEL } from '#replica';
+import {
+  type ClientRefusalCode,
+  HIGHEST_LEVEL,
+  HISTORY_LEVEL,
+} from '../../../packages/replica/src/index.ts';
 import type { FaultPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';

@@ -4,8 +4,8 @@
  * from their ranges. Each draw depends on its purpose, so a new setting does not change old ones.
  */
 
-import type { RaftConfig } from '#core';
-import { HIGHEST_LEVEL } from '#replica';
+import type { RaftConfig } from '../../../packages/core/src/index.ts';
+import { HIGHEST_LEVEL } from '../../../packages/replica/src/index.ts';
 import type { KnobClass } from '../faults/index.ts';
 import type { DiskKnobs, MemberPlan, NetworkKnobs, Plan, WorkloadPlan } from '../plan/plan.ts';
 import type { LatencyKnobs } from '../time/latency.ts';

@@ -1,6 +1,6 @@
 /** Decides whether a scenario's `mix` names the operations of the built-in store or a user's. */
 
-import { nearest } from '#nearest';
+import { nearest } from '../../../packages/basics/src/index.ts';
 import { isUsersSystem } from '../workloads/built-in.ts';
 import { flow } from './examples.ts';
 import type { Problem } from './problems.ts';

@@ -1,5 +1,5 @@
 /** Plans the run of a Raft cluster. */
-import type { RaftConfig } from '#core';
+import type { RaftConfig } from '../../../packages/core/src/index.ts';
 import {
   type FaultPlan,
   type MemberPlan,

@@ -1,5 +1,5 @@
 /** The parts of a plan that are drawn alike for clusters, protocols and programs. */
-import type { RaftConfig } from '#core';
+import type { RaftConfig } from '../../../packages/core/src/index.ts';
 import { replaceWords } from '../faults/target.ts';
 import type { FaultPlan, MemberPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
 import { largestDrift } from '../plan/settings.ts';

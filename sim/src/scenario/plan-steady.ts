@@ -4,7 +4,7 @@
  * with unequal disks and links.
  */
 
-import type { TemporaryStateName } from '#replica';
+import type { TemporaryStateName } from '../../../packages/replica/src/index.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';

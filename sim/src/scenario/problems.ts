@@ -3,7 +3,7 @@
  * problem for each unknown key, and for a union the error of the most likely alternative.
  */
 import type { z } from 'zod';
-import { nearest } from '#nearest';
+import { nearest } from '../../../packages/basics/src/index.ts';
 import { scenarioSchema } from './schema.ts';
 import { keysOf, schemaAt } from './schema-walk.ts';
 

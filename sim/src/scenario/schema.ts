@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod';
-import { HIGHEST_LEVEL } from '#replica';
+import { HIGHEST_LEVEL } from '../../../packages/replica/src/index.ts';
 import { knobFields, latencySchema } from '../faults/network.ts';
 import { MEMBER_NAME } from '../faults/target.ts';
 import { RACE_KINDS, STEADY_LOADS, WORKLOAD_KINDS } from '../plan/plan.ts';

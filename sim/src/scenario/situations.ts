@@ -4,7 +4,7 @@
  * probability. Half of the faults that it drew anyway stay, so a situation also meets those.
  */
 
-import { HIGHEST_LEVEL } from '#replica';
+import { HIGHEST_LEVEL } from '../../../packages/replica/src/index.ts';
 import { interrupt } from '../faults/interrupt.ts';
 import { reboots } from '../faults/reboots.ts';
 import { ROW_STEPS, STORE_STEPS } from '../plan/observer.ts';

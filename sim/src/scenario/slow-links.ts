@@ -3,7 +3,7 @@
  * scaled to the latency and values are small, so no message takes longer than a timeout.
  */
 
-import { defaultConfig } from '#core';
+import { defaultConfig } from '../../../packages/core/src/index.ts';
 import { transmissionTime } from '../engine/transmitter.ts';
 import type { FaultPlan, Plan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';

@@ -1,6 +1,6 @@
 /** For each temporary state, the faults that cause it, and that may disturb it once it is held. */
 
-import { HIGHEST_LEVEL, type TemporaryStateName } from '#replica';
+import { HIGHEST_LEVEL, type TemporaryStateName } from '../../../packages/replica/src/index.ts';
 import { type Plan, STEADY_LOADS } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';

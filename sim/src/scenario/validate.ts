@@ -3,7 +3,7 @@
  * contradictory settings, new members out of order. Reports all problems, each with its path.
  */
 
-import { nearest } from '#nearest';
+import { nearest } from '../../../packages/basics/src/index.ts';
 import { BARE_FAULTS } from '../bare/nemesis.ts';
 import { PEER_TYPES } from '../engine/link.ts';
 import { faultNamed } from '../faults/index.ts';

@@ -3,7 +3,7 @@
  * change. It reads the plan it is given, so it stays valid after others were applied.
  */
 
-import { validateConfig } from '#core';
+import { validateConfig } from '../../../packages/core/src/index.ts';
 import type { FaultPlan, MemberPlan, Plan } from '../plan/plan.ts';
 import {
   CALM_DISK,

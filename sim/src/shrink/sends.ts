@@ -3,7 +3,7 @@
  * go too, and later messages are renumbered, since steps refer to messages by number. The result is
  * a guess that must be played, because a removed step may change what other steps send.
  */
-import type { MemberMessage } from '#replica';
+import type { MemberMessage } from '../../../packages/replica/src/index.ts';
 import type { Observer, WorldView } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { run } from '../run/run.ts';

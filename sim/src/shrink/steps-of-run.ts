@@ -5,8 +5,8 @@
  * whether it fails.
  */
 
-import type { MemberChange } from '#core';
-import type { AskedRequest } from '#replica';
+import type { MemberChange } from '../../../packages/core/src/index.ts';
+import type { AskedRequest } from '../../../packages/replica/src/index.ts';
 import type { Submission } from '../clients/connection.ts';
 import { CLIENT_BASE, endpointName, type Flight, LINK_TYPES } from '../engine/link.ts';
 import type { NetworkTrace } from '../engine/network.ts';

@@ -3,7 +3,7 @@
  * immediately, and there are no timeouts. Their history is checked like any other.
  */
 
-import type { ClientRequest } from '#replica';
+import type { ClientRequest } from '../../../packages/replica/src/index.ts';
 import type { Mutable } from '../clients/client.ts';
 import type { Submission, Submitted } from '../clients/connection.ts';
 import { Invocations } from '../clients/invocations.ts';

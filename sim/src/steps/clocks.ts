@@ -9,7 +9,7 @@
  * time advances by more than (r - 1) / (1 + bound) and less than (r + 1) / (1 - bound).
  */
 
-import type { Message } from '#core';
+import type { Message } from '../../../packages/core/src/index.ts';
 import type { MemberView, Observer } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';
 

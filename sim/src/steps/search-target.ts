@@ -4,7 +4,7 @@
  * replay does exactly what the search did.
  */
 
-import type { MemberMessage } from '#replica';
+import type { MemberMessage } from '../../../packages/replica/src/index.ts';
 import { typeNumber } from '../engine/link.ts';
 import type { SimMember } from '../raft/member.ts';
 import type { SearchTarget, SentMessage } from '../search/target.ts';

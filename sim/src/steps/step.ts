@@ -3,7 +3,7 @@
  * finding schedules (exploration), and for playing and shortening them. Members are named n1, n2,
  * ...; steps contain no times.
  */
-import type { MemberMessage } from '#replica';
+import type { MemberMessage } from '../../../packages/replica/src/index.ts';
 import type { DISK_STEPS } from '../engine/scheduled-faults.ts';
 
 export type ScheduleStep =

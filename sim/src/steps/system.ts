@@ -4,8 +4,8 @@
  * down) does not count as an event.
  */
 
-import type { MemberChange } from '#core';
-import type { ClientRequest } from '#replica';
+import type { MemberChange } from '../../../packages/core/src/index.ts';
+import type { ClientRequest } from '../../../packages/replica/src/index.ts';
 import { type PlayOptions, rangeOf } from '../engine/result.ts';
 import { countIfFault } from '../engine/scheduled-faults.ts';
 import { inconclusive, outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';

@@ -5,8 +5,12 @@
  * that traces and reports show them in order.
  */
 
-import type { Entry, MemberId } from '#core';
-import type { ClientReply, MemberMessage, StateMachine } from '#replica';
+import type { Entry, MemberId } from '../../../packages/core/src/index.ts';
+import type {
+  ClientReply,
+  MemberMessage,
+  StateMachine,
+} from '../../../packages/replica/src/index.ts';
 import type { Submission, Submitted } from '../clients/connection.ts';
 import { createByteDisk } from '../disk/byte.ts';
 import { describeDiskFault } from '../disk/disk.ts';

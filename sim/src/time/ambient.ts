@@ -2,7 +2,7 @@
  * Traps for functions of the host that would make a run unrepeatable: time, random numbers, timers
  * and system information. They throw while a run executes, and work normally otherwise.
  */
-import { framesIn, packageAround } from '#frames';
+import { framesIn, packageAround } from '../../../packages/basics/src/index.ts';
 import { current, HOSTS, setHostTraps } from './host.ts';
 import { TEMPORAL_CLOCKS } from './temporal.ts';
 

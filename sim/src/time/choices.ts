@@ -1,4 +1,4 @@
-import { hexOf } from '#codec';
+import { hexOf } from '../../../packages/codec/src/index.ts';
 /**
  * The choice log: records each event of a run in 16 bytes, and a chained hash over all of them. The
  * hash identifies the run. Its checkpoints allow a comparison of two runs by bisection, and the log

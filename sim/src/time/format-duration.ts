@@ -1,5 +1,5 @@
 /** Kept separate from units.ts, so that printing a duration does not load zod. */
-import { MICROS } from '#basics';
+import { MICROS } from '../../../packages/basics/src/index.ts';
 
 /** Formats microseconds as s or ms if that is exact: 1500000 -> 1500ms, 2000000 -> 2s. */
 export function formatDuration(micros: number): string {

@@ -4,7 +4,7 @@
  * therefore lets their functions call the hooks below. The first call in each handler gives those
  * variables their initial values again, and the library then takes new bytes from the seed.
  */
-import { framesIn, packageAround } from '#frames';
+import { framesIn, packageAround } from '../../../packages/basics/src/index.ts';
 import { currentSubstitutes, type Substitutes, trapStored, withAmbient } from './ambient.ts';
 
 /** The hooks are a global under `Symbol.for(ID_HOOKS)`. Saved bundles rely on their names. */

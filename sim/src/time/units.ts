@@ -7,7 +7,7 @@
  */
 
 import { z } from 'zod';
-import { microsOf, TIME_FORM } from '#basics';
+import { microsOf, TIME_FORM } from '../../../packages/basics/src/index.ts';
 
 const RATIO = /^([+-]?\d+(?:\.\d+)?)(%|ppm)$/;
 const EXPECTED_DURATION = 'expected a duration with its unit, such as 900ms, 2s or 250us';

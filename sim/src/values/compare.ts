@@ -1,5 +1,5 @@
 /** Compares the values of users, part by part, and names each part by its path. */
-import { isDate, isMap, isSet, prototypeOf } from '#codec';
+import { isDate, isMap, isSet, prototypeOf } from '../../../packages/codec/src/index.ts';
 import { shown } from './show.ts';
 
 /**

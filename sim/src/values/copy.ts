@@ -1,7 +1,14 @@
 /** Copies, encodes and freezes the values of users. */
 // biome-ignore-all lint/style/noRestrictedGlobals: states hold users' Dates; no clock is read.
-import { isDate, isMap, isRecord, isSet, temporalClassOf, tryEncode } from '#codec';
-import { BREACHES } from '#replica';
+import {
+  isDate,
+  isMap,
+  isRecord,
+  isSet,
+  temporalClassOf,
+  tryEncode,
+} from '../../../packages/codec/src/index.ts';
+import { BREACHES } from '../../../packages/replica/src/index.ts';
 import { asTable, isTable, shown } from './show.ts';
 
 export { isRecord };

@@ -1,5 +1,5 @@
 /** Deep comparisons of plain data. Rules call them for most events, so they allocate nothing. */
-import { isBytes } from '#codec';
+import { isBytes } from '../../../packages/codec/src/index.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 

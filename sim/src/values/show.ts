@@ -1,5 +1,5 @@
 /** Shows the values and operations of users on one line. */
-import { isDate, isMap, isRecord, isSet } from '#codec';
+import { isDate, isMap, isRecord, isSet } from '../../../packages/codec/src/index.ts';
 
 /** The default maximum length of a value, in characters. */
 const FIELD = 300;

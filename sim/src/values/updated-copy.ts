@@ -2,7 +2,13 @@
  * Copies a value that changes a little at a time. The copy shares its unchanged parts with the
  * previous one, so it allocates little, and a comparison of the two skips those parts.
  */
-import { isDate, isMap, isRecord, isSet, temporalClassOf } from '#codec';
+import {
+  isDate,
+  isMap,
+  isRecord,
+  isSet,
+  temporalClassOf,
+} from '../../../packages/codec/src/index.ts';
 import { isSame } from './compare.ts';
 import { copyOf, MAX_DEPTH } from './copy.ts';
 

@@ -3,7 +3,7 @@
  * entries. It has to survive unrelated edits, so it holds only names: no line number, member or
  * drawn value.
  */
-import { type Frame, fileName, framesIn } from '#frames';
+import { type Frame, fileName, framesIn } from '../../../packages/basics/src/index.ts';
 
 /** Tells one bug from another. Runs with equal identities count as one finding. */
 export interface FindingIdentity {

@@ -1,5 +1,5 @@
 /** The rule MACHINE: a machine of `defineMachine` checks itself, and reports in its own terms. */
-import { MachineError } from '#replica';
+import { MachineError } from '../../../packages/replica/src/index.ts';
 import type { CheckId } from './checks.ts';
 import { type ExceptionIdentity, type FindingIdentity, identityOf } from './identity.ts';
 import { Text } from './text.ts';

@@ -3,7 +3,7 @@
  * which both prints the term and records it in the subject. So the words and the fields come from
  * one expression and cannot drift apart, and explanations never have to parse the words.
  */
-import type { Configuration, Index, MemberId, Term } from '#core';
+import type { Configuration, Index, MemberId, Term } from '../../../packages/core/src/index.ts';
 
 /** Identifies client operations by id, by session and sequence, or by position in the history. */
 export type OperationRef =

@@ -3,8 +3,8 @@
  * types change. Whether its state is in memory or on disk, every member must give the same answers
  * as a reference copy of the state machine (S28), and must reach the same state.
  */
-import { encode } from '#codec';
-import * as kv from '#kv';
+import { encode } from '../../../packages/codec/src/index.ts';
+import * as kv from '../../../packages/kv/src/index.ts';
 import {
   type BloomOptions,
   type KvCommand,
@@ -16,7 +16,7 @@ import {
   MAX_RING_SIZE,
   MAX_SCAN_LIMIT,
   type PutOptions,
-} from '#kv';
+} from '../../../packages/kv/src/index.ts';
 import type { Stream } from '../time/random.ts';
 
 /** Several, so that namespaces come and go while others are used. */

@@ -1,5 +1,5 @@
 /** Calls one instance of a class as a member would, for the tests that need no cluster. */
-import { decodeOrThrow, encode } from '#codec';
+import { decodeOrThrow, encode } from '../../../packages/codec/src/index.ts';
 import { acceptedInput, type SampledMachine, type UserOperation } from '../machine/system.ts';
 
 /** More runs of `onTime` before one command mean that the class keeps its deadline in the past. */

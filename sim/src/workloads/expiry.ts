@@ -3,8 +3,17 @@
  * expiry. The checker computes the cluster time at every log index from the timestamps of the
  * entries, and does not ask members for the time.
  */
-import { expiringKv } from '#check';
-import { describe, expire, get, KvMachine, type KvResult, persist, put, remove } from '#kv';
+import { expiringKv } from '../../../packages/check/src/index.ts';
+import {
+  describe,
+  expire,
+  get,
+  KvMachine,
+  type KvResult,
+  persist,
+  put,
+  remove,
+} from '../../../packages/kv/src/index.ts';
 import type { UserDraw, UserOperation, UserSystem } from '../machine/system.ts';
 import type { WorkloadPlan } from '../plan/plan.ts';
 

@@ -4,9 +4,9 @@
  * expire are not part of the model. A batch counts as its individual writes, each at the index of
  * the batch.
  */
-import type { ClaimedOrder, Operation } from '#check';
-import type { Entry } from '#core';
-import { decodeEnvelope } from '#replica';
+import type { ClaimedOrder, Operation } from '../../../packages/check/src/index.ts';
+import type { Entry } from '../../../packages/core/src/index.ts';
+import { decodeEnvelope } from '../../../packages/replica/src/index.ts';
 import { leasesHold } from '../plan/drift.ts';
 import type { ClientOperation } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';

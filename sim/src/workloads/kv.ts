@@ -4,9 +4,9 @@
  * no client reads them, since the model has no clock.
  */
 
-import type { Operation } from '#check';
-import type { Ask } from '#client/engine';
-import type { Entry } from '#core';
+import type { Operation } from '../../../packages/check/src/index.ts';
+import type { Ask } from '../../../packages/client/src/engine/index.ts';
+import type { Entry } from '../../../packages/core/src/index.ts';
 import {
   atomic,
   cas,
@@ -18,8 +18,8 @@ import {
   type KvResult,
   put,
   remove,
-} from '#kv';
-import type { ReadMode, StateMachine } from '#replica';
+} from '../../../packages/kv/src/index.ts';
+import type { ReadMode, StateMachine } from '../../../packages/replica/src/index.ts';
 import type { CheckedRun, WithTime } from '../machine/system.ts';
 import { addressOf } from '../plan/addresses.ts';
 import type { Plan, WorkloadPlan } from '../plan/plan.ts';

@@ -4,7 +4,7 @@
  * commands with ever new keys. More commands run between the chunks of its snapshot, and a second
  * instance must restore exactly the state from which that snapshot began.
  */
-import { decodeOrThrow, encode } from '#codec';
+import { decodeOrThrow, encode } from '../../../packages/codec/src/index.ts';
 import { withContractChecks } from '../machine/checked-class.ts';
 import { withHandlerLogs } from '../machine/handler-logs.ts';
 import { HostUses } from '../machine/host-uses.ts';

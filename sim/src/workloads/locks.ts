@@ -3,7 +3,7 @@
  * them. A client that loses a lock without noticing continues to write, like a process that was
  * paused; the model checks that none of these writes takes effect.
  */
-import { locks } from '#check';
+import { locks } from '../../../packages/check/src/index.ts';
 import {
   KvMachine,
   type KvResult,
@@ -14,7 +14,7 @@ import {
   takeLock,
   tokenOf,
   whileHeld,
-} from '#kv';
+} from '../../../packages/kv/src/index.ts';
 import type { UserClient, UserDraw, UserOperation, UserSystem } from '../machine/system.ts';
 import type { WorkloadPlan } from '../plan/plan.ts';
 

@@ -3,8 +3,20 @@
  * and remove nodes, and read them. The ring model, which places one vnode at a time, checks every
  * answer (all vnodes of each node, every relocation).
  */
-import { type RingMoves, type RingNodes, ring as ringModel } from '#check';
-import { KvMachine, type KvResult, type KvRing, ring, ringAdd, ringRemove, ringSize } from '#kv';
+import {
+  type RingMoves,
+  type RingNodes,
+  ring as ringModel,
+} from '../../../packages/check/src/index.ts';
+import {
+  KvMachine,
+  type KvResult,
+  type KvRing,
+  ring,
+  ringAdd,
+  ringRemove,
+  ringSize,
+} from '../../../packages/kv/src/index.ts';
 import type { UserDraw, UserOperation, UserSystem } from '../machine/system.ts';
 import type { WorkloadPlan } from '../plan/plan.ts';
 

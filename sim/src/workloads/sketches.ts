@@ -3,7 +3,7 @@
  * add elements, query, merge and delete them. The model knows the exact sets, and the permitted
  * error of a sketch.
  */
-import { sketches } from '#check';
+import { sketches } from '../../../packages/check/src/index.ts';
 import {
   bloomAdd,
   bloomHas,
@@ -15,7 +15,7 @@ import {
   KvMachine,
   type KvResult,
   remove,
-} from '#kv';
+} from '../../../packages/kv/src/index.ts';
 import type { UserDraw, UserOperation, UserSystem } from '../machine/system.ts';
 import type { WorkloadPlan } from '../plan/plan.ts';
 

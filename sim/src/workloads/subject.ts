@@ -1,5 +1,5 @@
-import { KvMachine, type KvOptions } from '#kv';
-import type { StateMachine } from '#replica';
+import { KvMachine, type KvOptions } from '../../../packages/kv/src/index.ts';
+import type { StateMachine } from '../../../packages/replica/src/index.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import type { UserSystem } from '../machine/system.ts';
 import type { Plan } from '../plan/plan.ts';

@@ -4,9 +4,13 @@
  * same in every run of a plan.
  */
 
-import { checkClaimedOrder, type Model, type Operation } from '#check';
-import { encode } from '#codec';
-import type { Entry } from '#core';
+import {
+  checkClaimedOrder,
+  type Model,
+  type Operation,
+} from '../../../packages/check/src/index.ts';
+import { encode } from '../../../packages/codec/src/index.ts';
+import type { Entry } from '../../../packages/core/src/index.ts';
 import {
   COMMAND,
   checkInput,
@@ -14,7 +18,7 @@ import {
   isThenable,
   type ReadMode,
   type StateMachine,
-} from '#replica';
+} from '../../../packages/replica/src/index.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import {
   type CheckedRun,

@@ -4,8 +4,8 @@
  * without a cluster applies those that the schema accepts. An exception there would stop every real
  * member. No model judges the results, and queries are left out, since their exceptions stop nothing.
  */
-import { decodeOrThrow, encode, isRecord } from '#codec';
-import { checkInput } from '#replica';
+import { decodeOrThrow, encode, isRecord } from '../../../packages/codec/src/index.ts';
+import { checkInput } from '../../../packages/replica/src/index.ts';
 import { withContractChecks } from '../machine/checked-class.ts';
 import { withHandlerLogs } from '../machine/handler-logs.ts';
 import { HostUses } from '../machine/host-uses.ts';

@@ -1,10 +1,11 @@
 /** The CPU time from the start of `fuzz swarm` until a run breaks the rule of a planted bug. */
-import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { buildSync, transformSync } from 'esbuild';
+import { compiledFile, TSC_OUTPUT } from '../../../scripts/link/paths.mjs';
 import { applyMutant, type Mutant, patchesOf } from '../../mutants/mutant.ts';
 import { mapConcurrently } from '../../mutants/parallel.ts';
-import { linkCopy } from '../../tools/repository-copy.ts';
 import { median } from '../rounds.ts';
 import { fuzz, inTemporaryFolder, PROBE } from './command.ts';
 import type { Builds } from './throughput.ts';
@@ -108,27 +109,38 @@ async function bugOf(build: string, id: string): Promise<Mutant> {
 
 /** Copies a build into `copy`, with the bug in it and with a `run` that reports to the probe. */
 async function plant(build: string, bug: Mutant, copy: string): Promise<string> {
-  const filter = (file: string): boolean => !/(\.d\.ts|\.tsbuildinfo)$/.test(file);
-  for (const name of ['package.json', 'packages', 'sim', 'scenarios', 'scripts']) {
-    cpSync(path.join(build, name), path.join(copy, name), { recursive: true, filter });
-  }
+  const hasOneOutput = existsSync(path.join(build, TSC_OUTPUT));
+  for (const name of [
+    'package.json',
+    'packages',
+    'sim',
+    'scenarios',
+    ...(hasOneOutput ? [TSC_OUTPUT] : []),
+  ])
+    cpSync(path.join(build, name), path.join(copy, name), { recursive: true });
   symlinkSync(path.join(build, 'node_modules'), path.join(copy, 'node_modules'));
+  // In 0.10.0, each package has its own folder for the compiler's output.
+  const compiled = (file: string): string =>
+    path.join(
+      copy,
+      hasOneOutput ? compiledFile(file) : file.replace(/\/src\/(.*)ts$/, '/dist/tsc/$1js'),
+    );
 
   for (const file of new Set(patchesOf(bug).map((patch) => patch.file))) {
     const source = applyMutant(bug, file, readFileSync(path.join(build, file), 'utf8'));
     const tsconfigRaw = { compilerOptions: { verbatimModuleSyntax: true } };
-    const { code } = transformSync(source, { loader: 'ts', target: 'es2023', tsconfigRaw });
-    const compiled = file.replace('/src/', '/dist/tsc/').replace(/\.ts$/, '.js');
-    writeFileSync(path.join(copy, compiled), code.replace(/(from "\.[^"]*)\.ts"/g, '$1.js"'));
+    const { code } = transformSync(source, { loader: 'ts', target: 'node26', tsconfigRaw });
+    writeFileSync(compiled(file), code.replace(/(from "\.[^"]*)\.ts"/g, '$1.js"'));
   }
 
-  const file = path.join(copy, 'sim/dist/tsc/run/run.js');
+  const file = compiled('sim/src/run/run.ts');
   const find = 'export function run(';
   const replace = `import { report as reportToProbe } from '${PROBE}';
 export function run(...args) { const result = unreported(...args); reportToProbe(result); return result; }
 function unreported(`;
   const probe = { id: 'the probe', title: '', file, find, replace };
   writeFileSync(file, applyMutant(probe, file, readFileSync(file, 'utf8')));
-  await linkCopy(copy);
+  const { link } = await import(pathToFileURL(path.join(build, 'scripts/link/link.mjs')).href);
+  await link(copy);
   return copy;
 }

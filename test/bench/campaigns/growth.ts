@@ -32,7 +32,7 @@ const SEEDS = 1000;
 
 export async function* benchGrowth(build: string, scale: number): AsyncGenerator<Growth> {
   const url = pathToFileURL(path.join(build, 'sim/dist/index.js')).href;
-  const sim = (await import(url)) as typeof import('#simulator');
+  const sim = (await import(url)) as typeof import('../../../sim/src/index.ts');
 
   /** The mean of `times` runs. */
   const measure = (scenario: ScenarioInput, times: number) => {

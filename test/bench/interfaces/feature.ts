@@ -1,6 +1,6 @@
 /** What the benchmark of interfaces times, and how it times a call. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { expandSeed, Randomness } from '#simulator';
+import { expandSeed, Randomness } from '../../../sim/src/index.ts';
 
 /** The usual size, and ten times that. */
 export const SIZES = [1, 10] as const;

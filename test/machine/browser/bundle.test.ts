@@ -5,6 +5,7 @@
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { expect, test } from 'vitest';
+import { fromSource } from '../../tools/from-source.ts';
 
 test('the client for browsers has less than 12.5 kB gzipped', async () => {
   const contents = `
@@ -13,7 +14,7 @@ test('the client for browsers has less than 12.5 kB gzipped', async () => {
     globalThis.client = connect<typeof seats>({ urls: ['/'] });`;
   const { outputFiles, metafile } = await build({
     stdin: { contents, loader: 'ts', resolveDir: import.meta.dirname },
-    conditions: ['@seedraft/source'],
+    plugins: [fromSource()],
     platform: 'browser',
     bundle: true,
     minify: true,

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { build } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
-import { readClusterFile } from '#server/local-cluster/cluster-file';
+import { readClusterFile } from '../../../packages/server/src/local-cluster/cluster-file.ts';
 import { freePorts } from '../../node/free-ports.ts';
 import { BIN } from '../../tools/command.ts';
 import { MemberProcess, statusAt } from '../../tools/members.ts';

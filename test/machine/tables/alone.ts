@@ -1,6 +1,6 @@
 /** One machine with tables, driven as a leader drives it, over a disk that is a Map. */
 import { decodeOrThrow, encode } from 'seedraft/codec';
-import { decodeAnswer, encodeRequest, Rejection } from '#machine';
+import { decodeAnswer, encodeRequest, Rejection } from '../../../packages/machine/src/index.ts';
 
 export const START = Date.UTC(2030, 0);
 

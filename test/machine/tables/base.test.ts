@@ -1,7 +1,7 @@
 /** Proves that guards run in order before their handlers, and that a faulty one admits nobody. */
 import { defineBase, defineMachine, reject, table } from 'seedraft';
 import { expect, test } from 'vitest';
-import { encodeRequest, encodeState } from '#machine';
+import { encodeRequest, encodeState } from '../../../packages/machine/src/index.ts';
 import { Alone, anything, START } from './alone.ts';
 
 const app = defineBase({

@@ -1,7 +1,7 @@
 /** Proves that a removed table is deleted in bounded steps, each of which a rollback can follow. */
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
-import { dropRequest } from '#machine';
+import { dropRequest } from '../../../packages/machine/src/index.ts';
 import { Alone, handlers } from './alone.ts';
 
 const define = (state) =>

@@ -10,7 +10,7 @@ import {
   fromJson,
   tryMigration,
   UNSUPERVISED,
-} from '#machine';
+} from '../../../packages/machine/src/index.ts';
 import { tryAgain } from '../../../packages/machine/src/protocol.ts';
 import { sendUntilRun } from '../../../packages/machine/src/retries.ts';
 import { callTask } from '../../../packages/machine/src/tables/evaluation/calls.ts';

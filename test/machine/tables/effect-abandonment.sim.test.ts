@@ -1,7 +1,7 @@
 /** Proves: an effect that is cancelled or reaches a bound stops, and exactly one command is told. */
 import { defineMachine, reject, table } from 'seedraft';
 import { afterEach, expect, test, vi } from 'vitest';
-import { encodeRequest } from '#machine';
+import { encodeRequest } from '../../../packages/machine/src/index.ts';
 import { describeFailingEffects } from '../../../packages/node/src/health/tables.ts';
 import { anything, handlers, START } from './alone.ts';
 import { Leading } from './leading.ts';

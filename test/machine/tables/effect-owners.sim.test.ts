@@ -2,7 +2,12 @@
 import { defineMachine, table } from 'seedraft';
 import { encode } from 'seedraft/codec';
 import { expect, test, vi } from 'vitest';
-import { callerOf, encodeKey, encodeRequest, layoutOf } from '#machine';
+import {
+  callerOf,
+  encodeKey,
+  encodeRequest,
+  layoutOf,
+} from '../../../packages/machine/src/index.ts';
 import { anything, handlers } from './alone.ts';
 import { Leading } from './leading.ts';
 

@@ -3,7 +3,7 @@ import { defineMachine, table } from 'seedraft';
 import { encode } from 'seedraft/codec';
 import { afterEach, expect, test, vi } from 'vitest';
 import { z } from 'zod';
-import { encodeRequest, layoutOf } from '#machine';
+import { encodeRequest, layoutOf } from '../../../packages/machine/src/index.ts';
 import { anything, START } from './alone.ts';
 import { definitionOf, Leading } from './leading.ts';
 

@@ -5,9 +5,9 @@
  */
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
-import { encodeRequest } from '#machine';
-import { timeLimit } from '#time-limit';
+import { encodeRequest } from '../../../packages/machine/src/index.ts';
 import { cheapestWatchdog } from '../../../packages/node/src/runtime/hard-stop.ts';
+import { timeLimit } from '../../../packages/node/src/runtime/time-limit.ts';
 import { Alone, Disk, handlers } from './alone.ts';
 
 const ACCOUNTS = 60;

@@ -1,7 +1,7 @@
 /** Proves: a command with an idempotency key runs once, and its answer is kept for 24 hours. */
 import { defineMachine, reject, table } from 'seedraft';
 import { expect, test } from 'vitest';
-import { encodeRequest, encodeState } from '#machine';
+import { encodeRequest, encodeState } from '../../../packages/machine/src/index.ts';
 import { addToCount } from '../../../packages/machine/src/tables/built-in/tables.ts';
 import { describeBuiltInSize } from '../../../packages/node/src/health/tables.ts';
 import { Alone, Disk, handlers } from './alone.ts';

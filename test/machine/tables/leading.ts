@@ -1,7 +1,7 @@
 /** A state machine whose commands request side effects, and a test leader that performs them. */
 import { defineMachine, reject, table } from 'seedraft';
 import { z } from 'zod';
-import { encodeAnswer } from '#machine';
+import { encodeAnswer } from '../../../packages/machine/src/index.ts';
 import { Alone, anything, Disk, handlers, resultOf } from './alone.ts';
 
 export const definitionOf = (effect = {}, outside = {}) =>

@@ -4,7 +4,7 @@
  */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { encodeRequest } from '#machine';
+import { encodeRequest } from '../../../packages/machine/src/index.ts';
 import { property } from '../../tools/property.ts';
 import { resultOf } from './alone.ts';
 import { Serving } from './serving.ts';

@@ -4,7 +4,7 @@
  */
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { encodeAnswer, encodeRequest, LiveQuery } from '#machine';
+import { encodeAnswer, encodeRequest, LiveQuery } from '../../../packages/machine/src/index.ts';
 import { Alone, anything, resultOf } from './alone.ts';
 import { Serving } from './serving.ts';
 

@@ -2,7 +2,7 @@
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import * as z from 'zod';
-import { ownCopy } from '#machine';
+import { ownCopy } from '../../../packages/machine/src/index.ts';
 import { Alone } from './alone.ts';
 import { Leading } from './leading.ts';
 

@@ -1,6 +1,6 @@
 /** A state machine with queries, and a test helper that serves subscriptions to those queries. */
 import { defineMachine, table } from 'seedraft';
-import { encodeRequest, encodeState } from '#machine';
+import { encodeRequest, encodeState } from '../../../packages/machine/src/index.ts';
 import { Alone, handlers, resultOf } from './alone.ts';
 
 const definition = defineMachine({

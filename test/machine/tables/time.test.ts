@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, test, vi } from 'vitest';
 import { z } from 'zod';
-import { encodeRequest } from '#machine';
+import { encodeRequest } from '../../../packages/machine/src/index.ts';
 import { callerOf } from '../../../packages/machine/src/tables/callers.ts';
 import { Alone, handlers, resultOf, START } from './alone.ts';
 

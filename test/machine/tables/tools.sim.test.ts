@@ -11,7 +11,7 @@ import {
   previewMigration,
   TableReader,
   tryMigration,
-} from '#machine';
+} from '../../../packages/machine/src/index.ts';
 import { timeLimit } from '../../../packages/support/src/time-limit.ts';
 import { Alone } from './alone.ts';
 

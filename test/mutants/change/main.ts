@@ -4,7 +4,7 @@
  */
 import { parseArgs } from 'node:util';
 import { UsageError } from 'seedraft';
-import { sourceFiles } from '../../coverage/build.ts';
+import { sourceFiles } from '../../../scripts/link/paths.mjs';
 import { type Change, changeSince, commitsSince } from '../../coverage/change.ts';
 import { positive, runCommand } from '../../tools/developer-command.ts';
 import { drawn, type FileMutation, mutationsInFile } from '../generated/mutations.ts';

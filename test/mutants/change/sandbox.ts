@@ -8,9 +8,10 @@ import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import path from 'node:path';
 import ts from 'typescript';
-import { compiledFile } from '../../coverage/build.ts';
+import { link } from '../../../scripts/link/link.mjs';
+import { compiledFile } from '../../../scripts/link/paths.mjs';
 import { readReached } from '../../coverage/recorder.ts';
-import { copyRepository, linkCopy } from '../../tools/repository-copy.ts';
+import { copyRepository } from '../../tools/repository-copy.ts';
 import { switchedFile } from '../build.ts';
 import { type FileMutation, withSwitches } from '../generated/mutations.ts';
 import type { RunTest, TestRun } from './trials.ts';
@@ -21,7 +22,7 @@ const USER_CACHE = process.env.XDG_CACHE_HOME || path.join(homedir(), '.cache');
 const FILLS_CACHE = /^packages\/programs\/src\/(servers\/real|loader)\//;
 
 const compilerOptions: ts.CompilerOptions = {
-  target: ts.ScriptTarget.ES2023,
+  target: ts.ScriptTarget.ESNext,
   module: ts.ModuleKind.ESNext,
   verbatimModuleSyntax: true,
   rewriteRelativeImportExtensions: true,
@@ -43,7 +44,7 @@ export async function createSandbox(
     writeFileSync(path.join(copy, compiledFile(file)), outputText);
     writeFileSync(switchedFile(path.join(copy, file)), replace);
   }
-  await linkCopy(copy);
+  await link(copy);
 
   const sharedCache = emptyCache(path.join(folder, 'cache'));
   let runs = 0;

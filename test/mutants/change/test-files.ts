@@ -1,7 +1,7 @@
 /** Lists the test files, and guesses without running them which ones test a source file. */
 import { readdirSync, readFileSync } from 'node:fs';
 import path, { posix } from 'node:path';
-import { sourceFiles } from '../../coverage/build.ts';
+import { sourceFiles } from '../../../scripts/link/paths.mjs';
 import { keysOf, prefixesOf } from './test-map.ts';
 
 export interface TestFile {

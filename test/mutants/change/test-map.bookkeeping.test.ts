@@ -3,7 +3,7 @@
  * repository, and that tests are ranked by their relevance to a source file.
  */
 import { expect, test } from 'vitest';
-import { sourceFiles } from '../../coverage/build.ts';
+import { sourceFiles } from '../../../scripts/link/paths.mjs';
 import { ROOT } from '../root.ts';
 import { relevanceIn, testFiles } from './test-files.ts';
 import { keysOf, prefixesOf, TEST_MAP } from './test-map.ts';

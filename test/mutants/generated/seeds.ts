@@ -1,7 +1,7 @@
 /** The seeds that test mutations, as `seedraft fuzz swarm` runs them. */
 
-import { seedOf } from '#testbed/campaign/unit-numbers';
-import { Steering } from '#testbed/steering/steering';
+import { seedOf } from '../../../packages/testbed/src/campaign/unit-numbers.ts';
+import { Steering } from '../../../packages/testbed/src/steering/steering.ts';
 import { targetOf } from '../hunt-process.ts';
 
 /** `steer`: a file of learned seeds. */

@@ -46,9 +46,9 @@ export const TABLES: readonly ProgramMutant[] = [
       },
       {
         file: 'packages/replica/src/loop.ts',
-        find: "} from '#core';",
+        find: "} from '../../core/src/index.ts';",
         replace:
-          '} from "#core";\nimport { decodeProposal, TICK } from \'./contract/envelope.ts\';',
+          '} from "../../core/src/index.ts";\nimport { decodeProposal, TICK } from \'./contract/envelope.ts\';',
       },
     ],
     test: LOST_ENTRIES,

@@ -18,11 +18,11 @@ import path from 'node:path';
 import { createNode } from 'seedraft';
 import { type Client, connect } from 'seedraft/client';
 import { afterEach, expect, test } from 'vitest';
-import { forceConfiguration, inspectDirectory } from '#store/level';
 import {
   LocalCluster,
   type LocalMember,
 } from '../../../packages/server/src/local-cluster/local-cluster.ts';
+import { forceConfiguration, inspectDirectory } from '../../../packages/store/src/level/index.ts';
 import { until } from '../../tools/until.ts';
 import { memberPorts } from '../free-ports.ts';
 

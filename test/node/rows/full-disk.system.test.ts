@@ -7,11 +7,15 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { openBackup } from 'seedraft/client';
 import { expect, onTestFinished, test } from 'vitest';
-import { hexOf } from '#codec';
-import { flush, KvMachine, put, remove } from '#kv';
-import { startNode } from '#node';
-import { ClusterTime, ReplicatedState } from '#replica';
-import { beginJoin, createDirectory, openDirectory } from '#store/level';
+import { hexOf } from '../../../packages/codec/src/index.ts';
+import { flush, KvMachine, put, remove } from '../../../packages/kv/src/index.ts';
+import { startNode } from '../../../packages/node/src/index.ts';
+import { ClusterTime, ReplicatedState } from '../../../packages/replica/src/index.ts';
+import {
+  beginJoin,
+  createDirectory,
+  openDirectory,
+} from '../../../packages/store/src/level/index.ts';
 import { command } from '../../tools/members.ts';
 
 async function memberWithDisk(disk: { isFull: boolean }) {

@@ -4,7 +4,7 @@
 import path from 'node:path';
 import { openBackup } from 'seedraft/client';
 import { afterEach, expect, test } from 'vitest';
-import { put } from '#kv';
+import { put } from '../../../packages/kv/src/index.ts';
 import { command, NodeCluster } from '../../tools/members.ts';
 
 let cluster: NodeCluster;

@@ -4,8 +4,8 @@
  */
 import path from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { KvMachine, put } from '#kv';
-import type { MachineOnDisk, RowStore, SavedState } from '#replica';
+import { KvMachine, put } from '../../../packages/kv/src/index.ts';
+import type { MachineOnDisk, RowStore, SavedState } from '../../../packages/replica/src/index.ts';
 import { FrozenRows } from '../../../packages/replica/src/rows/frozen-rows.ts';
 import { RowReads } from '../../../packages/replica/src/rows/row-reads.ts';
 import { StateOnDisk } from '../../../packages/replica/src/rows/state-on-disk.ts';

@@ -11,9 +11,15 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { NodeOptions, RunningNode } from '#node';
-import { defineScenario, run, scenarioToPlan } from '#simulator';
-import { type Batch, MemberRows, type RowEngine, recoverRows, type StoreEvents } from '#store';
+import type { NodeOptions, RunningNode } from '../../../packages/node/src/index.ts';
+import {
+  type Batch,
+  MemberRows,
+  type RowEngine,
+  recoverRows,
+  type StoreEvents,
+} from '../../../packages/store/src/index.ts';
+import { defineScenario, run, scenarioToPlan } from '../../../sim/src/index.ts';
 import { startAgain } from '../../tools/members.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 import { freePort } from '../free-ports.ts';

@@ -5,7 +5,7 @@
 import path from 'node:path';
 import { loadConfig } from 'seedraft';
 import { expect, test } from 'vitest';
-import { relevantPast } from '#simulator';
+import { relevantPast } from '../../../sim/src/index.ts';
 import { simulate } from '../../tools/struck.ts';
 import { recorderOf } from '../recorded.ts';
 

@@ -6,8 +6,8 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { defineScenario, run, scenarioToPlan } from '#simulator';
 import { NAMED_FAULTS } from '../../../sim/src/faults/index.ts';
+import { defineScenario, run, scenarioToPlan } from '../../../sim/src/index.ts';
 import { simulate } from '../../tools/struck.ts';
 import { TempProject } from '../../tools/temp-project.ts';
 import { configOf, isSkipped, KINDS } from './kinds.ts';

@@ -3,9 +3,9 @@
  * test on simulated machines, and the database is a Map that speaks the protocol of Redis.
  */
 import { program, redis } from 'seedraft/programs';
-import { drive, Program, ProgramsSystem } from '#programs';
-import { defineScenario, Run, scenarioToPlan } from '#simulator';
+import { drive, Program, ProgramsSystem } from '../../../packages/programs/src/index.ts';
 import { frame, framesOf } from '../../../packages/programs/src/servers/frames.ts';
+import { defineScenario, Run, scenarioToPlan } from '../../../sim/src/index.ts';
 
 const bulk = (text) => `$${Buffer.byteLength(text)}\r\n${text}\r\n`;
 

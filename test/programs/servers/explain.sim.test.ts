@@ -1,7 +1,7 @@
 /** Proves that an explanation keeps the stale read and the write among an ORM's other reads. */
 
 import { expect, test } from 'vitest';
-import { relevantPast } from '#simulator';
+import { relevantPast } from '../../../sim/src/index.ts';
 import { recorderOf } from '../recorded.ts';
 import { hasServer } from './installed.ts';
 

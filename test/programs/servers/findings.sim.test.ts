@@ -6,11 +6,11 @@
 
 import { simulate } from 'seedraft';
 import { expect, onTestFinished, test } from 'vitest';
-import { record, relevantPast, scenarioToPlan } from '#simulator';
 import { findScenarios, loadScenario } from '../../../packages/testbed/src/scenarios.ts';
 import { layoutOf } from '../../../packages/viewer/src/model/layout.ts';
 import { modelOf } from '../../../packages/viewer/src/model/run-model.ts';
 import { shownEvents } from '../../../packages/viewer/src/model/shown-events.ts';
+import { record, relevantPast, scenarioToPlan } from '../../../sim/src/index.ts';
 import { CASES, CaseProject } from './cases.ts';
 import { hasServer } from './installed.ts';
 

@@ -6,7 +6,7 @@ import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { postgres, program } from 'seedraft/programs';
 import { describe, expect, test } from 'vitest';
-import { Project, ProjectCode, RealServers } from '#programs';
+import { Project, ProjectCode, RealServers } from '../../../packages/programs/src/index.ts';
 import { hasServer } from './installed.ts';
 import { PG, Scripts } from './scripts.ts';
 

@@ -6,10 +6,10 @@ import { chmodSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync 
 import path from 'node:path';
 import { readRunFolder } from 'seedraft';
 import { afterAll, describe, expect, test } from 'vitest';
-import { run } from '#simulator';
 import { KINDS } from '../../../packages/programs/src/servers/kinds/index.ts';
 import { findInstallation } from '../../../packages/programs/src/servers/real/installation.ts';
 import { findConfig } from '../../../packages/testbed/src/config/load.ts';
+import { run } from '../../../sim/src/index.ts';
 import { TempProject } from '../../tools/temp-project.ts';
 import { hasServer } from './installed.ts';
 

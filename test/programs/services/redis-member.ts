@@ -1,8 +1,8 @@
 /** A full member of a three-member cluster that also speaks the Redis protocol. */
 import { hostname } from 'node:os';
-import { MemberGateway, openApi } from '#api';
-import { KvMachine } from '#kv';
-import { startNode } from '#node';
+import { MemberGateway, openApi } from '../../../packages/api/src/index.ts';
+import { KvMachine } from '../../../packages/kv/src/index.ts';
+import { startNode } from '../../../packages/node/src/index.ts';
 import { leaderAsker } from '../../../packages/server/src/serve/ask-leader.ts';
 
 const name = hostname();

@@ -3,7 +3,7 @@
  * flag and what it accepts.
  */
 import { describe, expect, test } from 'vitest';
-import { nearest } from '#nearest';
+import { nearest } from '../../../packages/basics/src/nearest.ts';
 import { parseWorkers, seedRange } from '../../../packages/seedraft/src/cli/shared/arguments.ts';
 import { parseTime } from '../../../packages/seedraft/src/cli/shared/time.ts';
 import { UsageError } from '../../../packages/support/src/exit-codes.ts';

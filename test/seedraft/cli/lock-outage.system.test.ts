@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'seedraft/client';
 import { test } from 'vitest';
-import { takeLock } from '#kv/lock';
+import { takeLock } from '../../../packages/kv/src/lock.ts';
 import { BIN } from '../../tools/command.ts';
 import { NodeCluster } from '../../tools/members.ts';
 

@@ -1,11 +1,11 @@
 /** The reloads of `seedraft dev` in this process: a real member and folder, without a bundler. */
-import { ReloadableApi } from '#api/dev';
-import { decodeAnswer, encodeRequest } from '#machine';
-import { createLogger } from '#server/serve/log';
-import { nodeOptions } from '#server/serve/node-options';
-import { mergeSettings } from '#server/serve/settings';
+import { ReloadableApi } from '../../../packages/api/src/dev.ts';
+import { decodeAnswer, encodeRequest } from '../../../packages/machine/src/index.ts';
 import { DataFolder } from '../../../packages/seedraft/src/dev/data-folder.ts';
 import { Reloader } from '../../../packages/seedraft/src/dev/reloader.ts';
+import { createLogger } from '../../../packages/server/src/serve/log.ts';
+import { nodeOptions } from '../../../packages/server/src/serve/node-options.ts';
+import { mergeSettings } from '../../../packages/server/src/serve/settings.ts';
 
 const logger = createLogger('dev', { 'log-level': 'error', 'log-format': 'json' }, { write() {} });
 

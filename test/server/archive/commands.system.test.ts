@@ -4,7 +4,12 @@
  */
 import { cpSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { decodeSegment, encodeSegment, parseSegmentName, StateOnDisk } from '#replica';
+import {
+  decodeSegment,
+  encodeSegment,
+  parseSegmentName,
+  StateOnDisk,
+} from '../../../packages/replica/src/index.ts';
 import { spyOn } from '../../seedraft/cli/commands/terminal.ts';
 import { runSeedraft } from '../../tools/command.ts';
 import { temporaryFolder } from '../../tools/members.ts';

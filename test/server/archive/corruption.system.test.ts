@@ -1,9 +1,13 @@
 /** Proves that a backup of corrupt rows neither enters a bucket by itself, nor spoils a restore. */
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { decodeSegment, encodeSegment, parseSegmentName } from '#replica';
-import { encodeBackup, readBackup } from '#store/level';
+import {
+  decodeSegment,
+  encodeSegment,
+  parseSegmentName,
+} from '../../../packages/replica/src/index.ts';
 import { openDatabase } from '../../../packages/store/src/level/database.ts';
+import { encodeBackup, readBackup } from '../../../packages/store/src/level/index.ts';
 import { locationOf, newestIn } from '../../../packages/store/src/level/row-folders.ts';
 import { statusAt } from '../../tools/members.ts';
 import { until } from '../../tools/until.ts';

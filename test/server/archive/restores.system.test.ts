@@ -6,8 +6,13 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { crc32c, encodeAfter } from '#codec';
-import { decodeSegment, encodeSegment, formatSegmentName, parseSegmentName } from '#replica';
+import { crc32c, encodeAfter } from '../../../packages/codec/src/index.ts';
+import {
+  decodeSegment,
+  encodeSegment,
+  formatSegmentName,
+  parseSegmentName,
+} from '../../../packages/replica/src/index.ts';
 import { startStore, terminal } from '../../seedraft/cli/commands/terminal.ts';
 import { BIN } from '../../tools/command.ts';
 import { deployment, moment, PREFIX } from './deployment.ts';

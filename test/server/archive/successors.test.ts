@@ -5,7 +5,7 @@
  */
 
 import { expect, test } from 'vitest';
-import { ArchiveCatalog } from '#replica';
+import { ArchiveCatalog } from '../../../packages/replica/src/index.ts';
 import { linkHistories } from '../../../packages/server/src/archive/successors.ts';
 
 function history(id, parent, forkIndex) {

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { defineMachine, reject } from 'seedraft';
 import { connect } from 'seedraft/browser';
 import { expect, onTestFinished, test } from 'vitest';
-import { MemberGateway, openMachineApi } from '#api';
+import { MemberGateway, openMachineApi } from '../../../packages/api/src/index.ts';
 import { startMembers } from '../../tools/members.ts';
 import { ADA, BOB, notesOf, until, worldOf } from './applications.ts';
 

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { defineMachine } from 'seedraft';
 import { connect } from 'seedraft/client';
 import { expect, test } from 'vitest';
-import { encodeRequest, encodeState, resultOf } from '#machine';
+import { encodeRequest, encodeState, resultOf } from '../../../packages/machine/src/index.ts';
 import { startMembers } from '../../tools/members.ts';
 import { ADA, BOB, notesOf, until, worldOf } from './applications.ts';
 

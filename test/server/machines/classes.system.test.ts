@@ -5,9 +5,9 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { KvMachine, put } from '#kv';
-import { GuardedClass } from '#node';
-import { HIGHEST_LEVEL } from '#replica';
+import { KvMachine, put } from '../../../packages/kv/src/index.ts';
+import { GuardedClass } from '../../../packages/node/src/index.ts';
+import { HIGHEST_LEVEL } from '../../../packages/replica/src/index.ts';
 import { RowCompactor } from '../../../packages/store/src/level/row-compactor.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { NodeCluster, startMember, temporaryFolder } from '../../tools/members.ts';

@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ClassicLevel } from 'classic-level';
 import { connect } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { encodeRequest } from '#machine';
+import { encodeRequest } from '../../../packages/machine/src/index.ts';
 import { openRow, sealRow } from '../../../packages/store/src/rows/sealed-row.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { freeAddress, isReady, serve, statusAt } from '../../tools/members.ts';

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { defineMachine } from 'seedraft';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { decode } from '#codec';
+import { decode } from '../../../packages/codec/src/index.ts';
 import { loadMachine } from '../../../packages/server/src/load-machine.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { freeAddress, startMember, startMembers, temporaryFolder } from '../../tools/members.ts';

@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { connect } from 'seedraft/client';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { describeCommand } from '#replica';
+import { describeCommand } from '../../../packages/replica/src/index.ts';
 import { freePort } from '../../node/free-ports.ts';
 import { BIN, runSeedraft } from '../../tools/command.ts';
 import { runInProcess } from '../../tools/in-process.ts';

@@ -10,7 +10,7 @@ import { defineMachine, reject, table } from 'seedraft';
 import { connect } from 'seedraft/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
-import { encodeImport } from '#machine';
+import { encodeImport } from '../../../packages/machine/src/index.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../../tools/members.ts';
 import { until } from '../../tools/until.ts';

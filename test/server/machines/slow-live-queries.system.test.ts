@@ -5,8 +5,8 @@
  */
 import { defineMachine, table } from 'seedraft';
 import { expect, onTestFinished, test } from 'vitest';
-import { encodeRequest, resultOf } from '#machine';
-import { encodeClient } from '#wire';
+import { encodeRequest, resultOf } from '../../../packages/machine/src/index.ts';
+import { encodeClient } from '../../../packages/wire/src/index.ts';
 import { SlowClient } from '../../node/raw.ts';
 import { command, NodeCluster } from '../../tools/members.ts';
 

@@ -5,10 +5,14 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import type { RecoveredMember } from '#replica';
-import { createByteDisk } from '#simulator';
-import { recover, scanLevelDirectory, TAIL_MARKER_FILE } from '#store';
+import type { RecoveredMember } from '../../../packages/replica/src/index.ts';
+import {
+  recover,
+  scanLevelDirectory,
+  TAIL_MARKER_FILE,
+} from '../../../packages/store/src/index.ts';
 import type { ByteDisk } from '../../../sim/src/disk/byte.ts';
+import { createByteDisk } from '../../../sim/src/index.ts';
 import {
   bootstrap,
   entries,

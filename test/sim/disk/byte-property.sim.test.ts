@@ -8,9 +8,9 @@
 import * as fc from 'fast-check';
 import type { Entry, HardState, Persist } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
-import type { RecoveredMember } from '#replica';
-import type { Disk, DiskFault } from '#simulator';
-import { createByteDisk } from '#simulator';
+import type { RecoveredMember } from '../../../packages/replica/src/index.ts';
+import type { Disk, DiskFault } from '../../../sim/src/index.ts';
+import { createByteDisk } from '../../../sim/src/index.ts';
 import {
   bootstrap,
   entries,

@@ -4,10 +4,10 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import type { RecoveredMember } from '#replica';
-import type { Disk } from '#simulator';
-import { createByteDisk } from '#simulator';
+import type { RecoveredMember } from '../../../packages/replica/src/index.ts';
 import { SimulatedFiles } from '../../../sim/src/disk/files.ts';
+import type { Disk } from '../../../sim/src/index.ts';
+import { createByteDisk } from '../../../sim/src/index.ts';
 import { describeEngine, type EngineDriver } from '../../store/compliance.ts';
 import { bootstrap, entries, INCARNATION, knobs, write } from './fixtures.ts';
 import { TestHost } from './host.ts';

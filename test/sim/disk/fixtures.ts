@@ -1,8 +1,8 @@
 /** Values for disk tests: entries, writes, snapshots, and the plans disks are built with. */
 import { crc32c } from 'seedraft/codec';
 import type { Configuration, Entry, Persist, SnapshotMetadata } from 'seedraft/core';
-import type { RecoveredMember } from '#replica';
-import type { DiskKnobs } from '#simulator';
+import type { RecoveredMember } from '../../../packages/replica/src/index.ts';
+import type { DiskKnobs } from '../../../sim/src/index.ts';
 
 export const INCARNATION = '00112233445566778899aabbccddeeff';
 

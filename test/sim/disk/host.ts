@@ -3,7 +3,7 @@
  * a crashed member vanish.
  */
 import type { Entry } from 'seedraft/core';
-import type { DiskHost } from '#simulator';
+import type { DiskHost } from '../../../sim/src/index.ts';
 
 export type Report =
   | { readonly type: 'durable' | 'persisted'; readonly seq: number }

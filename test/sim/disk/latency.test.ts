@@ -4,8 +4,8 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import type { LatencyKnobs } from '#simulator';
-import { sampleLatency } from '#simulator';
+import type { LatencyKnobs } from '../../../sim/src/index.ts';
+import { sampleLatency } from '../../../sim/src/index.ts';
 
 const knobs = (distribution: LatencyKnobs['distribution']): LatencyKnobs => ({
   distribution,

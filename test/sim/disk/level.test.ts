@@ -4,7 +4,7 @@
  */
 import { hash64 } from 'seedraft/codec';
 import { describe, expect, it } from 'vitest';
-import { readLog, readTable, scanLevelDirectory } from '#store';
+import { readLog, readTable, scanLevelDirectory } from '../../../packages/store/src/index.ts';
 import { SimulatedFiles } from '../../../sim/src/disk/files.ts';
 import { buildTable, frameRecord, type TableRow } from '../../../sim/src/disk/level-format.ts';
 import { SimulatedLevel } from '../../../sim/src/disk/leveldb.ts';

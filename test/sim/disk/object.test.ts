@@ -1,8 +1,8 @@
 /** Proves the object disk's ordering, grouping, state after a crash, and error reporting. */
 
 import { describe, expect, it } from 'vitest';
-import type { Disk } from '#simulator';
-import { createObjectDisk } from '#simulator';
+import type { Disk } from '../../../sim/src/index.ts';
+import { createObjectDisk } from '../../../sim/src/index.ts';
 import {
   bootstrap,
   entries,

@@ -3,7 +3,7 @@
  */
 
 import { expect, test } from 'vitest';
-import { defineScenario, run, scenarioToPlan } from '#simulator';
+import { defineScenario, run, scenarioToPlan } from '../../../sim/src/index.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 
 const QUIET = [

@@ -3,8 +3,8 @@
  */
 
 import { describe, it } from 'vitest';
-import { encodeTailMarker } from '#store';
 import { chunkKey, groupKey } from '../../../packages/store/src/format/keys.ts';
+import { encodeTailMarker } from '../../../packages/store/src/index.ts';
 import { StoreEfficiencyRules } from '../../../sim/src/disk/store-efficiency-rules.ts';
 import { CheckedRows } from '../../../sim/src/raft/checkers/checked-rows.ts';
 import { expectViolation } from '../properties/violates.ts';

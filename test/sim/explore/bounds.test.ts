@@ -3,9 +3,9 @@
  */
 
 import { expect, test } from 'vitest';
-import { DEFAULT_BOUNDS, validateBounds } from '#simulator';
 import { Frontier } from '../../../sim/src/explore/frontier.ts';
 import { Seen, Words } from '../../../sim/src/explore/seen.ts';
+import { DEFAULT_BOUNDS, validateBounds } from '../../../sim/src/index.ts';
 
 test('bounds', () => {
   expect(validateBounds(DEFAULT_BOUNDS)).toEqual([]);

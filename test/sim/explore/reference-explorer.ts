@@ -11,7 +11,7 @@ import {
   type Persist,
   Raft,
 } from 'seedraft/core';
-import type { Bounds } from '#simulator';
+import type { Bounds } from '../../../sim/src/index.ts';
 
 /** The comparable state of a member, independent of the explorer that holds it. */
 export interface Sitter {

@@ -5,7 +5,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { type Bounds, DEFAULT_BOUNDS, Exploration } from '#simulator';
+import { type Bounds, DEFAULT_BOUNDS, Exploration } from '../../../sim/src/index.ts';
 import { leastPortrait, type Scene, type Sitter, walkNaively } from './reference-explorer.ts';
 
 const CHANCES = { crashes: 0, entries: 4, duplicates: 12, heartbeats: 16 } as const;

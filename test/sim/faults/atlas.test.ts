@@ -4,7 +4,7 @@
  */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { Atlas, type WorldView } from '#simulator';
+import { Atlas, type WorldView } from '../../../sim/src/index.ts';
 import { property } from '../../tools/property.ts';
 import { configurationOf, type FakeMember, views } from './fake-world.ts';
 

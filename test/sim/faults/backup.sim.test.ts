@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { parseScenario } from 'seedraft';
 import { expect, test } from 'vitest';
-import { run, scenarioToPlan } from '#simulator';
+import { run, scenarioToPlan } from '../../../sim/src/index.ts';
 
 const FILE = new URL('../../../scenarios/snapshots/backups.yaml', import.meta.url);
 

@@ -14,7 +14,7 @@ import {
   Randomness,
   run,
   scenarioToPlan,
-} from '#simulator';
+} from '../../../sim/src/index.ts';
 
 /** The preparation for fault classes that need an earlier event. */
 const PREPARED: Readonly<Record<string, Partial<FaultPlan>>> = {

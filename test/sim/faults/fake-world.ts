@@ -6,7 +6,7 @@ import {
   type MemberView,
   type RaftFaultWorld,
   Randomness,
-} from '#simulator';
+} from '../../../sim/src/index.ts';
 
 export interface FakeMember {
   readonly id: MemberId;

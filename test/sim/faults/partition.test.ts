@@ -4,7 +4,7 @@
  */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { faultNamed } from '#simulator';
+import { faultNamed } from '../../../sim/src/index.ts';
 import { property } from '../../tools/property.ts';
 import { drawOf, fakeWorld } from './fake-world.ts';
 

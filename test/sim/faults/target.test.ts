@@ -1,7 +1,7 @@
 /** Proves that named targets resolve to the right members at the time of the fault. */
 
 import { describe, expect, test } from 'vitest';
-import { resolveTarget } from '#simulator';
+import { resolveTarget } from '../../../sim/src/index.ts';
 import { configurationOf, drawOf, type FakeMember, fakeWorld } from './fake-world.ts';
 
 const FIVE = (): FakeMember[] => [

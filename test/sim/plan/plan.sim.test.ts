@@ -15,7 +15,7 @@ import {
   knobClassesOf,
   type Plan,
   scenarioToPlan,
-} from '#simulator';
+} from '../../../sim/src/index.ts';
 import { cutAt, modeEdits } from '../../../sim/src/shrink/edits.ts';
 
 const SWARM = defineScenario({ name: 'swarm', swarm: 'all' });

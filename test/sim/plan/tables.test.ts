@@ -1,8 +1,8 @@
 /** Proves: seeds draw every limit of tables and some drills, and written scenarios get neither. */
 
 import { expect, test } from 'vitest';
-import { defineScenario, planToScenario, scenarioToPlan } from '#simulator';
 import { TUNING } from '../../../packages/machine/src/tables/rows/tuning.ts';
+import { defineScenario, planToScenario, scenarioToPlan } from '../../../sim/src/index.ts';
 import { SEARCH_SUFFIX } from '../../../sim/src/plan/search.ts';
 
 const planOf = (scenario, seed) =>

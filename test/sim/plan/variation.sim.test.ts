@@ -8,7 +8,7 @@ import {
   run,
   scenarioToPlan,
   variedSeed,
-} from '#simulator';
+} from '../../../sim/src/index.ts';
 
 const SWARM = defineScenario({ name: 'swarm', swarm: 'all' });
 const planOf = (seed: string): Plan => scenarioToPlan(SWARM, seed);

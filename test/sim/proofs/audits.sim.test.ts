@@ -1,8 +1,8 @@
 /** Proves: audits do not change a run, and only faults excuse a drill without a quorum. */
 
 import { afterEach, expect, test, vi } from 'vitest';
-import { defineScenario, run, scenarioToPlan } from '#simulator';
 import { LogReadBack } from '../../../sim/src/disk/log-read-back.ts';
+import { defineScenario, run, scenarioToPlan } from '../../../sim/src/index.ts';
 import { StateAudit } from '../../../sim/src/raft/checkers/state-audit.ts';
 import { HealthyCluster } from '../../../sim/src/raft/drill/cluster.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';

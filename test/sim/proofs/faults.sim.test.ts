@@ -4,11 +4,11 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { classesOf, Randomness } from '#simulator';
 import { NAMED_FAULTS } from '../../../sim/src/faults/index.ts';
 import { PROGRAM_FAULTS } from '../../../sim/src/faults/programs/index.ts';
 import { slowHandlers } from '../../../sim/src/faults/slow-handlers.ts';
 import { switches } from '../../../sim/src/faults/switches.ts';
+import { classesOf, Randomness } from '../../../sim/src/index.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 import { FAULT_PROOFS, REFUSED } from './faults.ts';
 import { KINDS, play, SYSTEMS } from './kinds.ts';

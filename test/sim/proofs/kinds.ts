@@ -1,8 +1,14 @@
 /** The kinds of run that the simulator plays by itself, each with a correct system to test. */
 import { defineMachine } from 'seedraft';
 import { z } from 'zod';
-import { defineProtocol, defineScenario, planOptionsOf, run, scenarioToPlan } from '#simulator';
 import { definedSystem } from '../../../packages/testbed/src/machine/system.ts';
+import {
+  defineProtocol,
+  defineScenario,
+  planOptionsOf,
+  run,
+  scenarioToPlan,
+} from '../../../sim/src/index.ts';
 import { counters } from '../user-machines.ts';
 
 const name = z.enum(['a', 'b']);

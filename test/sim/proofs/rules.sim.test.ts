@@ -8,7 +8,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { CHECKS, EVERYTHING, expectedOf } from '#simulator';
+import { CHECKS, EVERYTHING, expectedOf } from '../../../sim/src/index.ts';
 import { buildWith } from '../../mutants/build.ts';
 import { MUTANTS } from '../../mutants/mutants.ts';
 import { ROOT } from '../../mutants/root.ts';

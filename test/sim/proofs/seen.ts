@@ -2,7 +2,7 @@
  * Records what members and clients experience in a run: messages, writes, clocks, starts and
  * answers. It reads nothing that a fault reports about itself. Times are in ms.
  */
-import { TAIL_MARKER_FILE } from '#store';
+import { TAIL_MARKER_FILE } from '../../../packages/store/src/index.ts';
 import { beats, play, SYSTEMS } from './kinds.ts';
 
 export class Seen {

@@ -3,8 +3,15 @@
  */
 import { crc32c, encode } from 'seedraft/codec';
 import { describe, expect, it } from 'vitest';
-import { OPEN_SESSION } from '#replica';
-import { EVERYTHING, RULES, Rulebook, SOMETIMES, unhandledError, vacuityGaps } from '#simulator';
+import { OPEN_SESSION } from '../../../packages/replica/src/index.ts';
+import {
+  EVERYTHING,
+  RULES,
+  Rulebook,
+  SOMETIMES,
+  unhandledError,
+  vacuityGaps,
+} from '../../../sim/src/index.ts';
 import {
   append,
   appended,

@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { Call } from '#client/engine';
+import { Call } from '../../../packages/client/src/engine/index.ts';
 import { ClientProgressRules } from '../../../sim/src/clients/rules/progress.ts';
 import { Watches } from '../../../sim/src/clients/rules/watches.ts';
 

@@ -6,7 +6,7 @@
 import type { Operation } from 'seedraft/check';
 import type { PeerMessage } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
-import { assertHistory } from '#simulator';
+import { assertHistory } from '../../../sim/src/index.ts';
 import {
   append,
   appended,

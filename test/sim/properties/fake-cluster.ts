@@ -19,7 +19,7 @@ import type {
   Role,
   SnapshotMetadata,
 } from 'seedraft/core';
-import type { Replica } from '#replica';
+import type { Replica } from '../../../packages/replica/src/index.ts';
 import {
   type ClientOperation,
   type Digest,
@@ -29,7 +29,7 @@ import {
   Rulebook,
   type RulebookOptions,
   type WorldView,
-} from '#simulator';
+} from '../../../sim/src/index.ts';
 
 export const CONFIG: RaftConfig = {
   electionTimeoutMin: 150,

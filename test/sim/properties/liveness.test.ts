@@ -9,7 +9,7 @@ import {
   type LivenessVerdict,
   type LivenessWorld,
   runLiveness,
-} from '#simulator';
+} from '../../../sim/src/index.ts';
 import { type ClusterOptions, change, configuration, FakeCluster } from './fake-cluster.ts';
 import { expectViolation } from './violates.ts';
 

@@ -1,7 +1,7 @@
 /** Proves that S25.majority demands service only of a cluster that can soon elect another leader. */
 
 import { expect, test } from 'vitest';
-import { defineScenario, scenarioToPlan } from '#simulator';
+import { defineScenario, scenarioToPlan } from '../../../sim/src/index.ts';
 import { MajorityService } from '../../../sim/src/raft/checkers/majority-service.ts';
 
 test.each([

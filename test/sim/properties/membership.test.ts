@@ -4,7 +4,7 @@
  */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { RULES } from '#simulator';
+import { RULES } from '../../../sim/src/index.ts';
 import { isQuorum, quorumsIntersect } from '../../../sim/src/properties/quorum.ts';
 import { appended, change, configuration, entry, FakeCluster, voted } from './fake-cluster.ts';
 import { expectViolation } from './violates.ts';

@@ -4,7 +4,7 @@
  */
 import fs from 'node:fs';
 import { expect, it } from 'vitest';
-import { TEMPORARY_STATES } from '#replica';
+import { TEMPORARY_STATES } from '../../../packages/replica/src/index.ts';
 import {
   ARCHIVE_RULE,
   CHECKS,
@@ -12,7 +12,7 @@ import {
   LIVENESS_RULES,
   RULES,
   TABLE_RULES,
-} from '#simulator';
+} from '../../../sim/src/index.ts';
 
 const RULES_PAGE = 'docs/fuzzing/rules.md';
 const CHECKS_PAGE = 'sim/CHECKS.md';

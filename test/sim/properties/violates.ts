@@ -4,7 +4,7 @@
  */
 
 import { expect } from 'vitest';
-import { Violation } from '#simulator';
+import { Violation } from '../../../sim/src/index.ts';
 
 /** Runs `act`, and expects a violation of `id` (a rule or a sub-id) whose message has `words`. */
 export function expectViolation(id: string, words: string, act: () => void): void {

@@ -11,7 +11,7 @@ import {
   record,
   run,
   scenarioToPlan,
-} from '#simulator';
+} from '../../../sim/src/index.ts';
 import { shrinkPlan } from '../../../sim/src/shrink/shrink-plan.ts';
 import { recorderOf } from '../../programs/recorded.ts';
 import { pings, planOf, play, SWARM, seeds } from './play.ts';

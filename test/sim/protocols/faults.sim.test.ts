@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { simulate } from 'seedraft';
 import { describe, expect, test } from 'vitest';
-import { planToScenario, readScenario, record, validateProtocol } from '#simulator';
+import { planToScenario, readScenario, record, validateProtocol } from '../../../sim/src/index.ts';
 import { contextOf } from '../../../sim/src/recording/explanation/context.ts';
 import { pings, planOf, play, SWARM, seeds, watching } from './play.ts';
 

@@ -4,7 +4,13 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { defineProtocol, logsAgree, NOTHING_TO_CHECK, record, run } from '#simulator';
+import {
+  defineProtocol,
+  logsAgree,
+  NOTHING_TO_CHECK,
+  record,
+  run,
+} from '../../../sim/src/index.ts';
 import { planOf, watching } from './play.ts';
 
 /** A protocol in which each member applies its nth edit function to its state at its nth Tick. */

@@ -1,7 +1,7 @@
 /** Tests what a member may report as its state, answer to a client, and lose from its disk. */
 import { register } from 'seedraft/check';
 import { describe, expect, test } from 'vitest';
-import { expectedOf } from '#simulator';
+import { expectedOf } from '../../../sim/src/index.ts';
 import { pings, play, SEARCH, SWARM, seeds, watching } from './play.ts';
 
 const scheduled = (own, schedule) => play(own, { workload: { kind: 'protocol' }, schedule });

@@ -3,7 +3,13 @@
  */
 
 import { expect, test } from 'vitest';
-import { defineScenario, planOptionsOf, planToScenario, run, scenarioToPlan } from '#simulator';
+import {
+  defineScenario,
+  planOptionsOf,
+  planToScenario,
+  run,
+  scenarioToPlan,
+} from '../../../sim/src/index.ts';
 import { pings, planOf, play, SWARM, watching } from './play.ts';
 
 const DATE = '2027-03-01';

@@ -1,7 +1,12 @@
 /** Proves how the simulator handles messages held for a write, messages to self, and copying. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { decodeOrThrow, encode, encodedLength, tryEncode } from '#codec';
+import {
+  decodeOrThrow,
+  encode,
+  encodedLength,
+  tryEncode,
+} from '../../../packages/codec/src/index.ts';
 import { asReceived, seal } from '../../../sim/src/protocol/carried.ts';
 import { play, watching } from './play.ts';
 

@@ -1,4 +1,10 @@
-import { defineProtocol, defineScenario, planOptionsOf, run, scenarioToPlan } from '#simulator';
+import {
+  defineProtocol,
+  defineScenario,
+  planOptionsOf,
+  run,
+  scenarioToPlan,
+} from '../../../sim/src/index.ts';
 
 export const SWARM = { swarm: 'all', search: 'time' };
 export const SEARCH = { swarm: 'all', search: 'steps' };

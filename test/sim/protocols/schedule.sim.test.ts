@@ -4,7 +4,13 @@
 import * as fc from 'fast-check';
 import { shrinkRun, violation } from 'seedraft';
 import { expect, test } from 'vitest';
-import { defineScenario, planOptionsOf, readScenario, run, scenarioToPlan } from '#simulator';
+import {
+  defineScenario,
+  planOptionsOf,
+  readScenario,
+  run,
+  scenarioToPlan,
+} from '../../../sim/src/index.ts';
 import { formatProtocolStep, parseProtocolStep } from '../../../sim/src/protocol/schedule/step.ts';
 import { protocolStepsOf } from '../../../sim/src/shrink/protocol-steps-of-run.ts';
 import { PAXOS_MISTAKES, paxosWith } from '../../soak/paxos-mistakes.ts';

@@ -6,7 +6,7 @@
 import * as fc from 'fast-check';
 import { shrinkRun } from 'seedraft';
 import { describe, expect, test } from 'vitest';
-import { defineProtocol, readScenario, run } from '#simulator';
+import { defineProtocol, readScenario, run } from '../../../sim/src/index.ts';
 import { pings, planOf, play, SEARCH, seeds, watching } from './play.ts';
 import { chain, gossip, paxos } from './small.ts';
 import { DATA_TYPES, oneServer } from './stores.ts';

@@ -3,7 +3,7 @@
  */
 
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { run } from '#simulator';
+import { run } from '../../../sim/src/index.ts';
 import { notingSharedState } from '../../../sim/src/protocol/shared-state.ts';
 import { pings, planOf } from './play.ts';
 

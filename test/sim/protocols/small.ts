@@ -1,7 +1,7 @@
 /** Small published protocols. Each takes the name of a classic mistake, or none. */
 import assert from 'node:assert';
 import { register } from 'seedraft/check';
-import { defineProtocol, NOTHING_TO_CHECK } from '#simulator';
+import { defineProtocol, NOTHING_TO_CHECK } from '../../../sim/src/index.ts';
 
 /** Makes a member from a handler for each type of input and message. */
 function memberOf(create) {

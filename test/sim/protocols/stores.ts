@@ -1,6 +1,6 @@
 /** Data types whose states remember the order of writes, and a server for any of them. */
 import { defineModel, kv, queue } from 'seedraft/check';
-import { defineProtocol } from '#simulator';
+import { defineProtocol } from '../../../sim/src/index.ts';
 
 export function applied(values, f, { key, value }) {
   if (f === 'get') return values[key] ?? null;

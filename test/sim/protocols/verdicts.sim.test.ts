@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { simulate } from 'seedraft';
 import { checkLinearizability, kv, queue, register } from 'seedraft/check';
 import { describe, expect, test } from 'vitest';
-import { checkAgainstModel, NOTHING_TO_CHECK, violation } from '#simulator';
+import { checkAgainstModel, NOTHING_TO_CHECK, violation } from '../../../sim/src/index.ts';
 import { pings, play, SWARM, seeds, watching } from './play.ts';
 import { DATA_TYPES, oneServer } from './stores.ts';
 

@@ -3,7 +3,7 @@
  * memory; the disk tells a restart from the first start.
  */
 import { kv } from 'seedraft/check';
-import { defineProtocol } from '#simulator';
+import { defineProtocol } from '../../../sim/src/index.ts';
 import { applied, kvWorkload } from './stores.ts';
 
 class Replica {

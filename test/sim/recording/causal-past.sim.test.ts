@@ -13,7 +13,7 @@ import {
   relevantPast,
   scenarioToPlan,
   thinned,
-} from '#simulator';
+} from '../../../sim/src/index.ts';
 
 const read = readScenario({
   name: 'storm',

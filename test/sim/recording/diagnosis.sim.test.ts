@@ -4,6 +4,8 @@
  */
 import { checkLinearizability } from 'seedraft/check';
 import { describe, expect, test } from 'vitest';
+import { CampaignTally } from '../../../packages/testbed/src/campaign/tally.ts';
+import { checkVacuity } from '../../../packages/testbed/src/campaign/vacuity.ts';
 import {
   defineProtocol,
   expectedOf,
@@ -11,9 +13,7 @@ import {
   run,
   validateProtocol,
   violation,
-} from '#simulator';
-import { CampaignTally } from '../../../packages/testbed/src/campaign/tally.ts';
-import { checkVacuity } from '../../../packages/testbed/src/campaign/vacuity.ts';
+} from '../../../sim/src/index.ts';
 import { differencesOf, pathText } from '../../../sim/src/values/compare.ts';
 import { copyOf } from '../../../sim/src/values/copy.ts';
 import { unitResult } from '../../testbed/unit-results.ts';

@@ -4,8 +4,14 @@
  */
 import { defineModel } from 'seedraft/check';
 import { describe, expect, test } from 'vitest';
-import type { StateMachine } from '#replica';
-import { planOptionsOf, readScenario, record, scenarioToPlan, type UserSystem } from '#simulator';
+import type { StateMachine } from '../../../packages/replica/src/index.ts';
+import {
+  planOptionsOf,
+  readScenario,
+  record,
+  scenarioToPlan,
+  type UserSystem,
+} from '../../../sim/src/index.ts';
 
 class Counters implements StateMachine {
   protected counts = new Map<string, number>();

@@ -2,8 +2,8 @@
 import { defineConfig, defineMachine, defineProtocol, violation } from 'seedraft';
 import { defineModel } from 'seedraft/check';
 import { z } from 'zod';
-import { defineScenario, planOptionsOf, record, scenarioToPlan } from '#simulator';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
+import { defineScenario, planOptionsOf, record, scenarioToPlan } from '../../../sim/src/index.ts';
 
 const CALM = {
   cluster: { voters: 3 },

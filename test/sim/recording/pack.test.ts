@@ -10,7 +10,7 @@ import {
   record,
   scenarioToPlan,
   unpackRecording,
-} from '#simulator';
+} from '../../../sim/src/index.ts';
 
 const read = readScenario({
   name: 'packed',

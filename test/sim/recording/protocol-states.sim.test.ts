@@ -12,7 +12,7 @@ import {
   relevantPast,
   scenarioToPlan,
   stateAt,
-} from '#simulator';
+} from '../../../sim/src/index.ts';
 import { compare, differencesOf } from '../../../sim/src/values/compare.ts';
 import { copyOf } from '../../../sim/src/values/copy.ts';
 import { updatedCopy } from '../../../sim/src/values/updated-copy.ts';

@@ -15,7 +15,7 @@ import {
   run,
   scenarioToPlan,
   stateAt,
-} from '#simulator';
+} from '../../../sim/src/index.ts';
 
 const STORMY = {
   name: 'stormy',

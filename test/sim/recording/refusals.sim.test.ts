@@ -12,7 +12,7 @@ import {
   relevantPast,
   scenarioToPlan,
   whoWaits,
-} from '#simulator';
+} from '../../../sim/src/index.ts';
 import { repeatedRefusal } from '../../../sim/src/recording/diagnosis/refusals.ts';
 import { importWithBug } from '../../tools/planted.ts';
 import { echo } from '../counter-protocol.ts';

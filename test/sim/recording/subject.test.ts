@@ -3,7 +3,7 @@
  */
 
 import { expect, test } from 'vitest';
-import { relevantPast } from '#simulator';
+import { relevantPast } from '../../../sim/src/index.ts';
 import { fieldsIn, mentionedFields, mentions } from '../../../sim/src/recording/subject/matcher.ts';
 import { soundProtocol } from '../../testbed/hasty.ts';
 import { hasty } from '../counter-protocol.ts';

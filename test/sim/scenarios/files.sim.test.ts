@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { assertPass, parseScenario, scenarioTests } from 'seedraft';
 import { describe, expect, test } from 'vitest';
-import { run, type Scenario, scenarioJsonSchema, scenarioToPlan } from '#simulator';
+import { run, type Scenario, scenarioJsonSchema, scenarioToPlan } from '../../../sim/src/index.ts';
 
 const FOLDER = fileURLToPath(new URL('../../../scenarios/', import.meta.url));
 const FILES = readdirSync(FOLDER, { recursive: true, encoding: 'utf8' })

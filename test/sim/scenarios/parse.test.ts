@@ -5,7 +5,7 @@
 import * as fc from 'fast-check';
 import { parseScenario } from 'seedraft';
 import { describe, expect, test } from 'vitest';
-import { defineScenario, ScenarioError, scenarioToPlan } from '#simulator';
+import { defineScenario, ScenarioError, scenarioToPlan } from '../../../sim/src/index.ts';
 import { property } from '../../tools/property.ts';
 
 const EXAMPLE = `

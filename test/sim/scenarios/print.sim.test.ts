@@ -5,8 +5,13 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { defineScenario, type Plan, planToScenario, scenarioToPlan } from '#simulator';
 import { parseScenario } from '../../../packages/testbed/src/scenario-file.ts';
+import {
+  defineScenario,
+  type Plan,
+  planToScenario,
+  scenarioToPlan,
+} from '../../../sim/src/index.ts';
 import { property } from '../../tools/property.ts';
 
 const SWARM = defineScenario({ name: 'swarm', swarm: 'all' });

@@ -5,11 +5,16 @@
 import * as fc from 'fast-check';
 import { parseScenario } from 'seedraft';
 import { describe, expect, test } from 'vitest';
-import { type Plan, readScenario, scenarioJsonSchema, scenarioToPlan } from '#simulator';
 import { exercisedBy } from '../../../packages/testbed/src/campaign/exercised.ts';
 import { ExercisedSums } from '../../../packages/testbed/src/campaign/untested.ts';
 import { readPlan } from '../../../packages/testbed/src/run-folder/plan-file.ts';
 import { NAMED_FAULTS } from '../../../sim/src/faults/index.ts';
+import {
+  type Plan,
+  readScenario,
+  scenarioJsonSchema,
+  scenarioToPlan,
+} from '../../../sim/src/index.ts';
 import { keysOf } from '../../../sim/src/scenario/schema-walk.ts';
 import { property } from '../../tools/property.ts';
 

@@ -3,7 +3,7 @@
  */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { formatDuration, formatRatio, parseDuration, parseRatio } from '#simulator';
+import { formatDuration, formatRatio, parseDuration, parseRatio } from '../../../sim/src/index.ts';
 import { property } from '../../tools/property.ts';
 
 test.each([

@@ -1,7 +1,7 @@
 /** Takes, checks and restores the backups of the campaign `month`. */
 import path from 'node:path';
 import { openBackup } from 'seedraft/client';
-import { encodeBackup, writeBackup } from '#store/level';
+import { encodeBackup, writeBackup } from '../../../packages/store/src/level/index.ts';
 import { runSeedraft } from '../../tools/command.ts';
 import { planMembers } from '../../tools/members/cluster.ts';
 import { Member } from '../../tools/members/processes.ts';

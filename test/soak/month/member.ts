@@ -3,11 +3,11 @@
  * only what must fail the campaign.
  */
 import { pathToFileURL } from 'node:url';
-import { Credentials, type NodeEvent } from '#node';
-import type { StateMachine } from '#replica';
-import { createLogger, MEMBER_FLAGS, startMember } from '#server/exports/serve';
-import { schedulesOfEnvironment } from '#server/serve/open-schedule';
-import { setV8Flags } from '#support/v8-flags';
+import { Credentials, type NodeEvent } from '../../../packages/node/src/index.ts';
+import type { StateMachine } from '../../../packages/replica/src/index.ts';
+import { createLogger, MEMBER_FLAGS, startMember } from '../../../packages/server/src/index.ts';
+import { schedulesOfEnvironment } from '../../../packages/server/src/serve/open-schedule.ts';
+import { setV8Flags } from '../../../packages/support/src/v8-flags.ts';
 import { serveParent } from '../../tools/members/parent.ts';
 import type { MemberOptions } from '../../tools/members/program.ts';
 

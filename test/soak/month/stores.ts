@@ -1,7 +1,7 @@
 /** The key-value store and a table behind one interface. */
 import { fileURLToPath } from 'node:url';
 import { type ConnectOptions, connect } from 'seedraft/client';
-import type { KvItem } from '#kv';
+import type { KvItem } from '../../../packages/kv/src/index.ts';
 import documents from './documents.ts';
 
 /** A value of null deletes the key. */

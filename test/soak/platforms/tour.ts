@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { connect } from 'seedraft/browser';
-import type { ClusterFile } from '#server/local-cluster/cluster-file';
+import type { ClusterFile } from '../../../packages/server/src/local-cluster/cluster-file.ts';
 import { statusAt } from '../../tools/members/process.ts';
 import { until } from '../../tools/until.ts';
 import type { Started } from './platform.ts';

@@ -2,7 +2,7 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { shellWord } from '#support/shell';
+import { shellWord } from '../../../packages/support/src/shell.ts';
 import { ENVIRONMENT, type Platform, Started, tool } from './platform.ts';
 
 const CTRL_C = '\x03';

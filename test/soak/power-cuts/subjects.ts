@@ -47,7 +47,7 @@ async function openLoneMember(
   onWarning: (sentence: string) => void,
 ): Promise<Subject> {
   const load = (module: string) => importReleased(build, `packages/${module}.js`);
-  const { startMember } = await load('server/dist/exports/serve');
+  const { startMember } = await load('server/dist/start-member');
   const { NodeHandle } = await load('server/dist/node-handle');
   const { Credentials, parseAddress } = await load('node/dist/index');
   const members = [{ id: 1, name: 'n1', peerAddress: address, clientAddress: '' }];

@@ -3,7 +3,7 @@
  * which are then corrupted as bytes. An input depends only on seed, protocol and number, so that it
  * can be sent again.
  */
-import { expandSeed, Stream } from '#simulator';
+import { expandSeed, Stream } from '../../../sim/src/index.ts';
 import { CommandDraws } from '../../api/redis-commands.ts';
 import { type Argument, encoded } from '../../api/redis-peer.ts';
 import { frame, UPGRADE } from './socket-frames.ts';

@@ -3,7 +3,7 @@
  * of malformed input, and the expected responses. The attacks are the same for all protocols;
  * everything that differs is here.
  */
-import type { ProtocolName } from '#api';
+import type { ProtocolName } from '../../../packages/api/src/index.ts';
 import { encoded, RedisPeer } from '../../api/redis-peer.ts';
 import { type HttpForms, HttpSpeaker } from './http-speaker.ts';
 import { Line } from './line.ts';

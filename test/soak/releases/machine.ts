@@ -1,7 +1,7 @@
 /**
  * A state machine that stores texts in a table, with the key-value operations that load.ts uses.
  */
-import { defineMachine, table } from '#machine';
+import { defineMachine, table } from 'seedraft/server';
 
 /** A Standard Schema that accepts anything, since loading zod would slow every start. */
 const unchecked = <T>() => ({

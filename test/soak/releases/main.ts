@@ -7,8 +7,8 @@
 import { randomUUID } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import type { SeenOperation } from 'seedraft/programs';
-import { SIMULATOR_FLAGS } from '#support/simulator-flags';
-import { setV8Flags } from '#support/v8-flags';
+import { SIMULATOR_FLAGS } from '../../../packages/support/src/simulator-flags.ts';
+import { setV8Flags } from '../../../packages/support/src/v8-flags.ts';
 import { ROOT } from '../../mutants/root.ts';
 import { PREVIOUS, releasedBuild } from '../../released/build.ts';
 import { Report } from '../report.ts';

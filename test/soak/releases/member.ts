@@ -1,8 +1,8 @@
 /** The simulated program of a member. It keeps the defaults, since those are part of a release. */
 import type { EventEmitter } from 'node:events';
 import { hostname } from 'node:os';
-import { createNode } from '#server/exports/node';
-import { NODE_STARTED } from '#server/serve/announce';
+import { createNode } from 'seedraft/server';
+import { NODE_STARTED } from '../../../packages/server/src/serve/announce.ts';
 import { machine } from './machine.ts';
 import { CLIENT_PORT, MEMBERS } from './setting.ts';
 

@@ -5,9 +5,15 @@ import path from 'node:path';
 import type { Plugin } from 'esbuild';
 import { cluster, defineConfig, program, type SeenOperation } from 'seedraft/programs';
 import seedrandom from 'seedrandom';
-import { bundleProgram, drive, MEMBER, Program, ProgramsSystem } from '#programs';
-import { machinesOf } from '#programs/config';
-import { defineScenario, Run, scenarioToPlan } from '#simulator';
+import {
+  bundleProgram,
+  drive,
+  MEMBER,
+  machinesOf,
+  Program,
+  ProgramsSystem,
+} from '../../../packages/programs/src/index.ts';
+import { defineScenario, Run, scenarioToPlan } from '../../../sim/src/index.ts';
 import { ROOT } from '../../mutants/root.ts';
 import { drawBuffer, drawFaults, IMPORTERS, WITH_LARGE_VALUES } from './faults.ts';
 import { RUN_ENDS, type StoreName } from './setting.ts';
@@ -34,12 +40,12 @@ export type RunRelease = (what: Case, seed: string, noise: string) => Promise<Re
 const SOURCE = path.join(ROOT, 'test/soak/releases');
 const LOAD = 'load.ts';
 
-/** Makes `#` imports in this folder, such as `#machine`, resolve to the release in `resolveDir`. */
+/** Makes this folder's imports of members and clients resolve to the release in `resolveDir`. */
 function importsFrom(resolveDir: string): Plugin {
   return {
     name: 'release',
     setup: (build) =>
-      build.onResolve({ filter: /^#/ }, ({ path: name, importer, kind }) =>
+      build.onResolve({ filter: /^seedraft\/(server|client)$/ }, ({ path: name, importer, kind }) =>
         importer.startsWith(SOURCE) ? build.resolve(name, { resolveDir, kind }) : undefined,
       ),
   };
@@ -54,7 +60,7 @@ async function bundle(file: string, folder: string): Promise<Program> {
   return new Program(text, ['SEEDRAFT', 'MACHINE']);
 }
 
-/** `folder` has a build of seedraft 0.6.0 or later. */
+/** `folder` has a build of seedraft 0.10.0 or later. */
 export async function loadRelease(folder: string): Promise<RunRelease> {
   const programs = new Map([
     [MEMBER, await bundle('member.ts', folder)],

@@ -3,8 +3,8 @@
  * each link separately, so a saturated link to a peer would not delay the replies to clients.
  */
 
-import type { ProgramsSystem } from '#programs';
-import { type Link, sliceBytes, transmissionTime } from '#simulator';
+import type { ProgramsSystem } from '../../../packages/programs/src/index.ts';
+import { type Link, sliceBytes, transmissionTime } from '../../../sim/src/index.ts';
 
 type Network = ProgramsSystem['world']['network'];
 

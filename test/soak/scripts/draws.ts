@@ -1,5 +1,5 @@
 /** Draws scripts that call one function of Lua's libraries, mostly with arguments at some edge. */
-import type { Stream } from '#simulator';
+import type { Stream } from '../../../sim/src/index.ts';
 
 export interface DrawnScript {
   readonly name: string;

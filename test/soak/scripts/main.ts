@@ -5,7 +5,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { parseArgs } from 'node:util';
-import { expandSeed, Stream } from '#simulator';
+import { expandSeed, Stream } from '../../../sim/src/index.ts';
 import { type Argument, RedisPeer } from '../../api/redis-peer.ts';
 import { type DrawnScript, ROUNDED, ScriptDraws } from './draws.ts';
 import { withServers } from './servers.ts';

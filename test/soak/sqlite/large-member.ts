@@ -8,7 +8,7 @@ import path from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { pathToFileURL } from 'node:url';
 import { createNode } from 'seedraft';
-import type { ApplyContext, StateMachine } from '#replica';
+import type { ApplyContext, StateMachine } from '../../../packages/replica/src/index.ts';
 
 const NOTE_BYTES = 1000;
 

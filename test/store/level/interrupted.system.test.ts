@@ -6,8 +6,8 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { readLog, Version } from '#store';
-import { openRecords } from '#store/level';
+import { readLog, Version } from '../../../packages/store/src/index.ts';
+import { openRecords } from '../../../packages/store/src/level/index.ts';
 import { encodeVersionEdit, frameRecord } from '../../../sim/src/disk/level-format.ts';
 import { temporaryFolder } from '../../tools/members.ts';
 import { loneMember, newestFile } from './lone-member.ts';

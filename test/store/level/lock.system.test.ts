@@ -6,7 +6,7 @@ import path from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { ClassicLevel } from 'classic-level';
 import { expect, onTestFinished, test } from 'vitest';
-import { forceConfiguration, openRecords } from '#store/level';
+import { forceConfiguration, openRecords } from '../../../packages/store/src/level/index.ts';
 import { temporaryFolder } from '../../tools/members.ts';
 import { createMember, openMember } from '../real-member.ts';
 

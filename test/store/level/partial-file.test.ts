@@ -3,7 +3,7 @@ import fs, { readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:f
 import path from 'node:path';
 import { PassThrough } from 'node:stream';
 import { expect, test } from 'vitest';
-import { writeBackup } from '#store/level';
+import { writeBackup } from '../../../packages/store/src/level/index.ts';
 import { replaceFile } from '../../../packages/support/src/replace-file.ts';
 import { spyOnFs } from '../../tools/like-windows.ts';
 import { temporaryFolder } from '../../tools/members.ts';

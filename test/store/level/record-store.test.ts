@@ -3,8 +3,8 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import path from 'node:path';
 import * as fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { openRecords } from '#store/level';
 import { DirectoryNames } from '../../../packages/store/src/level/directory-names.ts';
+import { openRecords } from '../../../packages/store/src/level/index.ts';
 import { temporaryFolder } from '../../tools/members.ts';
 
 const key = fc.constantFrom('head', '', '1', '\ud800', 'ü', '__proto__', ...'abcdefgh');

@@ -2,7 +2,7 @@
 import { renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { DurableFiles, openRecords } from '#store/level';
+import { DurableFiles, openRecords } from '../../../packages/store/src/level/index.ts';
 import { openRows } from '../../../packages/store/src/level/level-rows.ts';
 import { spyOnFs } from '../../tools/like-windows.ts';
 import { temporaryFolder } from '../../tools/members.ts';

@@ -3,7 +3,11 @@ import fs, { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } fr
 import path from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { DurableFiles, forceConfiguration, openRecords } from '#store/level';
+import {
+  DurableFiles,
+  forceConfiguration,
+  openRecords,
+} from '../../../packages/store/src/level/index.ts';
 import { openRows } from '../../../packages/store/src/level/level-rows.ts';
 import { entries, write } from '../../sim/disk/fixtures.ts';
 import { spyOnFs } from '../../tools/like-windows.ts';

@@ -1,7 +1,7 @@
 /** Proves that free space is counted in the blocks that the file system means. */
 import { expect, test } from 'vitest';
-import { freeBytesOf } from '#store/level';
 import { watchHeadroom } from '../../../packages/node/src/driver/headroom.ts';
+import { freeBytesOf } from '../../../packages/store/src/level/index.ts';
 import { spyOnFs } from '../../tools/like-windows.ts';
 
 const VIRTIOFS = { bsize: 1 << 20, frsize: 4096, blocks: 1e7 };

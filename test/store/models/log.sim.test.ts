@@ -6,11 +6,16 @@ import { rmSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { crc32c } from 'seedraft/codec';
 import { afterAll, expect } from 'vitest';
-import type { Store } from '#replica';
-import { createByteDisk, createObjectDisk } from '#simulator';
-import { createDirectory, MemberStore, MemoryEngine, recover } from '#store';
-import { openDirectory } from '#store/level';
+import type { Store } from '../../../packages/replica/src/index.ts';
+import {
+  createDirectory,
+  MemberStore,
+  MemoryEngine,
+  recover,
+} from '../../../packages/store/src/index.ts';
 import { generationPath } from '../../../packages/store/src/level/generation.ts';
+import { openDirectory } from '../../../packages/store/src/level/index.ts';
+import { createByteDisk, createObjectDisk } from '../../../sim/src/index.ts';
 import {
   bootstrap,
   entries,

@@ -5,8 +5,8 @@
 import { randomUUIDv7 } from 'node:crypto';
 import { defineMachine, parseScenario, simulate, table, testMachine } from 'seedraft';
 import { expect, test } from 'vitest';
-import { defineScenario, planOptionsOf, record, scenarioToPlan } from '#simulator';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
+import { defineScenario, planOptionsOf, record, scenarioToPlan } from '../../../sim/src/index.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 
 const feed = (stamp: (time: number) => number) =>

@@ -5,8 +5,8 @@
 import { defineMachine, reject, table, testMachine } from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { defineScenario, planOptionsOf, record, scenarioToPlan } from '#simulator';
 import { systemOf, validateConfig } from '../../../packages/testbed/src/config/define.ts';
+import { defineScenario, planOptionsOf, record, scenarioToPlan } from '../../../sim/src/index.ts';
 import { listText } from '../../../sim/src/recording/diagnosis/text.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 import { simulate } from '../../tools/struck.ts';

@@ -3,11 +3,11 @@
  */
 import { defineMachine, simulate, table } from 'seedraft';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { defineScenario, record, scenarioToPlan } from '#simulator';
 import { Counter } from '../../../examples/counter/counter.ts';
 import counter from '../../../examples/counter/seedraft.config.ts';
 import paxos from '../../../examples/multi-paxos/seedraft.config.ts';
 import { planOptions, systemOf } from '../../../packages/testbed/src/config/define.ts';
+import { defineScenario, record, scenarioToPlan } from '../../../sim/src/index.ts';
 
 const SHORT = { name: 'short', cluster: { voters: 3 }, workload: { for: '1s' } };
 

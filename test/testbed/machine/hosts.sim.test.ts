@@ -2,10 +2,10 @@
 import { defineMachine, reject, simulate } from 'seedraft';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { HOSTS, onHost, withoutAmbient } from '#simulator';
 import { fixedDraw, inputsOf } from '../../../packages/testbed/src/machine/inputs/inputs.ts';
 import { runAlone } from '../../../packages/testbed/src/machine/replayed/run-alone.ts';
 import { definedSystem } from '../../../packages/testbed/src/machine/system.ts';
+import { HOSTS, onHost, withoutAmbient } from '../../../sim/src/index.ts';
 import { SAMPLED } from '../../machine/fixtures.ts';
 import { runProgram } from '../../tools/command.ts';
 

@@ -6,7 +6,7 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { isIdPackage } from '#simulator';
+import { isIdPackage } from '../../../sim/src/index.ts';
 import { ROOT } from '../../mutants/root.ts';
 import { runProgram } from '../../tools/command.ts';
 import { temporaryFolder } from '../../tools/members.ts';

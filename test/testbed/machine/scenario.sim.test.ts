@@ -5,6 +5,10 @@
 import { defineConfig, parseScenario, simulate, violation } from 'seedraft';
 import { defineModel } from 'seedraft/check';
 import { describe, expect, test } from 'vitest';
+import { searchWithoutCluster } from '../../../packages/testbed/src/campaign/solo.ts';
+import { configOf, machineSystemOf } from '../../../packages/testbed/src/config/define.ts';
+import { readPlan } from '../../../packages/testbed/src/run-folder/plan-file.ts';
+import { findScenarios, prefersSwarm } from '../../../packages/testbed/src/scenarios.ts';
 import {
   defineScenario,
   failureOf,
@@ -13,11 +17,7 @@ import {
   sameFailureAs,
   scenarioToPlan,
   shrinkPlan,
-} from '#simulator';
-import { searchWithoutCluster } from '../../../packages/testbed/src/campaign/solo.ts';
-import { configOf, machineSystemOf } from '../../../packages/testbed/src/config/define.ts';
-import { readPlan } from '../../../packages/testbed/src/run-folder/plan-file.ts';
-import { findScenarios, prefersSwarm } from '../../../packages/testbed/src/scenarios.ts';
+} from '../../../sim/src/index.ts';
 import { booking, SAMPLED, SEATS, seatsWith } from '../../machine/fixtures.ts';
 import { gossipWith, planOf } from '../../sim/recording/mistakes.ts';
 

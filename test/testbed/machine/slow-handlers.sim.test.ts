@@ -4,8 +4,8 @@
  */
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
-import { defineScenario, planOptionsOf, run, scenarioToPlan } from '#simulator';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
+import { defineScenario, planOptionsOf, run, scenarioToPlan } from '../../../sim/src/index.ts';
 import upgraded from '../../machine/box-office.ts';
 import { slowHandlers } from '../../machine/table-scenarios.ts';
 import { assertStruck, simulate } from '../../tools/struck.ts';

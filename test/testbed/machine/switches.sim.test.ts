@@ -1,8 +1,8 @@
 /** Proves that pauses among crashes, elections and snapshots keep the rules of tables. */
 
 import { expect, test } from 'vitest';
-import { defineScenario, planOptionsOf, run, scenarioToPlan } from '#simulator';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
+import { defineScenario, planOptionsOf, run, scenarioToPlan } from '../../../sim/src/index.ts';
 import boxOffice from '../../machine/box-office.ts';
 import { assertStruck } from '../../tools/struck.ts';
 

@@ -5,7 +5,7 @@
 import { defineMachine, table } from 'seedraft';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
-import { Executor } from '#machine';
+import { Executor } from '../../../packages/machine/src/index.ts';
 import { Leaf } from '../../../packages/machine/src/tables/rows/leaf.ts';
 import { TableRows } from '../../../packages/machine/src/tables/transactions/table-rows.ts';
 import { CHANGING } from '../../machine/table-scenarios.ts';

@@ -5,10 +5,10 @@ import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import * as mini from 'zod/mini';
 import { z as zod3 } from 'zod/v3';
-import { shown } from '#simulator';
 import { validateConfig } from '../../../packages/testbed/src/config/define.ts';
 import { inputsOf } from '../../../packages/testbed/src/machine/inputs/inputs.ts';
 import { fixedRandom } from '../../../packages/testbed/src/machine/inputs/pools.ts';
+import { shown } from '../../../sim/src/index.ts';
 import { runOf, SEATS, seatsWith } from '../../machine/fixtures.ts';
 
 function drawn(input) {

@@ -5,7 +5,7 @@
 import { shrinkRun } from 'seedraft';
 import { defineModel } from 'seedraft/check';
 import { expect, test } from 'vitest';
-import { defineScenario, planOptionsOf, run, scenarioToPlan } from '#simulator';
+import { defineScenario, planOptionsOf, run, scenarioToPlan } from '../../../sim/src/index.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 
 const ids = (bug: string, more = {}) => ({

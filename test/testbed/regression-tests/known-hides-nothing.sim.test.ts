@@ -13,8 +13,8 @@ import {
 import { defineModel } from 'seedraft/check';
 import { runCommands } from 'seedraft/fast-check';
 import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { defineScenario, scenarioToPlan } from '#simulator';
 import { exercisedBy } from '../../../packages/testbed/src/campaign/exercised.ts';
+import { defineScenario, scenarioToPlan } from '../../../sim/src/index.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { withoutFile } from '../without-file.ts';
 import { Project } from './project.ts';

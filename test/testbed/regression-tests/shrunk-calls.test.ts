@@ -1,10 +1,10 @@
 /** Proves how the calls of a failure are simplified, and how its regression test lists them. */
 import { defineMachine, table } from 'seedraft';
 import { expect, test, vi } from 'vitest';
-import { defineScenario, scenarioToPlan } from '#simulator';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
 import { shrinkCalls, withoutCluster } from '../../../packages/testbed/src/shrink/calls.ts';
 import { regressionTest } from '../../../packages/testbed/src/shrink/regression-test.ts';
+import { defineScenario, scenarioToPlan } from '../../../sim/src/index.ts';
 
 const calls = [1, 2, 3, 4].map((input) => ({ at: 1000 * input, f: 'deposit', input }));
 const calm = scenarioToPlan(defineScenario({ name: 'calm' }), '1');

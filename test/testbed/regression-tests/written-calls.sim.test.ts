@@ -5,7 +5,7 @@
 import { defineMachine, simulate, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { readScenario } from '#simulator';
+import { readScenario } from '../../../sim/src/index.ts';
 
 const version = (more = {}, notes = () => new Map()) =>
   defineMachine({

@@ -1,12 +1,12 @@
 /** Runs a search in this process, and the test that its finding prints. */
 import { testMachine } from 'seedraft';
-import { defineScenario, planOptionsOf, record, scenarioToPlan } from '#simulator';
 import { configOf, systemOf } from '../../../packages/testbed/src/config/define.ts';
 import { replay } from '../../../packages/testbed/src/machine/findings/replay.ts';
 import { shrinkSteps } from '../../../packages/testbed/src/machine/findings/shrink.ts';
 import { ALL_CHECKS } from '../../../packages/testbed/src/machine/runner/runner.ts';
 import { Session } from '../../../packages/testbed/src/machine/runner/session.ts';
 import { TableApplication } from '../../../packages/testbed/src/machine/tables/application.ts';
+import { defineScenario, planOptionsOf, record, scenarioToPlan } from '../../../sim/src/index.ts';
 
 /** `size` is the number of operations of a cluster that would take as long. */
 export function search(config, { size = 100, seed = 1 } = {}) {

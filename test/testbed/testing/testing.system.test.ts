@@ -21,9 +21,9 @@ import { type Operation, register } from 'seedraft/check';
 import { machineCommands, runCommands, scenarios } from 'seedraft/fast-check';
 import { assertPass, describeRun, testScenario } from 'seedraft/vitest';
 import { afterAll, describe, expect, test } from 'vitest';
-import { defineScenario, type RunResult, run, scenarioToPlan } from '#simulator';
 import { Counter } from '../../../examples/counter/counter.ts';
 import counter from '../../../examples/counter/seedraft.config.ts';
+import { defineScenario, type RunResult, run, scenarioToPlan } from '../../../sim/src/index.ts';
 import { LINKED } from '../../docs/run-page.ts';
 import { runDetails } from '../../tools/run-details.ts';
 

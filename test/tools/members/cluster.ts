@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { MemberStatus } from 'seedraft/wire';
-import type { FirstMember } from '#node';
+import type { FirstMember } from '../../../packages/node/src/index.ts';
 import { freePort } from '../../node/free-ports.ts';
 import { type Found, until } from '../until.ts';
 

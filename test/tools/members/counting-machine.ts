@@ -2,8 +2,8 @@
  * The built-in machine, with a count of the writes to each `once.…` key. A write that was applied
  * twice shows here, whatever its answer was.
  */
-import { KvMachine } from '#kv';
-import type { ApplyContext } from '#replica';
+import { KvMachine } from '../../../packages/kv/src/index.ts';
+import type { ApplyContext } from '../../../packages/replica/src/index.ts';
 
 /** Keys that are written by one command each. */
 export const ONCE = 'once.';

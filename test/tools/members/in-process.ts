@@ -2,7 +2,7 @@
  * Real members in one process, with real sockets and in-memory directories. All waits are for
  * events, never for a fixed time.
  */
-import { KvMachine, put } from '#kv';
+import { KvMachine, put } from '../../../packages/kv/src/index.ts';
 import {
   type FirstMember,
   type NodeEvent,
@@ -10,8 +10,8 @@ import {
   type RunningNode,
   type Starting,
   startNode,
-} from '#node';
-import type { ClientReply } from '#replica';
+} from '../../../packages/node/src/index.ts';
+import type { ClientReply } from '../../../packages/replica/src/index.ts';
 import { probePort } from '../../../packages/server/src/local-cluster/taken-ports.ts';
 import { MemoryStorage } from '../../node/memory-storage.ts';
 import type { Found } from '../until.ts';

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
 import type { MemberStatus } from 'seedraft/wire';
-import type { NodeMetrics, RunningNode } from '#node';
+import type { NodeMetrics, RunningNode } from '../../../packages/node/src/index.ts';
 
 /** A request for the metrics, or for a stale query. */
 export type ParentRequest = 'stats' | { readonly query: unknown };

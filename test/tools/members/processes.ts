@@ -2,8 +2,8 @@
 import { rmSync } from 'node:fs';
 import path from 'node:path';
 import type { MemberStatus } from 'seedraft/wire';
-import type { ProtocolName } from '#api';
-import type { ClientReply } from '#replica';
+import type { ProtocolName } from '../../../packages/api/src/index.ts';
+import type { ClientReply } from '../../../packages/replica/src/index.ts';
 import { ROOT } from '../../mutants/root.ts';
 import { freePort } from '../../node/free-ports.ts';
 import { Cluster, HOST, planMembers } from './cluster.ts';

@@ -2,8 +2,13 @@
  * Runs one member in a separate process, to be measured and killed. It takes its options as JSON in
  * argv, prints only errors, and answers its parent (parent.ts).
  */
-import { type ApiLimits, MemberGateway, openApi, type ProtocolName } from '#api';
-import { type NodeEvent, type NodeOptions, startNode } from '#node';
+import {
+  type ApiLimits,
+  MemberGateway,
+  openApi,
+  type ProtocolName,
+} from '../../../packages/api/src/index.ts';
+import { type NodeEvent, type NodeOptions, startNode } from '../../../packages/node/src/index.ts';
 import { CountingMachine } from './counting-machine.ts';
 import { serveParent } from './parent.ts';
 

@@ -6,8 +6,8 @@ import {
   openApi,
   type ProtocolName,
   type TestingControls,
-} from '#api';
-import type { RunningNode } from '#node';
+} from '../../../packages/api/src/index.ts';
+import type { RunningNode } from '../../../packages/node/src/index.ts';
 import { NodeCluster } from './in-process.ts';
 
 /**

@@ -5,7 +5,7 @@
  * has been applied.
  */
 import { isUtf8 } from 'node:buffer';
-import { get, type KvResult, put } from '#kv';
+import { get, type KvResult, put } from '../../../kv/src/index.ts';
 import type { GatewayRequest } from '../gateway.ts';
 import { areEscapesUtf8, type HttpAnswer, HttpDialect, type HttpRequest, json } from '../http.ts';
 import { jsonOf } from '../json-out.ts';

@@ -10,8 +10,12 @@ import {
   toJson,
   UnsendableResult,
   UnstorableError,
-} from '#machine';
-import { type ClientReply, type HiddenError, quotesSchemaException } from '#replica';
+} from '../../../machine/src/index.ts';
+import {
+  type ClientReply,
+  type HiddenError,
+  quotesSchemaException,
+} from '../../../replica/src/index.ts';
 import type { Gateway, GatewayRequest } from '../gateway.ts';
 import { type HttpAnswer, json } from '../http.ts';
 import { reasonOf } from '../reason.ts';

@@ -3,7 +3,12 @@
  * has room, so nothing queues up.
  */
 import type { ServerResponse } from 'node:http';
-import { type Answer, type LivePort, type LiveQuery, resultOf } from '#machine';
+import {
+  type Answer,
+  type LivePort,
+  type LiveQuery,
+  resultOf,
+} from '../../../machine/src/index.ts';
 import { roleNeeded } from '../protocol.ts';
 import { describeError, refused, resultBody, TABLE_STATUSES } from './answers.ts';
 

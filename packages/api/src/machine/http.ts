@@ -14,8 +14,8 @@ import {
   type Spec,
   scopeOfKey,
   TableMachine,
-} from '#machine';
-import type { Refusal, StateMachine } from '#replica';
+} from '../../../machine/src/index.ts';
+import type { Refusal, StateMachine } from '../../../replica/src/index.ts';
 import { defaultGatewayLimits, type Gateway } from '../gateway.ts';
 import {
   type HttpAnswer,

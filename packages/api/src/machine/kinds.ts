@@ -9,8 +9,8 @@ import {
   type TableMachine,
   type User,
   VISITOR,
-} from '#machine';
-import type { HideError, Refusal } from '#replica';
+} from '../../../machine/src/index.ts';
+import type { HideError, Refusal } from '../../../replica/src/index.ts';
 import type { Gateway } from '../gateway.ts';
 import type { HttpContext, HttpRequest } from '../http.ts';
 import { Failure, TABLE_STATUSES } from './answers.ts';

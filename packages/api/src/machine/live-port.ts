@@ -1,7 +1,7 @@
 /** What a live query needs from the member in whose process it runs. */
 
-import type { LiveEnd, LivePort } from '#machine';
-import type { ClientReply } from '#replica';
+import type { LiveEnd, LivePort } from '../../../machine/src/index.ts';
+import type { ClientReply } from '../../../replica/src/index.ts';
 import type { Gateway } from '../gateway.ts';
 
 interface Options extends Pick<LivePort, 'lastIndex' | 'beforeClose'> {

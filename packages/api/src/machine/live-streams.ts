@@ -11,7 +11,7 @@ import {
   type Spec,
   type TableMachine,
   VISITOR,
-} from '#machine';
+} from '../../../machine/src/index.ts';
 import type { Gateway } from '../gateway.ts';
 import { type HttpAnswer, type HttpContext, type HttpRequest, json } from '../http.ts';
 import { mayDo } from '../protocol.ts';

@@ -3,7 +3,7 @@
  * until all of its queries are current at one index of the log, and then sends them with a mark.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import type { Answer, LivePort, LiveProgress } from '#machine';
+import type { Answer, LivePort, LiveProgress } from '../../../machine/src/index.ts';
 import { mustWaitLong } from './answers.ts';
 import {
   type Entry,

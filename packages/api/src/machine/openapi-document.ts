@@ -6,7 +6,7 @@ import {
   type Schema,
   type Spec,
   toJson,
-} from '#machine';
+} from '../../../machine/src/index.ts';
 
 type Json = Record<string, unknown>;
 

@@ -7,8 +7,8 @@ import {
   type Requester,
   refusalOfCall,
   type Spec,
-} from '#machine';
-import type { Refusal } from '#replica';
+} from '../../../machine/src/index.ts';
+import type { Refusal } from '../../../replica/src/index.ts';
 import type { HttpRequest } from '../http.ts';
 import { Failure, refused } from './answers.ts';
 

@@ -2,7 +2,7 @@
  * The HTTP port of `seedraft dev`. It stays open while the member restarts, and requests wait
  * during a reload. So connections survive, and clients need no retries.
  */
-import type { StateMachine } from '#replica';
+import type { StateMachine } from '../../../replica/src/index.ts';
 import type { Gateway } from '../gateway.ts';
 import {
   type HttpAnswer,

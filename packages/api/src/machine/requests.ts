@@ -6,8 +6,8 @@ import {
   MIN_VISITOR_KEY_LENGTH,
   needsTables,
   type Spec,
-} from '#machine';
-import type { ReadMode } from '#replica';
+} from '../../../machine/src/index.ts';
+import type { ReadMode } from '../../../replica/src/index.ts';
 import type { HttpRequest } from '../http.ts';
 import { parseJsonBytes } from '../json-value.ts';
 import { Failure } from './answers.ts';

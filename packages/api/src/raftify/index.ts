@@ -4,7 +4,7 @@
  * outcome is returned here. `campaign` and `demote` transfer leadership; no client can force a new
  * term.
  */
-import { get, type KvResult, put } from '#kv';
+import { get, type KvResult, put } from '../../../kv/src/index.ts';
 import type { GatewayRequest } from '../gateway.ts';
 import { type HttpAnswer, HttpDialect, type HttpRequest, json } from '../http.ts';
 import { jsonOf } from '../json-out.ts';

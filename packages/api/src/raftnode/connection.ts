@@ -6,7 +6,7 @@
  * is unknown.
  */
 import type { Socket } from 'node:net';
-import type { KvValue } from '#kv';
+import type { KvValue } from '../../../kv/src/index.ts';
 import { endAndLinger, isStillReading, waitForDrain } from '../backpressure.ts';
 import { ByteQueue } from '../byte-queue.ts';
 import { type ParsedJson, parseJsonBytes } from '../json-value.ts';

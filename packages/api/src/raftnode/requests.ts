@@ -4,8 +4,8 @@
  * the answer contains null and the reason, where raftnode answered `false` for writes that took
  * effect later.
  */
-import { get, type KvResult, type KvValue, put, remove } from '#kv';
-import type { ReadMode } from '#replica';
+import { get, type KvResult, type KvValue, put, remove } from '../../../kv/src/index.ts';
+import type { ReadMode } from '../../../replica/src/index.ts';
 import type { GatewayRequest } from '../gateway.ts';
 import { jsonOf } from '../json-out.ts';
 import type { ParsedJson } from '../json-value.ts';

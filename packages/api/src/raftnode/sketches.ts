@@ -13,7 +13,7 @@ import {
   hllMerge,
   type KvResult,
   type KvValue,
-} from '#kv';
+} from '../../../kv/src/index.ts';
 import type { GatewayRequest } from '../gateway.ts';
 import type { Access } from '../protocol.ts';
 

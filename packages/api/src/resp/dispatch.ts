@@ -1,7 +1,7 @@
 /**
  * Looks up a command, checks that it is allowed, and plans it or queues it in the transaction.
  */
-import { MAX_LIST_LENGTH } from '#kv';
+import { MAX_LIST_LENGTH } from '../../../kv/src/index.ts';
 import { ownEntry } from '../own-entry.ts';
 import { mayDo } from '../protocol.ts';
 import { arityFailure, excerpt, failure } from './codec/arguments.ts';

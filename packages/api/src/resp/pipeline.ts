@@ -12,8 +12,14 @@
  * Each command gets one reply, in order. Once the cluster cannot be reached, the following commands
  * are refused at once. After the client has disconnected, nothing more is executed.
  */
-import { each, fitsEach, type KvCommand, type KvEach, type KvResult } from '#kv';
-import type { ClientReply } from '#replica';
+import {
+  each,
+  fitsEach,
+  type KvCommand,
+  type KvEach,
+  type KvResult,
+} from '../../../kv/src/index.ts';
+import type { ClientReply } from '../../../replica/src/index.ts';
 import type { GatewayRequest } from '../gateway.ts';
 import { readsClock } from './codec/expiry.ts';
 import { asFailure, bytesOfReply, Failure, type Reply, type RespVersion } from './codec/reply.ts';

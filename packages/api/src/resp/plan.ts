@@ -4,7 +4,7 @@
  * a transaction.
  */
 
-import type { KvCommand, KvEach, KvQuery, KvResult } from '#kv';
+import type { KvCommand, KvEach, KvQuery, KvResult } from '../../../kv/src/index.ts';
 import { asFailure, Failure, type Reply } from './codec/reply.ts';
 import { isAboutKeys, keysOf, type TransactionState } from './optimistic/state.ts';
 import type { Work, WorkExecutor } from './optimistic/work.ts';

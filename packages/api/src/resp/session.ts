@@ -3,7 +3,7 @@
  * being queued. Queued commands are executed as one log entry or not at all. They are not executed
  * if any of them was refused, or if a WATCH failed.
  */
-import type { KvGuard } from '#kv';
+import type { KvGuard } from '../../../kv/src/index.ts';
 import { DEFAULT_NAMESPACE } from '../namespace.ts';
 import { type Access, mayDo, type ProtocolContext } from '../protocol.ts';
 import type { RespVersion } from './codec/reply.ts';

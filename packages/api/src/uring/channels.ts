@@ -3,8 +3,8 @@
  * ring are watched in the replicated state, so every subscriber of one member gets every change
  * there once, in log order. Roles and members are those known to this member.
  */
-import { type KvChange, type KvRelocation, type KvRing, watch } from '#kv';
-import type { MemberStatus } from '#wire';
+import { type KvChange, type KvRelocation, type KvRing, watch } from '../../../kv/src/index.ts';
+import type { MemberStatus } from '../../../wire/src/index.ts';
 import type { Gateway } from '../gateway.ts';
 import { jsonOf } from '../json-out.ts';
 import { DEFAULT_NAMESPACE, RING_NAMESPACE } from '../namespace.ts';

@@ -17,7 +17,7 @@ import {
   ringAdd,
   ringRemove,
   ringSize,
-} from '#kv';
+} from '../../../kv/src/index.ts';
 import type { GatewayRequest } from '../gateway.ts';
 import { DEFAULT_NAMESPACE, RING_NAMESPACE } from '../namespace.ts';
 import type { ProtocolContext } from '../protocol.ts';

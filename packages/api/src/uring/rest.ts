@@ -2,7 +2,7 @@
  * The REST routes of uring: those of its documentation (/data, /node) and of its later code (/kv,
  * /uring), which differ only in form.
  */
-import type { KvValue } from '#kv';
+import type { KvValue } from '../../../kv/src/index.ts';
 import { type HttpAnswer, type HttpRequest, json } from '../http.ts';
 import { parseJsonBytes } from '../json-value.ts';
 import type { ProtocolContext } from '../protocol.ts';

@@ -7,8 +7,8 @@
  */
 import type { Socket } from 'node:net';
 import type { RawData, WebSocket } from 'ws';
-import { MIN_BANDWIDTH } from '#core';
-import type { KvValue } from '#kv';
+import { MIN_BANDWIDTH } from '../../../core/src/index.ts';
+import type { KvValue } from '../../../kv/src/index.ts';
 import { waitForDrain } from '../backpressure.ts';
 import { parseJson } from '../json-value.ts';
 import { ownEntry } from '../own-entry.ts';

@@ -1,5 +1,5 @@
 /** A member's status in uring's format, with times in uring's ticks. */
-import type { MemberStatus } from '#wire';
+import type { MemberStatus } from '../../../wire/src/index.ts';
 
 const TICK = 100;
 

@@ -2,7 +2,7 @@
  * The native protocol, with `seedraft/client`: one client with a session, which finds the leader
  * and repeats requests where that is safe.
  */
-import { type Client, connect, SeedraftError } from '#client';
+import { type Client, connect, SeedraftError } from '../../../client/src/index.ts';
 import { type OpenStore, OperationError } from '../store.ts';
 
 /** The clients of other systems use this namespace too. */

@@ -1,5 +1,5 @@
 /** uring's REST interface: the store, and the ring of vnodes. */
-import type { RingNodes } from '#check';
+import type { RingNodes } from '../../../check/src/index.ts';
 import { type OpenStore, OperationError, randomEndpoint, UnexpectedAnswer } from '../store.ts';
 import { exchange, type HttpRequest, tryParseJson } from './http.ts';
 

@@ -12,7 +12,7 @@ import {
   type ServiceRules,
   type Settings,
 } from 'seedraft/programs';
-import { kv } from '#check';
+import { kv } from '../../../check/src/index.ts';
 import { BACKUPS } from './background-checks.ts';
 import { CHECKS } from './checks.ts';
 import * as coordination from './coordination-rules.ts';

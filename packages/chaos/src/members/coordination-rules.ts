@@ -4,7 +4,7 @@
  */
 
 import type { Seen, SeenOperation, ServiceRules } from 'seedraft/programs';
-import type { Model, Operation } from '#check';
+import type { Model, Operation } from '../../../check/src/index.ts';
 
 export interface LockRequest {
   readonly name: string;

@@ -4,8 +4,14 @@
  */
 import { createServer } from 'node:net';
 import { setTimeout as wait } from 'node:timers/promises';
-import { type Client, type ConnectOptions, connect, openBackup, SeedraftError } from '#client';
-import type { Member } from '#core';
+import {
+  type Client,
+  type ConnectOptions,
+  connect,
+  openBackup,
+  SeedraftError,
+} from '../../../client/src/index.ts';
+import type { Member } from '../../../core/src/index.ts';
 import { dial, withTimeout } from '../clients/dial.ts';
 import { exchange } from '../clients/http.ts';
 import { RedisConnection, RedisError } from '../clients/redis.ts';

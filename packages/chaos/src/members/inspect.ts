@@ -1,7 +1,7 @@
 /** How the checks after healing look at members. None of it adds an entry to a log. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { expose } from 'seedraft/programs';
-import type { Member } from '#core';
+import type { Member } from '../../../core/src/index.ts';
 import { exchange } from '../clients/http.ts';
 import { call } from './json-calls.ts';
 import { CONTROL_PORT, HTTP_PORT, isPlain, MEMBERS } from './ports.ts';

@@ -4,7 +4,7 @@
  * strings of any size.
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import { defineMachine, table } from '#machine';
+import { defineMachine, table } from '../../../machine/src/index.ts';
 
 /** In ms. */
 const DELAY = 300;

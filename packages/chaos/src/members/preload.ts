@@ -5,10 +5,9 @@
  */
 import type { EventEmitter } from 'node:events';
 import { hostname } from 'node:os';
-import type { HeldSocket } from '#programs';
-import { createNode, type NodeHandle } from '#server/exports/node';
-import { NODE_STARTED } from '#server/serve/announce';
-import type { NetworkKnobs } from '#simulator';
+import type { NetworkKnobs } from '../../../../sim/src/index.ts';
+import type { HeldSocket } from '../../../programs/src/index.ts';
+import { createNode, NODE_STARTED, type NodeHandle } from '../../../server/src/index.ts';
 import { jobs } from './jobs.ts';
 import { serveCalls } from './json-calls.ts';
 import {

@@ -1,7 +1,7 @@
 /** An operator who changes a member, and the check that every member has the role that it should. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { expose } from 'seedraft/programs';
-import type { MemberId } from '#core';
+import type { MemberId } from '../../../core/src/index.ts';
 import { pick } from './client/draw.ts';
 import { withClient } from './guarantees.ts';
 import { assertFields, hostOf, inspect, isReady, leaderAmong, within } from './inspect.ts';

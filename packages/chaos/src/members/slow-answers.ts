@@ -6,7 +6,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect as connectSocket, createServer, type Socket } from 'node:net';
 import { setTimeout as wait } from 'node:timers/promises';
-import { type Client, connect } from '#client';
+import { type Client, connect } from '../../../client/src/index.ts';
 import { MEMBERS, PORTS } from './ports.ts';
 
 const TTL = 1500;

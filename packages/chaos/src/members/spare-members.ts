@@ -4,7 +4,7 @@
  */
 import { cpSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { createNode, type NodeHandle } from '#server/exports/node';
+import { createNode, type NodeHandle } from '../../../server/src/index.ts';
 import { SPARE_CLIENT_PORT } from './ports.ts';
 
 export interface SpareCluster {

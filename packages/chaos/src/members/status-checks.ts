@@ -2,7 +2,7 @@
  * Checks that what healed members say about themselves is true. A wrong belief may hurt no client
  * until the next fault, but it misleads operators at once.
  */
-import type { Member } from '#core';
+import type { Member } from '../../../core/src/index.ts';
 import { withClient } from './guarantees.ts';
 import {
   assertFields,

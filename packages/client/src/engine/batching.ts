@@ -6,7 +6,7 @@
  * different data (`apart`), so each has the same result as it would alone, and no two versions of
  * the same data get the same index.
  */
-import { isBytes, MAX_DEPTH } from '#codec';
+import { isBytes, MAX_DEPTH } from '../../../codec/src/index.ts';
 import type { Call } from './call.ts';
 import type { Fifo } from './fifo.ts';
 

@@ -3,8 +3,8 @@
  * or by a failure, and a failure says whether the call certainly had no effect. The rest of this
  * folder exists to make that statement reliable.
  */
-import type { ClientRefusalCode, ClientRequest, ReadMode } from '#replica';
-import type { NodeRequest } from '#wire';
+import type { ClientRefusalCode, ClientRequest, ReadMode } from '../../../replica/src/index.ts';
+import type { NodeRequest } from '../../../wire/src/index.ts';
 import type { Unit } from './unit.ts';
 
 export type Ask =

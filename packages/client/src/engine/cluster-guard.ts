@@ -2,7 +2,7 @@
  * Keeps the client with its own cluster. identity.ts judges the status of each connection's member,
  * and this file acts on the finding: it trusts the connection, leaves it, or ends the client.
  */
-import { describeTooOld, isTooOld, type MemberStatus } from '#wire';
+import { describeTooOld, isTooOld, type MemberStatus } from '../../../wire/src/index.ts';
 import type { AddressBook } from './address-book.ts';
 import type { Connection } from './connection.ts';
 import type { Failover } from './failover.ts';

@@ -9,7 +9,7 @@
  *
  * Bytes that move in either direction are a sign of life too, unless they only trickle.
  */
-import { aliveUntil } from '#wire';
+import { aliveUntil } from '../../../wire/src/index.ts';
 import type { Call } from './call.ts';
 import { type Estimates, LARGE_BYTES, LinkMeter } from './link-meter.ts';
 import type { Unit } from './unit.ts';

@@ -1,6 +1,11 @@
 /** Encodes a frame, if members accept its size. */
-import { CodecError } from '#codec';
-import { type ClientFrame, encodeClient, HEADER_BYTES, whyTooManyItems } from '#wire';
+import { CodecError } from '../../../codec/src/index.ts';
+import {
+  type ClientFrame,
+  encodeClient,
+  HEADER_BYTES,
+  whyTooManyItems,
+} from '../../../wire/src/index.ts';
 import type { Unsendable } from './port.ts';
 
 /**

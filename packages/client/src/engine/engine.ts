@@ -14,7 +14,7 @@
  * - The client never moves to another cluster, and ends once it has proved a rollback (identity.ts).
  * - A session is not used once the client suspects a rollback.
  */
-import type { ClientFrame, ClusterNews, Goodbye, Welcome } from '#wire';
+import type { ClientFrame, ClusterNews, Goodbye, Welcome } from '../../../wire/src/index.ts';
 import { AddressBook } from './address-book.ts';
 import type { Batching } from './batching.ts';
 import type { Call } from './call.ts';

@@ -8,8 +8,8 @@
  * directory) or history, and a log that reaches the highest index that the client has seen
  * committed.
  */
-import type { MemberStatus } from '#wire';
-import { incarnationsOf } from '#wire';
+import type { MemberStatus } from '../../../wire/src/index.ts';
+import { incarnationsOf } from '../../../wire/src/index.ts';
 import type { Connection, Standing } from './connection.ts';
 
 /**

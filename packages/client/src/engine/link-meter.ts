@@ -2,7 +2,7 @@
  * Measures the link of one connection: its round trip, and the bytes that move in each direction.
  * The time limits in connection.ts follow these measurements.
  */
-import { LEAST_BANDWIDTH } from '#wire';
+import { LEAST_BANDWIDTH } from '../../../wire/src/index.ts';
 import type { Unit } from './unit.ts';
 
 /** More bytes than this take a noticeable time on a slow link. */

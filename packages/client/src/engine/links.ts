@@ -8,7 +8,7 @@
  * ones back off exponentially, with jitter. Failures of several requests in the same attempt count
  * once (`epoch`).
  */
-import { type Welcome, WIRE_VERSION } from '#wire';
+import { type Welcome, WIRE_VERSION } from '../../../wire/src/index.ts';
 import { parseAddress } from './address.ts';
 import type { AddressBook } from './address-book.ts';
 import { Connection, type ConnectionTimeouts } from './connection.ts';

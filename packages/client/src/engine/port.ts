@@ -1,4 +1,4 @@
-import type { ClientFrame } from '#wire';
+import type { ClientFrame } from '../../../wire/src/index.ts';
 
 /** A frame that no connection can carry. */
 export interface Unsendable {

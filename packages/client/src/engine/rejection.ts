@@ -1,5 +1,5 @@
 /** Why a member, or another server at its address, rejects this client permanently. */
-import { FRAME_KIND, type Frame, type FrameError, type Goodbye } from '#wire';
+import { FRAME_KIND, type Frame, type FrameError, type Goodbye } from '../../../wire/src/index.ts';
 import { type FinalCode, isFinal } from './call.ts';
 
 export interface Rejection {

@@ -1,5 +1,5 @@
 /** Handles the members' replies and events: answers a call, fails it, or queues its request again. */
-import type { EventFrame, MemberStatus, ReplyFrame } from '#wire';
+import type { EventFrame, MemberStatus, ReplyFrame } from '../../../wire/src/index.ts';
 import type { ClusterGuard } from './cluster-guard.ts';
 import type { Connection } from './connection.ts';
 import type { Failover } from './failover.ts';

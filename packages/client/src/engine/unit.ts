@@ -7,8 +7,8 @@
  * commands. Without `doubt`, nothing sent so far will ever take effect; only then are the commands
  * of settled calls left out, since their callers were told that they had no effect.
  */
-import type { ClientRequest } from '#replica';
-import type { NodeRequest } from '#wire';
+import type { ClientRequest } from '../../../replica/src/index.ts';
+import type { NodeRequest } from '../../../wire/src/index.ts';
 import type { Call } from './call.ts';
 import type { Connection } from './connection.ts';
 import type { Session } from './session.ts';

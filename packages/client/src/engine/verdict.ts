@@ -3,7 +3,7 @@
  * new codes of the members are not forgotten. Members guarantee that a refused submission had no
  * effect; the unit knows about earlier submissions.
  */
-import type { ClientRefusalCode } from '#replica';
+import type { ClientRefusalCode } from '../../../replica/src/index.ts';
 
 export type Verdict =
   /** Ask another member, or this one after an election. */

@@ -1,5 +1,5 @@
 /** Evaluates the guards of a transaction. */
-import { Hash64 } from '#codec';
+import { Hash64 } from '../../../codec/src/index.ts';
 import {
   END_OF_HASHES,
   type KvGuard,

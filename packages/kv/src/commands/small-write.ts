@@ -2,7 +2,7 @@
  * Recognises small commands with small answers. Several of them may share an entry of the log, and
  * with it the limit for the answers of one entry.
  */
-import { isBytes } from '#codec';
+import { isBytes } from '../../../codec/src/index.ts';
 
 const COMMAND_BYTES = 64;
 

@@ -7,7 +7,7 @@
  * A tuple is a name followed by its fields. A Field validates one value and returns an error
  * message, or null.
  */
-import { isBytes, isWellFormed } from '#codec';
+import { isBytes, isWellFormed } from '../../../codec/src/index.ts';
 import {
   END_OF_HASHES,
   type KvWatch,

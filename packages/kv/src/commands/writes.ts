@@ -2,7 +2,7 @@
  * Commands on plain values, expiries and keys in general. Each throws its Refusal (refusal.ts)
  * before it changes anything.
  */
-import type { ApplyContext } from '#replica';
+import type { ApplyContext } from '../../../replica/src/index.ts';
 import {
   type KvAppend,
   type KvCas,

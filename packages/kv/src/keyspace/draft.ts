@@ -3,7 +3,7 @@
  * steps on top. Neither the table nor a watcher learns of a change before `commit`, so a draft that
  * is dropped leaves no trace.
  */
-import { firstFrom } from '#basics';
+import { firstFrom } from '../../../basics/src/index.ts';
 import type { KvChangeKind, KvRingChange } from '../contract/result.ts';
 import {
   type Content,

@@ -3,8 +3,8 @@
  * that the next one is known at once and keys expire without reading from disk; a page of further
  * ones is read when these are used up.
  */
-import { firstFrom } from '#basics';
-import type { RowRange, Rows } from '#replica';
+import { firstFrom } from '../../../basics/src/index.ts';
+import type { RowRange, Rows } from '../../../replica/src/index.ts';
 import { endOfNumber, numberAt, numberPart, textAt, textPart } from './row-keys.ts';
 import { NEVER } from './table.ts';
 

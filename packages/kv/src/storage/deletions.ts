@@ -9,7 +9,7 @@
  * Invariant: the result does not depend on the order of the deletions within one log entry, because
  * keys expire in another order on disk than in memory.
  */
-import { type Digest, Hash64 } from '#codec';
+import { type Digest, Hash64 } from '../../../codec/src/index.ts';
 
 const SLOTS = 1024;
 

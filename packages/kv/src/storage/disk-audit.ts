@@ -1,6 +1,6 @@
 /** Reads the rows of a table on disk (disk-table.ts), so that an audit can compare its indexes. */
-import { decodeOrThrow } from '#codec';
-import type { Row } from '#replica';
+import { decodeOrThrow } from '../../../codec/src/index.ts';
+import type { Row } from '../../../replica/src/index.ts';
 import { decodeEntry, type StoredEntry } from './disk-entry.ts';
 import { endOfNumber, textAt } from './row-keys.ts';
 

@@ -2,8 +2,8 @@
  * Turns the rows of a state on disk (disk-table.ts) into the chunks of a snapshot. Corrupt rows
  * must give a snapshot too, so it leaves out those that belong to no namespace or sketch.
  */
-import { decodeOrThrow } from '#codec';
-import type { Row } from '#replica';
+import { decodeOrThrow } from '../../../codec/src/index.ts';
+import type { Row } from '../../../replica/src/index.ts';
 import { decodeEntry } from './disk-entry.ts';
 import { AFTER_TEXT, DELETIONS_ROW, endOfNumber, numberAt, textAt } from './row-keys.ts';
 import { CHUNK_BYTES, DELETIONS, FIRST_CHUNK, rowOf } from './snapshot.ts';

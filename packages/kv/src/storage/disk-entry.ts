@@ -6,7 +6,7 @@
  * Two legacy layouts have the bytes in the value: in place of the size, or after the expiry, with
  * hash and size in a separate row.
  */
-import { decodeShared, encodeBy, putList, putNumber } from '#codec';
+import { decodeShared, encodeBy, putList, putNumber } from '../../../codec/src/index.ts';
 import type { KvType } from '../contract/command.ts';
 import { type Pages, pagesIn } from './pages.ts';
 import { NEVER, TYPES } from './table.ts';

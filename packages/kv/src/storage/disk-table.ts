@@ -18,9 +18,9 @@
  * namespace can be dropped at once. The totals and the recently used namespaces are in memory;
  * `save` writes them.
  */
-import { Recent, SizedMap } from '#basics';
-import { type Digest, decodeOrThrow, encode, sameBytes } from '#codec';
-import type { Row, RowRange, Rows } from '#replica';
+import { Recent, SizedMap } from '../../../basics/src/index.ts';
+import { type Digest, decodeOrThrow, encode, sameBytes } from '../../../codec/src/index.ts';
+import type { Row, RowRange, Rows } from '../../../replica/src/index.ts';
 import type { KvType } from '../contract/command.ts';
 import { type Deadline, Deadlines } from './deadlines.ts';
 import { type DeletionSlot, Deletions } from './deletions.ts';

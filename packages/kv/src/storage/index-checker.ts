@@ -3,8 +3,8 @@
  * and each namespace's number and count. It compares sums of hashes, so it needs no memory. A stray
  * row of a deadline does no harm, and is not looked for.
  */
-import { decodeOrThrow, Hash64 } from '#codec';
-import type { Row } from '#replica';
+import { decodeOrThrow, Hash64 } from '../../../codec/src/index.ts';
+import type { Row } from '../../../replica/src/index.ts';
 import { endOfNumber, textAt } from './row-keys.ts';
 
 const hash = new Hash64();

@@ -5,7 +5,7 @@
  * handles more buckets than it needs. Removed keys leave their bucket several at a time, since
  * finding one key in a bucket costs nearly as much as finding them all.
  */
-import { firstFrom } from '#basics';
+import { firstFrom } from '../../../basics/src/index.ts';
 
 /** A larger bucket is split. A smaller one joins its neighbour. */
 const MAX_KEYS = 256;

@@ -4,7 +4,7 @@
  * Pages of zeros take no memory. The digest is a sum over pages, updated with each change, so equal
  * bytes have equal digests whatever their history.
  */
-import { Hash64 } from '#codec';
+import { Hash64 } from '../../../codec/src/index.ts';
 import { EMPTY_TREE, itemAt, type PageTree, withItems } from './page-tree.ts';
 
 export const PAGE_BYTES = 1024;

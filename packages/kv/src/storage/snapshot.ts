@@ -10,7 +10,7 @@
  * nevertheless is a broken invariant: it throws, so that the member does not continue with part of
  * the state.
  */
-import type { Digester } from '#replica';
+import type { Digester } from '../../../replica/src/index.ts';
 import type { KvType } from '../contract/command.ts';
 import { type DeletionSlot, Deletions } from './deletions.ts';
 import type { StoredEntry } from './disk-entry.ts';

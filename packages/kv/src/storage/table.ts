@@ -5,8 +5,8 @@
  * of order and history and takes constant time to update, but does not show where two members
  * differ.
  */
-import { type Digest, Hash64 } from '#codec';
-import type { Row } from '#replica';
+import { type Digest, Hash64 } from '../../../codec/src/index.ts';
+import type { Row } from '../../../replica/src/index.ts';
 import type { KvType } from '../contract/command.ts';
 import type { Deletions } from './deletions.ts';
 import type { Pages } from './pages.ts';

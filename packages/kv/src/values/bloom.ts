@@ -10,7 +10,7 @@
  *
  * Invariants: an added element is always found; no layer accepts more elements than its capacity.
  */
-import { type Digest, decodeOrThrow, encode } from '#codec';
+import { type Digest, decodeOrThrow, encode } from '../../../codec/src/index.ts';
 import type { BloomOptions, KvElement } from '../contract/command.ts';
 import type { KvBloomFacts } from '../contract/result.ts';
 import { PAGE_BYTES, Pages, type PagesDraft } from '../storage/pages.ts';

@@ -3,7 +3,7 @@
  * values count as integers, and in which form a sum is stored. A number stays a number while it is
  * exact, a text stays a text, and bytes stay bytes.
  */
-import { asciiDecode } from '#codec';
+import { asciiDecode } from '../../../codec/src/index.ts';
 import type { KvValue } from '../contract/command.ts';
 
 const INT64_MIN = -0x8000_0000_0000_0000n;

@@ -7,7 +7,7 @@
  *
  * The result is deterministic: it depends only on loads and order.
  */
-import { decodeOrThrow, encode } from '#codec';
+import { decodeOrThrow, encode } from '../../../codec/src/index.ts';
 import type { KvRingStrategy } from '../contract/command.ts';
 import type { KvRelocation, KvRing } from '../contract/result.ts';
 import type { Content } from '../storage/table.ts';

@@ -12,7 +12,7 @@ import {
   sameBytes,
   tryEncode,
   utf8Encode,
-} from '#codec';
+} from '../../../codec/src/index.ts';
 import type { KvExpectation, KvValue } from '../contract/command.ts';
 import type { Content, Entry } from '../storage/table.ts';
 import { Refusal } from './refusal.ts';

@@ -4,7 +4,7 @@
  *
  * @module seedraft/browser
  */
-import { assertOptions } from '#nearest';
+import { assertOptions } from '../../../basics/src/index.ts';
 import type { MachineDefinition } from '../define.ts';
 import { type KeyRejection, RejectedError, type TableRejection } from '../rejection.ts';
 import type {

@@ -1,5 +1,5 @@
 /** Carries out calls: it gets tokens, sends requests and waits, as policy.ts decides. */
-import { assertOptions, type OptionNames } from '#nearest';
+import { assertOptions, type OptionNames } from '../../../basics/src/index.ts';
 import { COMMAND_OPTIONS, QUERY_OPTIONS } from '../call-options.ts';
 import type { CallOptions, QueryOptions } from '../types.ts';
 import { fromJson, toJson } from '../values/json.ts';

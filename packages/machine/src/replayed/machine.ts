@@ -1,12 +1,12 @@
 /** The StateMachine of a definition without tables. Every member runs each of its commands. */
-import type { Digest } from '#codec';
+import type { Digest } from '../../../codec/src/index.ts';
 import {
   type ApplyContext,
   type Definition,
   type MachineInfo,
   MemberStopped,
   type StateMachine,
-} from '#replica';
+} from '../../../replica/src/index.ts';
 import {
   type Answer,
   digestOfAnswers,

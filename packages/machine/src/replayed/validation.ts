@@ -4,7 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { parseInput, prototypeOf } from '#codec';
+import { parseInput, prototypeOf } from '../../../codec/src/index.ts';
 import { inputOf, type Request } from '../protocol.ts';
 import { type Rejection, reject } from '../rejection.ts';
 import type { Spec } from '../spec.ts';

@@ -1,7 +1,7 @@
 /** Authenticates tokens, outside any transaction. Only the caller is passed on, never the token. */
 
-import { parseInput } from '#codec';
-import type { Refusal, Supervisor } from '#replica';
+import { parseInput } from '../../../codec/src/index.ts';
+import type { Refusal, Supervisor } from '../../../replica/src/index.ts';
 import { formatBytes } from '../format-limit.ts';
 import { Rejection } from '../rejection.ts';
 import type { Spec } from '../spec.ts';

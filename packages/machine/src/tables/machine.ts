@@ -1,6 +1,6 @@
 /** The StateMachine of a definition with tables. README.md follows a command through it. */
 
-import { type Digest, decodeOrThrow } from '#codec';
+import { type Digest, decodeOrThrow } from '../../../codec/src/index.ts';
 import {
   type Evaluation,
   type MachineInfo,
@@ -10,7 +10,7 @@ import {
   type StateMachine,
   type Supervisor,
   type TableStatus,
-} from '#replica';
+} from '../../../replica/src/index.ts';
 import { answerForUser } from '../hidden-errors.ts';
 import type { Answer } from '../protocol.ts';
 import { SnapshotError } from '../snapshot.ts';

@@ -2,7 +2,7 @@
  * The operations that a definition with tables accepts besides the plain requests of protocol.ts,
  * and who may send each. Of a `Call`, the log holds only the plain request.
  */
-import type { Sender } from '#replica';
+import type { Sender } from '../../../replica/src/index.ts';
 import type { Requester } from '../access.ts';
 import { type Import, importedBy, isImport, isRequest, type Request } from '../protocol.ts';
 import { Rejection } from '../rejection.ts';

@@ -2,7 +2,7 @@
  * Answers as many waiting queries as the time budget allows. Identical first reads of live queries
  * share one run, since many browsers reconnect at the same time when a member stops.
  */
-import type { QueryResult, WaitingQuery } from '#replica';
+import type { QueryResult, WaitingQuery } from '../../../replica/src/index.ts';
 import { type Answer, tryAgain } from '../protocol.ts';
 import { answerOf, isPostponed } from './evaluation/answers.ts';
 import { type QueriedRows, QueryRun } from './evaluation/query-run.ts';

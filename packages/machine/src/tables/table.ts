@@ -1,5 +1,5 @@
 /** `table()`: what a definition declares in its state, and what its handlers get. */
-import { hash64 } from '#codec';
+import { hash64 } from '../../../codec/src/index.ts';
 import { INSPECT, type InspectArguments, inspectRows } from './inspect.ts';
 import { decodeKey, encodeKey, isKey, type Key } from './rows/keys.ts';
 import type { IndexDeclaration } from './transactions/declarations.ts';

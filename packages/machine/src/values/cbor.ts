@@ -2,7 +2,7 @@
  * Encodes the values of users' machines with cbor-x. The bytes are opaque to the rest of seedraft,
  * and not canonical: equal values may differ in them.
  */
-import { copyBytes } from '#codec';
+import { copyBytes } from '../../../codec/src/index.ts';
 import { formatBytes } from '../format-limit.ts';
 import { readCbor, writeCbor } from './cbor-x.ts';
 import { isSafeCbor } from './scan.ts';

@@ -1,7 +1,7 @@
 /**
  * The digests of a value. They cover what a handler can observe, but not which objects are shared.
  */
-import { type Digest, Hash64, isBytes, isDate, isMap, isSet } from '#codec';
+import { type Digest, Hash64, isBytes, isDate, isMap, isSet } from '../../../codec/src/index.ts';
 import { MAX_DEPTH } from './kinds.ts';
 import { assertStorable } from './storable.ts';
 

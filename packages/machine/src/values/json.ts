@@ -3,7 +3,7 @@
  * JSON lacks is an object with one key that begins with `$`: `{"$date":
  * "2030-01-01T00:00:00.000Z"}`.
  */
-import { isBytes, isDate, isMap, isSet, temporalClassOf } from '#codec';
+import { isBytes, isDate, isMap, isSet, temporalClassOf } from '../../../codec/src/index.ts';
 import {
   MAX_BIGINT_BYTES,
   MAX_DEPTH,

@@ -2,7 +2,7 @@
  * Copies what a schema has returned. That can include constants, such as the nested parts of a
  * default of zod, and a handler that changes one would change it for every later call.
  */
-import { isDate, isMap, isObject, isSet, prototypeOf } from '#codec';
+import { isDate, isMap, isObject, isSet, prototypeOf } from '../../../codec/src/index.ts';
 
 /** A shallow copy of each object in a constant, from before a handler could change it. */
 const firstSeen = new WeakMap<object, object>();

@@ -1,5 +1,5 @@
 /** Estimates the size of a state without encoding it. */
-import { isDate, isMap, isSet } from '#codec';
+import { isDate, isMap, isSet } from '../../../codec/src/index.ts';
 
 export interface Size {
   /** About the length of its encoding. */

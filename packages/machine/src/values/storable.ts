@@ -11,7 +11,7 @@ import {
   isWellFormed,
   prototypeOf,
   temporalClassOf,
-} from '#codec';
+} from '../../../codec/src/index.ts';
 import {
   MAX_BIGINT_BYTES,
   MAX_DEPTH,

@@ -4,7 +4,7 @@
  */
 
 import { addExtension, Tag } from 'cbor-x/index-no-eval';
-import { isDate, isMap, isSet, prototypeOf } from '#codec';
+import { isDate, isMap, isSet, prototypeOf } from '../../../codec/src/index.ts';
 import { TYPED_ARRAYS } from './kinds.ts';
 import { needsEscape, needsEscapeAsKey } from './storable.ts';
 

@@ -4,8 +4,13 @@
  * costs one chunk of work per turn and one chunk of memory, plus the changes that the state machine
  * records meanwhile. Those changes accumulate, so a client that stops reading is disconnected.
  */
-import type { BackupHeader, Capture, CapturedState, ClientReply } from '#replica';
-import { backupHeaderTuple, type ClientFrame } from '#wire';
+import type {
+  BackupHeader,
+  Capture,
+  CapturedState,
+  ClientReply,
+} from '../../../replica/src/index.ts';
+import { backupHeaderTuple, type ClientFrame } from '../../../wire/src/index.ts';
 import type { Asker } from '../driver/driver.ts';
 import type { Cancel, Clock } from '../runtime/clock.ts';
 

@@ -4,14 +4,14 @@
  * watches and unread bytes are limited, so a slow or faulty client does not affect others.
  */
 import type { Socket } from 'node:net';
-import { CodecError, encode } from '#codec';
+import { CodecError, encode } from '../../../codec/src/index.ts';
 import {
   type ClientRefusalCode,
   type ClientReply,
   ClientWatches,
   type ReadMode,
   refusalMessage,
-} from '#replica';
+} from '../../../replica/src/index.ts';
 import {
   type ClientFrame,
   encodeClient,
@@ -29,7 +29,7 @@ import {
   readClientFrame,
   replyKindOf,
   WIRE_VERSION,
-} from '#wire';
+} from '../../../wire/src/index.ts';
 import { operationsOf } from '../driver/callers.ts';
 import type { Asker } from '../driver/driver.ts';
 import { FrameSocket, type SocketOwner } from '../net/frame-socket.ts';

@@ -2,9 +2,9 @@
  * All client connections of a member. Connections before and after the hello have separate limits.
  */
 import type { Socket } from 'node:net';
-import type { Entry, MemberId } from '#core';
-import type { AskedRequest, Definition, Replica, Sender } from '#replica';
-import { encodeClient } from '#wire';
+import type { Entry, MemberId } from '../../../core/src/index.ts';
+import type { AskedRequest, Definition, Replica, Sender } from '../../../replica/src/index.ts';
+import { encodeClient } from '../../../wire/src/index.ts';
 import type { Asker } from '../driver/driver.ts';
 import { PROBLEM_MS } from '../net/connection-limit.ts';
 import { type SocketContext, turnAway } from '../net/frame-socket.ts';

@@ -3,8 +3,8 @@
  * encoded and counted once, however many clients watch it. Above the budget, the connections that
  * are furthest behind lose their watches.
  */
-import { CodecError } from '#codec';
-import { encodeEventValue } from '#wire';
+import { CodecError } from '../../../codec/src/index.ts';
+import { encodeEventValue } from '../../../wire/src/index.ts';
 import type { Clock } from '../runtime/clock.ts';
 
 export interface EventValue {

@@ -1,6 +1,6 @@
 /** Requests from the program that runs this member. Each is resolved, even if the member stops. */
 
-import type { AskedRequest, ClientReply } from '#replica';
+import type { AskedRequest, ClientReply } from '../../../replica/src/index.ts';
 import type { Requests } from '../driver/callers.ts';
 import type { Asker } from '../driver/driver.ts';
 

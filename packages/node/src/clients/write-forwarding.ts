@@ -3,7 +3,7 @@
  * first. If it keeps coming back, it evidently cannot reach the leader (it may be behind a
  * forwarded port or a load balancer), and its writes are forwarded.
  */
-import type { MemberId } from '#core';
+import type { MemberId } from '../../../core/src/index.ts';
 
 /**
  * A client's writes are forwarded once it has kept coming back for this long, in ms. A client gives

@@ -5,7 +5,7 @@ import type {
   ArchiveStatus,
   DataDirectory,
   Replica,
-} from '#replica';
+} from '../../../replica/src/index.ts';
 import type { Problems } from '../runtime/problems.ts';
 import type { NodeArchive } from '../settings/options.ts';
 import type { StoreInbox } from './store-inbox.ts';

@@ -2,8 +2,8 @@
  * Describes the progress of a bootstrap (replica's membership/bootstrap.ts): which members have not
  * answered yet, and which will never confirm this member.
  */
-import type { Configuration, MemberId } from '#core';
-import type { BootstrapStatus } from '#replica';
+import type { Configuration, MemberId } from '../../../core/src/index.ts';
+import type { BootstrapStatus } from '../../../replica/src/index.ts';
 
 /** Returns null if this member has finished bootstrapping or is not an initial member. */
 export function describeBootstrap(

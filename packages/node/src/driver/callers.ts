@@ -2,8 +2,8 @@
  * Every request to a definition with tables passes through here, from any port. Tokens are replaced
  * with their callers, so that no token reaches the replica, and errors are hidden from users.
  */
-import type { AskedRequest, Evaluation } from '#replica';
-import type { RequestFrame } from '#wire';
+import type { AskedRequest, Evaluation } from '../../../replica/src/index.ts';
+import type { RequestFrame } from '../../../wire/src/index.ts';
 import type { ReplicaDriver } from './driver.ts';
 
 export type Requests = Pick<ReplicaDriver, 'request'>;

@@ -9,7 +9,7 @@ import {
   type MemberId,
   type Message,
   memberOf,
-} from '#core';
+} from '../../../core/src/index.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
 import type { RunningClock, Stall } from '../runtime/running-clock.ts';

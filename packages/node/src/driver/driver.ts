@@ -5,7 +5,7 @@
  * The clock is read immediately before each step. The store's completions arrive on later turns.
  * After an error, nothing enters or leaves any more.
  */
-import type { Effects, MemberId, Message } from '#core';
+import type { Effects, MemberId, Message } from '../../../core/src/index.ts';
 import {
   type AskedRequest,
   type ClientReply,
@@ -14,7 +14,7 @@ import {
   type ReplicaOptions,
   type Tracer,
   type Transport,
-} from '#replica';
+} from '../../../replica/src/index.ts';
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
 import { Histogram } from '../runtime/histogram.ts';

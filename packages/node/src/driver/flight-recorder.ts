@@ -2,7 +2,7 @@
  * A ring buffer of the last messages that entered the core, for diagnosing why a member stopped. It
  * has a fixed size and holds no references to entries, so recording is cheap.
  */
-import type { Effects, Message, PeerMessage } from '#core';
+import type { Effects, Message, PeerMessage } from '../../../core/src/index.ts';
 
 const CAPACITY = 1024;
 const FIELDS = 8;

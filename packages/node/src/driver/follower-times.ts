@@ -2,7 +2,7 @@
  * Times a leader's followers: one entry and one heartbeat of each at a time. A follower answers a
  * heartbeat at once, but acknowledges an entry only when its disk has it.
  */
-import type { MemberId, PeerMessage } from '#core';
+import type { MemberId, PeerMessage } from '../../../core/src/index.ts';
 
 /** In ms. `entry` is null if no entry was waiting for the follower. */
 export interface AnswerTimes {

@@ -4,7 +4,7 @@
  * have worked like that for years. Nothing is frozen.
  */
 import { inspect, types } from 'node:util';
-import { tryEncode } from '#codec';
+import { tryEncode } from '../../../codec/src/index.ts';
 import {
   type ApplyContext,
   BREACHES,
@@ -19,7 +19,7 @@ import {
   SnapshotThrew,
   type StateMachine,
   WRAPPED,
-} from '#replica';
+} from '../../../replica/src/index.ts';
 
 type Optional = Required<StateMachine>;
 

@@ -1,6 +1,6 @@
 /** A full disk refuses even deletions, so a leader stops the growth of the state shortly before. */
-import type { StateMachine } from '#replica';
-import { measureVolume, RESERVE_BYTES } from '#store/level';
+import type { StateMachine } from '../../../replica/src/index.ts';
+import { measureVolume, RESERVE_BYTES } from '../../../store/src/level/index.ts';
 import type { HostClock } from '../runtime/clock.ts';
 import type { NodeOptions } from '../settings/options.ts';
 

@@ -3,8 +3,8 @@
  * correct code would then store wrong rows. This gives the machine freshly evaluated modules, or
  * else tells the operator that the member needs a restart.
  */
-import { messageOf } from '#codec';
-import type { Evaluation, StateMachine } from '#replica';
+import { messageOf } from '../../../codec/src/index.ts';
+import type { Evaluation, StateMachine } from '../../../replica/src/index.ts';
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
 import type { Problems } from '../runtime/problems.ts';

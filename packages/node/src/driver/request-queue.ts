@@ -7,7 +7,7 @@
  * the commands of other connections, but releases all waiting commands if one is from its own.
  * A request with a caller's token gets here only after that token was checked (callers.ts).
  */
-import type { AskedRequest } from '#replica';
+import type { AskedRequest } from '../../../replica/src/index.ts';
 
 /** In ms. Followers can commit without this member, so its slow disk must not hold commands up. */
 const MAX_DELAY = 10;

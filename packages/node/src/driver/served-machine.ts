@@ -6,8 +6,8 @@
  */
 
 import { getHeapStatistics } from 'node:v8';
-import { messageOf } from '#codec';
-import { MemberStopped, SnapshotRefused, type StateMachine } from '#replica';
+import { messageOf } from '../../../codec/src/index.ts';
+import { MemberStopped, SnapshotRefused, type StateMachine } from '../../../replica/src/index.ts';
 import type { EventLog } from '../runtime/events.ts';
 import type { Problems } from '../runtime/problems.ts';
 import type { CodeTracer } from '../runtime/user-code.ts';

@@ -2,8 +2,8 @@
  * Queues the store's completions until the driver's next turn. It exists before the driver does.
  */
 
-import type { ArchiveAnswer, Replica } from '#replica';
-import type { StoreEvents } from '#store';
+import type { ArchiveAnswer, Replica } from '../../../replica/src/index.ts';
+import type { StoreEvents } from '../../../store/src/index.ts';
 
 /** A call of the replica that waits for the next turn. */
 export type Input = (replica: Replica, at: number) => void;

@@ -6,8 +6,8 @@
  * follower's reply waits for its write, so that write starts at once and runs while earlier entries
  * are applied. Calls are passed on in order, exactly once, and never after a turn has thrown.
  */
-import type { Store } from '#replica';
-import { relay } from '#store';
+import type { Store } from '../../../replica/src/index.ts';
+import { relay } from '../../../store/src/index.ts';
 
 export class StoreOutbox {
   readonly store: Store;

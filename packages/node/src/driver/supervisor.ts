@@ -11,8 +11,8 @@ import {
   type TransactionReport,
   timeLimitsOf,
   type UserCode,
-} from '#replica';
-import type { HandlerStatus } from '#wire';
+} from '../../../replica/src/index.ts';
+import type { HandlerStatus } from '../../../wire/src/index.ts';
 import type { EventLog } from '../runtime/events.ts';
 import { cheapestWatchdog } from '../runtime/hard-stop.ts';
 import { hiddenErrorLog } from '../runtime/hidden-errors.ts';

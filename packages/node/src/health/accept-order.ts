@@ -1,7 +1,7 @@
 /** Takes an operator's order to accept a corrupt or disputed state as it is. */
 import { existsSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import type { Replica } from '#replica';
+import type { Replica } from '../../../replica/src/index.ts';
 import type { NodeEnvironment } from '../node-environment.ts';
 
 /** A file is the order, so that it also reaches a member that has no client port. */

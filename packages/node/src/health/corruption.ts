@@ -1,5 +1,5 @@
 /** Reports rows that have failed their check. */
-import type { Replica } from '#replica';
+import type { Replica } from '../../../replica/src/index.ts';
 import type { NodeEnvironment } from '../node-environment.ts';
 import { acceptFileOf } from './accept-order.ts';
 

@@ -1,4 +1,4 @@
-import type { Raft } from '#core';
+import type { Raft } from '../../../core/src/index.ts';
 import type { OpenedStorage } from '../storage/storage.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** Explains why no leader is known, once that has lasted longer than an election should take. */
-import { type Configuration, type MemberId, quorumSize } from '#core';
+import { type Configuration, type MemberId, quorumSize } from '../../../core/src/index.ts';
 
 /** Having no leader becomes a problem after this many election timeouts. */
 const ELECTION_TIMEOUTS = 5;

@@ -1,7 +1,7 @@
 /** Tells the operator what the guards of the state machine have found, and what to do about it. */
 import path from 'node:path';
-import { type MemberId, memberOf } from '#core';
-import { MachineError, ownsDirectory, type Replica } from '#replica';
+import { type MemberId, memberOf } from '../../../core/src/index.ts';
+import { MachineError, ownsDirectory, type Replica } from '../../../replica/src/index.ts';
 import type { NodeEnvironment } from '../node-environment.ts';
 import type { StopReason } from '../runtime/fatal-error.ts';
 import { STUCK_AFTER_SECONDS, type Watched } from '../runtime/watchdog.ts';

@@ -1,5 +1,5 @@
 /** Logs the steps of a migration, as this member's rows go through them. */
-import type { Evaluation, FinishedWork, TableStatus } from '#replica';
+import type { Evaluation, FinishedWork, TableStatus } from '../../../replica/src/index.ts';
 import type { EventLog } from '../runtime/events.ts';
 import { editedIndexesOf, ifReadable } from './tables.ts';
 

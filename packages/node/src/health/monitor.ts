@@ -3,8 +3,13 @@
  * addresses.
  */
 
-import { type Configuration, type Event, type MemberId, memberOf } from '#core';
-import type { ClientReply, ClientRequest, Replica } from '#replica';
+import {
+  type Configuration,
+  type Event,
+  type MemberId,
+  memberOf,
+} from '../../../core/src/index.ts';
+import type { ClientReply, ClientRequest, Replica } from '../../../replica/src/index.ts';
 import { doubtfulAddresses, newSoleAddress } from '../join/advertised-addresses.ts';
 import { type Observation, startCorrections } from '../join/moved-members.ts';
 import type { NodeEnvironment } from '../node-environment.ts';

@@ -1,5 +1,10 @@
 /** Reports the temporary states of a member that have stopped getting closer to their end. */
-import { type HeldState, type Replica, StateAges, TEMPORARY_STATES } from '#replica';
+import {
+  type HeldState,
+  type Replica,
+  StateAges,
+  TEMPORARY_STATES,
+} from '../../../replica/src/index.ts';
 import type { HostClock } from '../runtime/clock.ts';
 import { ifReadable } from './tables.ts';
 

@@ -2,9 +2,9 @@
  * Problems with limited resources: disk space, slow disks, the size limit of the state, and client
  * connections. This code only reports them; the limits are enforced elsewhere.
  */
-import type { Raft } from '#core';
-import type { StateMachine } from '#replica';
-import { freeBytesOf, RESERVE_BYTES } from '#store/level';
+import type { Raft } from '../../../core/src/index.ts';
+import type { StateMachine } from '../../../replica/src/index.ts';
+import { freeBytesOf, RESERVE_BYTES } from '../../../store/src/level/index.ts';
 import type { ClientConnections } from '../clients/clients.ts';
 import type { ReplicaDriver } from '../driver/driver.ts';
 import { type ConnectionMetrics, connectionLimit } from '../net/connection-limit.ts';

@@ -1,5 +1,11 @@
 /** On a leader, reports to the operator which slow links keep followers from catching up. */
-import { type FollowerStatus, isVoterIn, MIN_BANDWIDTH, memberOf, type Raft } from '#core';
+import {
+  type FollowerStatus,
+  isVoterIn,
+  MIN_BANDWIDTH,
+  memberOf,
+  type Raft,
+} from '../../../core/src/index.ts';
 import type { LinkHealth } from '../peers/peer-link.ts';
 import type { Clock } from '../runtime/clock.ts';
 

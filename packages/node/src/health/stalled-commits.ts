@@ -1,5 +1,5 @@
 /** A leader keeps its role while its followers answer, even if they store nothing. */
-import type { Raft } from '#core';
+import type { Raft } from '../../../core/src/index.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { SlowLinks } from './slow-links.ts';
 

@@ -2,8 +2,8 @@
  * The digest for `status`. A definition hashes its whole state for it, and anyone may ask, so it is
  * left out ('') for a large state, and once it has taken more than its share of the member's time.
  */
-import { hexOf } from '#codec';
-import type { Replica } from '#replica';
+import { hexOf } from '../../../codec/src/index.ts';
+import type { Replica } from '../../../replica/src/index.ts';
 import { UNSTORABLE } from '../driver/served-machine.ts';
 import type { NodeEnvironment } from '../node-environment.ts';
 import { describeLargeState } from './machine-guards.ts';

@@ -1,8 +1,8 @@
 /** The status and the metrics of a member. */
 
-import type { Entry } from '#core';
-import type { Replica, StateMachine } from '#replica';
-import type { MemberStatus, Problem } from '#wire';
+import type { Entry } from '../../../core/src/index.ts';
+import type { Replica, StateMachine } from '../../../replica/src/index.ts';
+import type { MemberStatus, Problem } from '../../../wire/src/index.ts';
 import type { ClientMetrics } from '../clients/clients.ts';
 import { describeBootstrap } from '../driver/bootstrap-progress.ts';
 import type { ReplicaDriver } from '../driver/driver.ts';

@@ -1,5 +1,5 @@
 /** Reports what an operator or a restore has paused. */
-import type { Replica, StateMachine, Switch } from '#replica';
+import type { Replica, StateMachine, Switch } from '../../../replica/src/index.ts';
 import type { Problems } from '../runtime/problems.ts';
 import { ifReadable } from './tables.ts';
 

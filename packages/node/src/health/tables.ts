@@ -1,6 +1,6 @@
 /** What an operator is told about a definition with tables. */
-import type { Evaluation, Replica, StateMachine } from '#replica';
-import type { MemberStatus } from '#wire';
+import type { Evaluation, Replica, StateMachine } from '../../../replica/src/index.ts';
+import type { MemberStatus } from '../../../wire/src/index.ts';
 import type { NodeEnvironment } from '../node-environment.ts';
 import { isInspectorOpen } from '../runtime/hard-stop.ts';
 

@@ -1,6 +1,6 @@
 /** Describes members that run different versions. */
-import { type MemberId, memberOf } from '#core';
-import type { Replica } from '#replica';
+import { type MemberId, memberOf } from '../../../core/src/index.ts';
+import type { Replica } from '../../../replica/src/index.ts';
 
 /** Names the members that hold back the feature level. Returns null if there are none. */
 export function describeUpgrade({ levelHeldBackBy, peers, raft }: Replica): string | null {

@@ -2,7 +2,7 @@
  * Checks and compares members' addresses in the settings and in the log. Some addresses, such as
  * 0.0.0.0 and 127.0.0.1, refer to a different machine depending on who dials them.
  */
-import type { Configuration, Member, MemberId } from '#core';
+import type { Configuration, Member, MemberId } from '../../../core/src/index.ts';
 import { formatAddress, isLoopback, isWildcard, parseAddress } from '../net/address.ts';
 import type { FirstMember, NodeOptions } from '../settings/options.ts';
 import type { Facts } from './moved-members.ts';

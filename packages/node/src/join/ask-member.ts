@@ -7,7 +7,7 @@
  * and does not repeat a membership change, which must be computed again from a fresh status.
  */
 
-import { ArrivalMeter, type ClientReply } from '#replica';
+import { ArrivalMeter, type ClientReply } from '../../../replica/src/index.ts';
 import {
   type ClientFrame,
   encodeClient,
@@ -17,7 +17,7 @@ import {
   type RequestFrame,
   readClientFrame,
   WIRE_VERSION,
-} from '#wire';
+} from '../../../wire/src/index.ts';
 import { parseAddress } from '../net/address.ts';
 import { describeFailure } from '../net/dial-failure.ts';
 import { dial, FrameSocket, type SocketContext } from '../net/frame-socket.ts';

@@ -1,7 +1,7 @@
 /** The last step of a join: a learner asks to be promoted, which succeeds once it has caught up. */
 
-import type { Member, MemberId } from '#core';
-import type { MemberStatus, RequestFrame } from '#wire';
+import type { Member, MemberId } from '../../../core/src/index.ts';
+import type { MemberStatus, RequestFrame } from '../../../wire/src/index.ts';
 import type { Answer, MemberConnection } from './ask-member.ts';
 import { type Joining, pause } from './join.ts';
 

@@ -6,8 +6,8 @@
  */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { memberOf, type Raft } from '#core';
-import { DurableFiles } from '#store/level';
+import { memberOf, type Raft } from '../../../core/src/index.ts';
+import { DurableFiles } from '../../../store/src/level/index.ts';
 
 type History = Pick<Raft, 'id' | 'commitIndex' | 'configurationIndex' | 'configurationAt'>;
 

@@ -11,9 +11,14 @@ import {
   type Member,
   type MemberChange,
   type MemberId,
-} from '#core';
-import { HIGHEST_LEVEL, type MachineInfo, refusalMessage } from '#replica';
-import { isConfigurationCommitted, isTooOld, type MemberStatus, UPGRADE_REMEDY } from '#wire';
+} from '../../../core/src/index.ts';
+import { HIGHEST_LEVEL, type MachineInfo, refusalMessage } from '../../../replica/src/index.ts';
+import {
+  isConfigurationCommitted,
+  isTooOld,
+  type MemberStatus,
+  UPGRADE_REMEDY,
+} from '../../../wire/src/index.ts';
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
 import {

@@ -3,8 +3,8 @@
  * announces it to its peers, and the leader records it, so that clients, new members and later
  * starts find it.
  */
-import type { Configuration, Member, MemberChange, MemberId } from '#core';
-import type { ProcessFacts } from '#replica';
+import type { Configuration, Member, MemberChange, MemberId } from '../../../core/src/index.ts';
+import type { ProcessFacts } from '../../../replica/src/index.ts';
 import { isWildcard } from '../net/address.ts';
 import type { Cancel, HostClock } from '../runtime/clock.ts';
 

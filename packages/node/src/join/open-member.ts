@@ -3,7 +3,7 @@
  * one is created only if the options ask for it.
  */
 import { randomBytes } from 'node:crypto';
-import { firstConfiguration } from '#core';
+import { firstConfiguration } from '../../../core/src/index.ts';
 import type { StoreInbox } from '../driver/store-inbox.ts';
 import { joinRequestOf, type Start } from '../settings/options.ts';
 import type {

@@ -1,5 +1,5 @@
 /** Describes a failed connection between members: maps an error code to its cause and remedy. */
-import { DNS_TIMEOUT } from '#client/resolver';
+import { DNS_TIMEOUT } from '../../../client/src/resolver.ts';
 
 /** `code` is an error code of Node or OpenSSL. Any other text is returned unchanged. */
 export function describeFailure(code: string, host: string): string {

@@ -5,8 +5,13 @@
  */
 import { connect as connectTcp, createServer, isIP, Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { lookupWhile } from '#client/resolver';
-import { DIAL_OPTIONS, type Frame, FrameDecoder, type FrameError } from '#wire';
+import { lookupWhile } from '../../../client/src/resolver.ts';
+import {
+  DIAL_OPTIONS,
+  type Frame,
+  FrameDecoder,
+  type FrameError,
+} from '../../../wire/src/index.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { Flushable, Turn } from '../runtime/turn.ts';
 import type { Address } from './address.ts';

@@ -7,9 +7,9 @@
  * of the other voters, so that one peer with an old or restored disk cannot stop the rest.
  */
 
-import type { Member, MemberId, Raft } from '#core';
-import type { Replica } from '#replica';
-import type { PeerRefusal } from '#wire';
+import type { Member, MemberId, Raft } from '../../../core/src/index.ts';
+import type { Replica } from '../../../replica/src/index.ts';
+import type { PeerRefusal } from '../../../wire/src/index.ts';
 import type { StopReason } from '../runtime/fatal-error.ts';
 
 const JOIN_AGAIN =

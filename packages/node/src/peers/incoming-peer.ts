@@ -1,7 +1,7 @@
 /** A connection that another member has opened, starting with its handshake. */
 import type { Socket } from 'node:net';
-import type { MemberId } from '#core';
-import type { About } from '#replica';
+import type { MemberId } from '../../../core/src/index.ts';
+import type { About } from '../../../replica/src/index.ts';
 import {
   describeTooOld,
   encodeRefusal,
@@ -14,7 +14,7 @@ import {
   readAddressUpdateFrame,
   readPeerFrame,
   readRefusalFrame,
-} from '#wire';
+} from '../../../wire/src/index.ts';
 import { FrameSocket, type SocketOwner } from '../net/frame-socket.ts';
 import type { Cancel } from '../runtime/clock.ts';
 import { Accepting } from './peer-introduction.ts';

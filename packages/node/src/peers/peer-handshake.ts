@@ -1,7 +1,7 @@
 /** A member's identity towards its peers, and the proof that it knows the cluster secret. */
 import { createHmac, scryptSync, timingSafeEqual } from 'node:crypto';
-import type { MemberId } from '#core';
-import { type Authentication, proofInput } from '#wire';
+import type { MemberId } from '../../../core/src/index.ts';
+import { type Authentication, proofInput } from '../../../wire/src/index.ts';
 import type { PeerSecurity } from '../settings/options.ts';
 
 /** The identity that a member sends in its handshake. */

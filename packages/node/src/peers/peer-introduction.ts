@@ -4,7 +4,7 @@
  * a refusal that could stop this member is believed only from an authenticated one.
  */
 import { randomBytes } from 'node:crypto';
-import type { MemberId } from '#core';
+import type { MemberId } from '../../../core/src/index.ts';
 import {
   encodeHandshake,
   encodeProof,
@@ -19,7 +19,7 @@ import {
   readHandshakeFrame,
   readProofFrame,
   readRefusalFrame,
-} from '#wire';
+} from '../../../wire/src/index.ts';
 import type { OwnIdentity, Prover } from './peer-handshake.ts';
 import { refusalOfVersion, withUpgradeRemedy } from './version-refusal.ts';
 

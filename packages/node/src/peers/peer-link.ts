@@ -6,8 +6,8 @@
  * an unreachable peer are dropped, since Raft repeats the important ones. A few are queued while
  * the connection opens, so that the first election needs no second attempt.
  */
-import type { MemberId } from '#core';
-import type { MemberMessage } from '#replica';
+import type { MemberId } from '../../../core/src/index.ts';
+import type { MemberMessage } from '../../../replica/src/index.ts';
 import {
   type AddressUpdate,
   encodeAddressUpdate,
@@ -18,7 +18,7 @@ import {
   type Handshake,
   type PeerRefusal,
   readRefusalFrame,
-} from '#wire';
+} from '../../../wire/src/index.ts';
 import { parseAddress } from '../net/address.ts';
 import { describeFailure } from '../net/dial-failure.ts';
 import { dial, FrameSocket, type SocketOwner } from '../net/frame-socket.ts';

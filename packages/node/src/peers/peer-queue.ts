@@ -3,7 +3,7 @@
  * heartbeat thus waits for at most one chunk, and a peer that does not read cannot fill this
  * member's memory.
  */
-import type { MemberMessage } from '#replica';
+import type { MemberMessage } from '../../../replica/src/index.ts';
 
 /** Estimated overhead of a message, besides its entries or bytes. */
 const MESSAGE_BYTES = 64;

@@ -7,9 +7,14 @@
  * connections is limited.
  */
 import type { Socket } from 'node:net';
-import type { Configuration, MemberId } from '#core';
-import type { About, MemberMessage } from '#replica';
-import { type AddressUpdate, type Handshake, PeerEncoder, type PeerRefusal } from '#wire';
+import type { Configuration, MemberId } from '../../../core/src/index.ts';
+import type { About, MemberMessage } from '../../../replica/src/index.ts';
+import {
+  type AddressUpdate,
+  type Handshake,
+  PeerEncoder,
+  type PeerRefusal,
+} from '../../../wire/src/index.ts';
 import { isReachableFrom } from '../net/address.ts';
 import type { SocketContext, TlsMaterial } from '../net/frame-socket.ts';
 import type { Clock } from '../runtime/clock.ts';

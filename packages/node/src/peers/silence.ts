@@ -3,7 +3,7 @@
  * sent nothing since. TCP alone would keep retransmitting on a connection cut by a network failure,
  * for about as long again as the failure lasted.
  */
-import type { MemberMessage } from '#replica';
+import type { MemberMessage } from '../../../replica/src/index.ts';
 import type { Cancel, Clock } from '../runtime/clock.ts';
 
 /** The connect timeout in ms, and also the minimum timeout for an open connection. */

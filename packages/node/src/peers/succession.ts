@@ -3,7 +3,7 @@
  * there. This holds only once the new member is bound to its data directory: initial members that
  * share an address are a configuration error.
  */
-import type { Configuration, Member, MemberId } from '#core';
+import type { Configuration, Member, MemberId } from '../../../core/src/index.ts';
 
 /** Returns the members newer than `id` that have this address. */
 export function successorsAt(

@@ -2,14 +2,14 @@
  * The wording of the refusal VERSION, which is final: a member speaks one version of the peer
  * protocol. Both members dial, so a member both sends and receives this refusal.
  */
-import type { MemberId } from '#core';
+import type { MemberId } from '../../../core/src/index.ts';
 import {
   type Handshake,
   OLDEST_RELEASE,
   PEER_VERSION,
   type PeerRefusal,
   UPGRADE_REMEDY,
-} from '#wire';
+} from '../../../wire/src/index.ts';
 
 /** Refuses a peer whose handshake names another version. The peer logs this sentence too. */
 export function refusalOfVersion(ownId: MemberId, { id, version }: Handshake): PeerRefusal {

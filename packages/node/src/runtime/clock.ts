@@ -2,7 +2,7 @@
  * The member's access to real time: a monotonic clock in whole milliseconds, the tick at the
  * replica's deadline, and timers for sockets. Timers may fire late, but never early.
  */
-import { timerDelay } from '#basics';
+import { timerDelay } from '../../../basics/src/index.ts';
 
 export type Cancel = () => void;
 

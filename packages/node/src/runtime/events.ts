@@ -2,8 +2,8 @@
  * A node's events as typed data. The `serve` command logs them, and tests wait for them. `level` is
  * a suggestion: `error` needs attention soon, `warn` eventually.
  */
-import type { Event, MemberId } from '#core';
-import type { PeerRefusalCode } from '#wire';
+import type { Event, MemberId } from '../../../core/src/index.ts';
+import type { PeerRefusalCode } from '../../../wire/src/index.ts';
 import { PROBLEMS, type ProblemCode } from './problems.ts';
 
 type EventBody =

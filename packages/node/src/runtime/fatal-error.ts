@@ -5,10 +5,10 @@
 
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { messageOf } from '#codec';
-import { InvariantError } from '#core';
-import { MachineError, MemberStopped } from '#replica';
-import { DurableFiles } from '#store/level';
+import { messageOf } from '../../../codec/src/index.ts';
+import { InvariantError } from '../../../core/src/index.ts';
+import { MachineError, MemberStopped } from '../../../replica/src/index.ts';
+import { DurableFiles } from '../../../store/src/level/index.ts';
 
 export interface StopReason {
   readonly code: string;

@@ -1,6 +1,6 @@
 /** Logs the errors whose text is kept from callers and visitors, each under an id that they get. */
 import { createHash, randomBytes } from 'node:crypto';
-import type { HiddenError, HideError } from '#replica';
+import type { HiddenError, HideError } from '../../../replica/src/index.ts';
 
 /**
  * A visitor can repeat a failing call at will, and must not be able to fill the disk. So only this

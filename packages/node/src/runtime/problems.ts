@@ -3,7 +3,7 @@
  * `/readyz`, `/metrics` and the alerts all read this list. A problem is either raised and cleared
  * explicitly, or polled by a function.
  */
-import type { Problem } from '#wire';
+import type { Problem } from '../../../wire/src/index.ts';
 import type { Cancel, Clock } from './clock.ts';
 import type { EventLog, NodeEvent } from './events.ts';
 

@@ -3,7 +3,7 @@
 import { Console } from 'node:console';
 import { PassThrough } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
-import type { Supervisor } from '#replica';
+import type { Supervisor } from '../../../replica/src/index.ts';
 import { cpuTime } from './cpu-time.ts';
 import { deferOutput } from './deferred-output.ts';
 import { isInspectorOpen, vmWatchdog, type Watchdog } from './hard-stop.ts';

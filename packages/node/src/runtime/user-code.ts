@@ -1,7 +1,7 @@
 /** Attributes errors to the user code that caused them, and formats them for the member's log. */
 
-import { ownPath, parseFrame } from '#frames';
-import type { TransactionReport, UserCode } from '#replica';
+import { ownPath, parseFrame } from '../../../basics/src/index.ts';
+import type { TransactionReport, UserCode } from '../../../replica/src/index.ts';
 
 /** @internal */
 export interface CodeTracer {

@@ -3,7 +3,7 @@
  * hashes, in constant time.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
-import type { RequestFrame } from '#wire';
+import type { RequestFrame } from '../../../wire/src/index.ts';
 import type { ClientRole, ClientSecurity } from './options.ts';
 
 const RANK: Readonly<Record<ClientRole | 'none', number>> = {

@@ -1,6 +1,11 @@
 /** A node's options, their defaults and their validation. */
 
-import { defaultConfig, type MemberId, type RaftConfig, validateConfig } from '#core';
+import {
+  defaultConfig,
+  type MemberId,
+  type RaftConfig,
+  validateConfig,
+} from '../../../core/src/index.ts';
 import {
   type BackupProblem,
   type BackupScheduleStatus,
@@ -8,9 +13,9 @@ import {
   type ReplicaOptions,
   ROLLBACK_LEVEL,
   type StateMachine,
-} from '#replica';
-import type { StoreThresholds } from '#store/level';
-import type { MemberStatus } from '#wire';
+} from '../../../replica/src/index.ts';
+import type { StoreThresholds } from '../../../store/src/level/index.ts';
+import type { MemberStatus } from '../../../wire/src/index.ts';
 import type { Address } from '../net/address.ts';
 import { type TlsMaterial, validateTls } from '../net/secure-context.ts';
 import type { NodeEvent } from '../runtime/events.ts';

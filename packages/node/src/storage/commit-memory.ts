@@ -5,7 +5,7 @@
  */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import type { Index } from '#core';
+import type { Index } from '../../../core/src/index.ts';
 
 const FILE = 'last-commit.json';
 

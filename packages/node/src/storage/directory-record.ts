@@ -5,8 +5,8 @@
  */
 import { chmodSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
-import type { DataDirectory, RecoveredMember } from '#replica';
-import { DurableFiles } from '#store/level';
+import type { DataDirectory, RecoveredMember } from '../../../replica/src/index.ts';
+import { DurableFiles } from '../../../store/src/level/index.ts';
 
 const NAME = /^directory-(\d+-\d+)-(\d+)-(\d+)$/;
 

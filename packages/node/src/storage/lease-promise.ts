@@ -5,9 +5,9 @@
  */
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
-import type { RaftConfig } from '#core';
-import type { RecoveredMember } from '#replica';
-import { DurableFiles } from '#store/level';
+import type { RaftConfig } from '../../../core/src/index.ts';
+import type { RecoveredMember } from '../../../replica/src/index.ts';
+import { DurableFiles } from '../../../store/src/level/index.ts';
 import type { Cancel, HostClock } from '../runtime/clock.ts';
 
 const NAME = /^promised-(\d+)$/;

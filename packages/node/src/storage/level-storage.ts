@@ -1,6 +1,11 @@
 /** Adapts the store's LevelDB engine to `Storage`. */
-import type { MachineInfo } from '#replica';
-import { beginJoin, createDirectory, openDirectory, type StoreThresholds } from '#store/level';
+import type { MachineInfo } from '../../../replica/src/index.ts';
+import {
+  beginJoin,
+  createDirectory,
+  openDirectory,
+  type StoreThresholds,
+} from '../../../store/src/level/index.ts';
 import { openFor } from './machine-match.ts';
 import type { Storage } from './storage.ts';
 

@@ -4,7 +4,7 @@
  * released however reading ends.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { BackupHeader, Capture } from '#replica';
+import type { BackupHeader, Capture } from '../../../replica/src/index.ts';
 
 export type LocalBackup =
   | {

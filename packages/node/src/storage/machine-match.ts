@@ -2,14 +2,19 @@
  * Keeps a machine away from the data of another one. It would apply the log as unknown commands,
  * and its next snapshot would replace the state.
  */
-import { describeCommand, HAS_NO_TABLES, HAS_TABLES, type RecoveredMember } from '#replica';
+import {
+  describeCommand,
+  HAS_NO_TABLES,
+  HAS_TABLES,
+  type RecoveredMember,
+} from '../../../replica/src/index.ts';
 import {
   type MachineMark,
   machineMarkFile,
   readMachineMark,
   refusalOf,
   writeMachineMark,
-} from '#store/level';
+} from '../../../store/src/level/index.ts';
 import type { Opening, StorageRefusal } from './storage.ts';
 
 /** A machine of `defineMachine`, or null for any other. */

@@ -22,9 +22,9 @@
  */
 import { closeSync, openSync, readFileSync, renameSync, writeFileSync, writeSync } from 'node:fs';
 import path from 'node:path';
-import { crc32c } from '#codec';
-import type { Index } from '#core';
-import type { ReplayLog, ReplayRecord } from '#replica';
+import { crc32c } from '../../../codec/src/index.ts';
+import type { Index } from '../../../core/src/index.ts';
+import type { ReplayLog, ReplayRecord } from '../../../replica/src/index.ts';
 import type { Identity } from './storage.ts';
 
 export const REPLAY_FILE = 'replay-hashes';

@@ -2,10 +2,10 @@
  * The storage port of a node: the identity of a data directory, and how to open and create it. The
  * store's LevelDB engine implements it; tests use one in memory.
  */
-import type { Configuration } from '#core';
-import type { RecoveredMember, RowStore, Store } from '#replica';
-import type { StoreEvents } from '#store';
-import type { Identity, RefusalCode } from '#store/level';
+import type { Configuration } from '../../../core/src/index.ts';
+import type { RecoveredMember, RowStore, Store } from '../../../replica/src/index.ts';
+import type { StoreEvents } from '../../../store/src/index.ts';
+import type { Identity, RefusalCode } from '../../../store/src/level/index.ts';
 import type { ListenRefusal } from '../net/frame-socket.ts';
 
 export type { Identity };

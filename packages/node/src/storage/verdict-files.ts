@@ -4,9 +4,9 @@
  */
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
-import { hash64, hexOf } from '#codec';
-import type { Verdict, VerdictStore } from '#replica';
-import { DurableFiles } from '#store/level';
+import { hash64, hexOf } from '../../../codec/src/index.ts';
+import type { Verdict, VerdictStore } from '../../../replica/src/index.ts';
+import { DurableFiles } from '../../../store/src/level/index.ts';
 
 const VERDICTS: readonly Verdict[] = ['corrupt', 'disputed', 'accepted'];
 

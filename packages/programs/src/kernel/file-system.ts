@@ -1,6 +1,6 @@
 /** The files of one simulated machine. Its parts are in files/. */
 import { posix } from 'node:path';
-import type { CrashFate, DiskKnobs, LevelFiles } from '#simulator';
+import type { CrashFate, DiskKnobs, LevelFiles } from '../../../../sim/src/index.ts';
 import type { LossCause } from './activity.ts';
 import { FS_CONSTANTS } from './constants.ts';
 import { Descriptors } from './files/descriptors.ts';

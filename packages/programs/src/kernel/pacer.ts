@@ -3,8 +3,8 @@
  * rate. The pacer keeps its queue short, as Linux does: bytes wait in their connection's buffer,
  * and the connections to one peer take turns. So a full queue blocks writers and loses nothing.
  */
-import type { Micros } from '#simulator';
-import { type Link, SLICE, sliceBytes, transmissionTime } from '#simulator';
+import type { Micros } from '../../../../sim/src/index.ts';
+import { type Link, SLICE, sliceBytes, transmissionTime } from '../../../../sim/src/index.ts';
 import type { Timers } from './timers.ts';
 
 /** The size of a connection's buffers, in each direction. */

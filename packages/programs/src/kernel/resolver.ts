@@ -1,6 +1,6 @@
 /** Looks up the names of machines, under the faults of DNS. */
 import { isIP } from 'node:net';
-import type { DnsFault } from '#simulator';
+import type { DnsFault } from '../../../../sim/src/index.ts';
 import type { Timers } from './timers.ts';
 
 export interface Resolved {

@@ -1,5 +1,5 @@
 /** Passes a machine's segments to its connections and listeners. */
-import type { Stream } from '#simulator';
+import type { Stream } from '../../../../sim/src/index.ts';
 import type { TcpActivity } from './activity.ts';
 import type { Backlog } from './backlog.ts';
 import { Pacer, type PacerHost } from './pacer.ts';

@@ -2,7 +2,7 @@
  * The timers of one thread, or of a machine's kernel. One fires per event, so that promises settle
  * between two callbacks. A timer never fires early by the clock that the program reads.
  */
-import { EventQueue } from '#simulator';
+import { EventQueue } from '../../../../sim/src/index.ts';
 import { Context, type Scope } from './context.ts';
 
 /** The return value of `setTimeout` and `setImmediate`. */

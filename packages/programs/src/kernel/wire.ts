@@ -2,7 +2,7 @@
  * Configures the links between machines. TCP and UDP detect damage by their checksums, so it counts
  * as loss, and packets are never encoded.
  */
-import { CALM_NETWORK, type Wire } from '#simulator';
+import { CALM_NETWORK, type Wire } from '../../../../sim/src/index.ts';
 import type { Segment } from './tcp-segment.ts';
 import type { Datagram } from './udp-socket.ts';
 

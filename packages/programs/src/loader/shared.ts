@@ -4,7 +4,7 @@
  * the globals and Node modules of whichever machine is running.
  */
 import { createRequire } from 'node:module';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { BuildOptions, Plugin } from 'esbuild';
 import { running } from '../kernel/context.ts';
@@ -58,15 +58,15 @@ function entryOf(names: readonly string[], resolveDir = HERE): NonNullable<Build
 }
 
 /**
- * Returns the names by which the installation around `folder` imports its shared modules. Those of
- * `api` need the Lua interpreter, which is too large to load for programs that do not use it.
+ * Returns the names by which the build imports its shared modules: those in `imports` of
+ * package.json that have no conditions. The modules of `api` need the Lua interpreter, which is too
+ * large to load for programs that do not use it.
  */
-function sharedNames(withApi: boolean, folder = HERE): string[] {
-  const listIn = (one: string): string[] | undefined =>
-    createRequire(join(one, 'any.js'))('seedraft/package.json').sharedImports;
-  const own = listIn(HERE)!.filter((name) => withApi || !name.startsWith('#api'));
-  // 0.9.0 imports the same modules by public names.
-  return listIn(folder) ? own : own.map((name) => name.replace('#', 'seedraft/'));
+function sharedNames(withApi: boolean): string[] {
+  const { imports } = createRequire(import.meta.url)('seedraft/package.json');
+  return Object.keys(imports).filter(
+    (name) => typeof imports[name] === 'string' && (withApi || !name.startsWith('#api')),
+  );
 }
 
 const SHARED_NAMES = sharedNames(false);
@@ -138,15 +138,15 @@ export function sharing(
   bundle: (options: BuildOptions) => Promise<string>,
   folder?: string,
 ): Plugin {
-  const names = sharedNames(withApi, folder);
+  const names = sharedNames(withApi);
 
   return {
     name: 'shared modules',
     setup: (build) => {
-      build.onResolve({ filter: /^(#|seedraft\/)/ }, ({ path }) =>
+      build.onResolve({ filter: /^#/ }, ({ path }) =>
         names.includes(path) ? { path, namespace: 'shared' } : undefined,
       );
-      build.onLoad({ filter: /^(#|seedraft)/, namespace: 'shared' }, ({ path }) => ({
+      build.onLoad({ filter: /^#/, namespace: 'shared' }, ({ path }) => ({
         contents: `module.exports = require('all')['${path}'];`,
       }));
       build.onResolve({ filter: /^all$/, namespace: 'shared' }, ({ path }) => ({

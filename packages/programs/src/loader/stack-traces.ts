@@ -3,7 +3,7 @@
  * print or send a stack trace, and a run must not depend on where the project is.
  */
 import { SourceMap } from 'node:module';
-import { ownPath, packageAround, SIMULATOR_PREFIX } from '#frames';
+import { ownPath, packageAround, SIMULATOR_PREFIX } from '../../../basics/src/index.ts';
 import { outside, running } from '../kernel/context.ts';
 import type { BuiltFile } from './built-files.ts';
 import { PROJECT } from './paths.ts';

@@ -1,6 +1,6 @@
 /** What a run does with programs that are ready: it fuzzes them, or searches them for races. */
-import type { Phase, RunFindings, RunOutcome, System, Wait } from '#simulator';
-import { inconclusive } from '#simulator';
+import type { Phase, RunFindings, RunOutcome, System, Wait } from '../../../../sim/src/index.ts';
+import { inconclusive } from '../../../../sim/src/index.ts';
 import type { ClientModule } from './client-iterations.ts';
 import type { Host } from './host.ts';
 import type { ProgramFunctions } from './seen.ts';

@@ -1,6 +1,6 @@
 /** Runs the user's client function in a loop on each client machine, with random pauses. */
-import type { Stream } from '#simulator';
-import { UserMistake } from '#simulator';
+import type { Stream } from '../../../../sim/src/index.ts';
+import { UserMistake } from '../../../../sim/src/index.ts';
 import type { ClientIteration, SeenOperation } from '../define.ts';
 import type { Timer } from '../kernel/timers.ts';
 import type { Host } from './host.ts';

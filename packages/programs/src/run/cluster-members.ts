@@ -1,6 +1,7 @@
 /** The machines of a run that are members of a seedraft `cluster()`. */
-import type { RunningNode } from '#node';
-import { join, msg, type Phase, Violation } from '#simulator';
+
+import { join, msg, type Phase, Violation } from '../../../../sim/src/index.ts';
+import type { RunningNode } from '../../../node/src/index.ts';
 import type { MemberStart } from '../define.ts';
 import type { Host } from './host.ts';
 import type { Machine } from './machines.ts';

@@ -1,7 +1,7 @@
 /**
  * The real servers of a run: which machine of each is the primary, and the names that lead there.
  */
-import type { Database } from '#simulator';
+import type { Database } from '../../../../sim/src/index.ts';
 import type { Host } from './host.ts';
 import type { Machine } from './machines.ts';
 import type { ProgramWorld } from './world.ts';

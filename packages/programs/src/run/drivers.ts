@@ -1,7 +1,7 @@
 /**
  * With `raft` in the config: sorts the cores that programs create into groups, which check them.
  */
-import type { Effects, Message, Raft, RaftOptions } from '#core';
+
 import {
   DrivenGroup,
   type DrivenMember,
@@ -10,7 +10,8 @@ import {
   type Phase,
   UserMistake,
   Violation,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
+import type { Effects, Message, Raft, RaftOptions } from '../../../core/src/index.ts';
 import type { ProgramsConfig } from '../define.ts';
 import { describeLosses, failedSyncAdvice } from './disk-advice.ts';
 import type { Host } from './host.ts';

@@ -3,8 +3,8 @@
  * lost data. A run whose final operations keep failing does not pass, since a service that has
  * destroyed its data often answers with nothing but errors.
  */
-import type { Model, Operation } from '#check';
-import type { Micros } from '#simulator';
+
+import type { Micros } from '../../../../sim/src/index.ts';
 import {
   checkAgainstModel,
   inconclusive,
@@ -14,7 +14,8 @@ import {
   UNDECIDED_HISTORY,
   UserMistake,
   Violation,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
+import type { Model, Operation } from '../../../check/src/index.ts';
 import type { SeenOperation } from '../define.ts';
 import { describeLosses } from './disk-advice.ts';
 import { awaitClients, type Workload } from './phases.ts';

@@ -15,7 +15,7 @@ import {
   ref,
   Violation,
   type Wait,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
 import type { ProgramsConfig } from '../define.ts';
 import { type Activity, unlessLimited } from './activity.ts';
 import type { ClientModule } from './client-iterations.ts';

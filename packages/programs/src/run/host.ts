@@ -14,7 +14,7 @@ import {
   Process,
   resolveCrash,
   type Stream,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
 import { Backlog } from '../kernel/backlog.ts';
 import { OS_CONSTANTS } from '../kernel/constants.ts';
 import { SimulatedFileSystem } from '../kernel/file-system.ts';

@@ -2,7 +2,7 @@
  * Restarts a program after a crash that the config lists as `known`, so that the crash does not
  * hide the bugs behind it.
  */
-import type { FindingIdentity, Micros, Violation } from '#simulator';
+import type { FindingIdentity, Micros, Violation } from '../../../../sim/src/index.ts';
 import {
   identityText,
   type KnownCrash,
@@ -10,7 +10,7 @@ import {
   RunFindings,
   type RunOutcome,
   seconds,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
 import type { Host } from './host.ts';
 import type { ProgramNemesis } from './nemesis.ts';
 import { ALIVE } from './phases.ts';

@@ -1,6 +1,6 @@
 /** Validates a configuration of programs, and lists its machines. */
 import { types } from 'node:util';
-import { PROTOCOLS } from '#api/protocols';
+import { PROTOCOLS } from '../../../api/src/protocols.ts';
 import type {
   ClusterDefinition,
   Files,

@@ -2,8 +2,8 @@
  * A member of a seedraft cluster as the program of a simulated machine: `seedraft serve`, with its
  * settings in the environment.
  */
-import type { Raft } from '#core';
-import type { RunningNode } from '#node';
+import type { Raft } from '../../../core/src/index.ts';
+import type { RunningNode } from '../../../node/src/index.ts';
 import type { ClusterDefinition, MemberStart } from '../define.ts';
 import type { Host } from './host.ts';
 

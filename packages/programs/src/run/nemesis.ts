@@ -2,7 +2,7 @@
  * The effects of faults on machines with programs: they lose power, their processes are killed, and
  * links, clocks and disks fail.
  */
-import type { MemberId } from '#core';
+
 import {
   type CrashFate,
   currentVoters,
@@ -21,7 +21,8 @@ import {
   type StruckMessage,
   type TrafficCut,
   UserMistake,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
+import type { MemberId } from '../../../core/src/index.ts';
 import { OS_CONSTANTS } from '../kernel/constants.ts';
 import { otherEnd } from '../kernel/tcp-segment.ts';
 import type { CommitCut } from '../servers/machine.ts';

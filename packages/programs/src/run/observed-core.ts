@@ -1,7 +1,7 @@
 /**
  * A version of `seedraft/core` that reports each start and step, so that the core needs no hook.
  */
-import type * as Core from '#core';
+import type * as Core from '../../../core/src/index.ts';
 
 export type CoreModule = typeof Core;
 

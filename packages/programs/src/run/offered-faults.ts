@@ -1,6 +1,6 @@
 /** Which faults can strike programs. A scenario with another one is refused before it runs. */
-import type { FaultPlan } from '#simulator';
-import { faultsFor, UserMistake } from '#simulator';
+import type { FaultPlan } from '../../../../sim/src/index.ts';
+import { faultsFor, UserMistake } from '../../../../sim/src/index.ts';
 import type { ProgramsConfig } from '../define.ts';
 import { impossibleFaults, type Machine, machinesOf } from './machines.ts';
 

@@ -2,7 +2,14 @@
  * The phases of a run that depend on how programs start: the wait until they are ready, the
  * workload with its faults, and the wait until they have come up again.
  */
-import { EventKind, type Micros, msg, type Phase, Violation, type Wait } from '#simulator';
+import {
+  EventKind,
+  type Micros,
+  msg,
+  type Phase,
+  Violation,
+  type Wait,
+} from '../../../../sim/src/index.ts';
 import type { ClientIterations } from './client-iterations.ts';
 import { describeLosses } from './disk-advice.ts';
 import type { ProgramNemesis } from './nemesis.ts';

@@ -3,8 +3,9 @@
  * excuses only the failures of its own kind: those with the same name, and for a read also with the
  * same input. A service that has lost its data may still accept writes, and read the new values.
  */
-import type { Model } from '#check';
-import { acceptedByJson } from '#simulator';
+
+import { acceptedByJson } from '../../../../sim/src/index.ts';
+import type { Model } from '../../../check/src/index.ts';
 import type { SeenOperation } from '../define.ts';
 import type { SeenRun } from './seen.ts';
 

@@ -1,8 +1,7 @@
 /**
  * Everything that the user's rules can see of a run: operations, exposed values, and printed lines.
  */
-import type { Operation } from '#check';
-import { hash64 } from '#codec';
+
 import {
   acceptedByJson,
   askRule,
@@ -13,7 +12,9 @@ import {
   OutcomeSums,
   UserMistake,
   Violation,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
+import type { Operation } from '../../../check/src/index.ts';
+import { hash64 } from '../../../codec/src/index.ts';
 import type { Seen, SeenOperation, ServiceRule, ServiceRules } from '../define.ts';
 import type { ProgramWorld } from './world.ts';
 

@@ -1,5 +1,5 @@
 /** Runs a program of a server's `setup`, in a simulation without faults that has only these two. */
-import { defineScenario, scenarioToPlan } from '#simulator';
+import { defineScenario, scenarioToPlan } from '../../../../sim/src/index.ts';
 import type { ProjectProgram } from '../loader/program.ts';
 import { ServerError } from '../servers/frames.ts';
 import type { ServerProgram } from '../servers/machine.ts';

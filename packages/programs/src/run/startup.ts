@@ -3,7 +3,7 @@
  * up at all. Until then, an error ends only that start, and the supervisor tries again.
  */
 import { stripVTControlCharacters } from 'node:util';
-import type { Micros } from '#simulator';
+import type { Micros } from '../../../../sim/src/index.ts';
 import type { Readiness } from '../define.ts';
 import { isLoopback } from '../kernel/ports.ts';
 import { withoutShimFrames } from '../loader/stack-traces.ts';

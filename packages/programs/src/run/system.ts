@@ -2,7 +2,7 @@
  * The user's programs and their clients as a `System`. It builds the machines and waits until the
  * programs are ready. An activity (activity.ts) does the rest.
  */
-import type { RunningNode } from '#node';
+
 import {
   inconclusive,
   LimitReached,
@@ -19,7 +19,8 @@ import {
   type System,
   Violation,
   type Wait,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
+import type { RunningNode } from '../../../node/src/index.ts';
 import type { ProgramsConfig } from '../define.ts';
 import { type Activity, unlessLimited } from './activity.ts';
 import { Causes } from './causes/causes.ts';

@@ -3,7 +3,7 @@
  * HTTP/1, PostgreSQL and Redis are known by their syntax. Of any other protocol, a message is what
  * one side writes at one instant.
  */
-import type { MemberView, StruckMessage, TrafficCut } from '#simulator';
+import type { MemberView, StruckMessage, TrafficCut } from '../../../../sim/src/index.ts';
 import type { Connection } from '../kernel/tcp.ts';
 import { otherEnd } from '../kernel/tcp-segment.ts';
 import type { Session } from '../servers/sessions/session.ts';

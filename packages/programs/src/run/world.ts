@@ -3,7 +3,7 @@
  * asynchronous code. After each event the real event loop turns once, so that promises settle
  * before the next event begins; nothing else is asynchronous, so a seed determines a run.
  */
-import { crc32c, hash64 } from '#codec';
+
 import {
   type Choice,
   Clock,
@@ -20,7 +20,8 @@ import {
   Violation,
   type Wait,
   type WorldView,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
+import { crc32c, hash64 } from '../../../codec/src/index.ts';
 import type { TcpActivity, UdpActivity } from '../kernel/activity.ts';
 import { Exit, running, switchTo } from '../kernel/context.ts';
 import type { Connection } from '../kernel/tcp.ts';

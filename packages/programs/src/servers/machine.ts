@@ -3,7 +3,7 @@
  * processes wait, which takes no virtual time. It gets the machine's clock, disk delays and
  * network.
  */
-import { UserMistake } from '#simulator';
+import { UserMistake } from '../../../../sim/src/index.ts';
 import type { ServerDefinition } from '../define.ts';
 import { OS_CONSTANTS } from '../kernel/constants.ts';
 import type { Connection } from '../kernel/tcp.ts';

@@ -3,7 +3,7 @@
  * server again, they show whether it is deterministic.
  */
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { hash64 } from '#codec';
+import { hash64 } from '../../../codec/src/index.ts';
 import { type Frame, frame, framesOf, ServerError, type ServerLink } from './frames.ts';
 
 interface Exchange {

@@ -3,7 +3,7 @@
  * forgets the entries that are there, and uploads the others. A follower waits longer than the
  * leader, so it uploads only what the leader cannot. README.md gives the reasons.
  */
-import type { Entry, Index } from '#core';
+import type { Entry, Index } from '../../../core/src/index.ts';
 import type { ArchiveAnswer, ArchiveOptions, ArchiveStatus } from '../contract/archive.ts';
 import type { StateMachine } from '../contract/ports.ts';
 import type { Member } from '../member.ts';

@@ -1,5 +1,5 @@
 /** Answers from the names alone which states the backups and segments of one history can give. */
-import type { Index } from '#core';
+import type { Index } from '../../../core/src/index.ts';
 import { ArchiveError, gapAfter } from './errors.ts';
 import type { SegmentName } from './segment-name.ts';
 

@@ -3,7 +3,7 @@
  * from the clocks of several hosts, so they are compared with each other, and with the store's own
  * clock.
  */
-import type { Index } from '#core';
+import type { Index } from '../../../core/src/index.ts';
 import { decodeEnvelope, isSwitch, timestampOf } from '../contract/envelope.ts';
 import { EVALUATION_LEVEL } from '../contract/levels.ts';
 import type { ArchiveCatalog, BaseBackup, ListedSegment } from './catalog.ts';

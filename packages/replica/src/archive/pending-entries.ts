@@ -2,8 +2,8 @@
  * The applied entries that a member has not seen in the archive, in ascending order. Those that a
  * received snapshot has replaced are missing between them.
  */
-import { firstFrom } from '#basics';
-import { type Entry, entrySize, type Index } from '#core';
+import { firstFrom } from '../../../basics/src/index.ts';
+import { type Entry, entrySize, type Index } from '../../../core/src/index.ts';
 
 export class PendingEntries {
   bytes = 0;

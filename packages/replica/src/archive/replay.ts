@@ -2,7 +2,7 @@
  * Applies archived entries to a restored state, with the code that a member applies them with. So
  * an entry that had no effect in the cluster has none here.
  */
-import type { Index, Term } from '#core';
+import type { Index, Term } from '../../../core/src/index.ts';
 import { entryId } from '../contract/envelope.ts';
 import type { StateMachine } from '../contract/ports.ts';
 import type { Outcome } from '../state/execution.ts';

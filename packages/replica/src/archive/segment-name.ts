@@ -2,8 +2,8 @@
  * The name of a segment says all that uploading, planning and retention need, so only a replay
  * reads segments. Names sort by their last index: one listing finds all that follow an entry.
  */
-import { hexOf } from '#codec';
-import type { Index } from '#core';
+import { hexOf } from '../../../codec/src/index.ts';
+import type { Index } from '../../../core/src/index.ts';
 
 export interface SegmentName {
   readonly first: Index;

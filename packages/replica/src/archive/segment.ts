@@ -1,6 +1,13 @@
 /** The bytes of a segment, which holds consecutive committed entries. README.md has the format. */
-import { crc32c, decodeShared, encodeAfter, Hash64, hash64, hexOf } from '#codec';
-import type { Configuration, Entry, Term } from '#core';
+import {
+  crc32c,
+  decodeShared,
+  encodeAfter,
+  Hash64,
+  hash64,
+  hexOf,
+} from '../../../codec/src/index.ts';
+import type { Configuration, Entry, Term } from '../../../core/src/index.ts';
 import { assertIntact, BATCH, decodeEnvelope, encodeEvaluated } from '../contract/envelope.ts';
 import type { StateMachine } from '../contract/ports.ts';
 import { comparableDigest, versionOf } from '../guards/comparable.ts';

@@ -2,7 +2,7 @@
  * One member's part in the archive of one history: which of its entries the archive lacks, and the
  * segment that comes next. archiver.ts decides when to ask the store.
  */
-import type { Entry, Index } from '#core';
+import type { Entry, Index } from '../../../core/src/index.ts';
 import type { ArchiveStatus } from '../contract/archive.ts';
 import type { History } from '../contract/cluster-state.ts';
 import { decodeEnvelope, timestampOf } from '../contract/envelope.ts';

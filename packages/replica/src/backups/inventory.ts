@@ -1,5 +1,5 @@
 /** Finds out which objects in the store are this cluster's, and what can be restored from them. */
-import type { Index } from '#core';
+import type { Index } from '../../../core/src/index.ts';
 import { ArchiveCatalog, type Restorable } from '../archive/catalog.ts';
 import type {
   BackupOrigin,

@@ -1,5 +1,5 @@
 /** What a member tells about its scheduled backups: its problems, its metrics and its log. */
-import type { Index } from '#core';
+import type { Index } from '../../../core/src/index.ts';
 import type { Restorable } from '../archive/catalog.ts';
 import type { ArchiveStatus } from '../contract/archive.ts';
 import type {

@@ -2,7 +2,7 @@
  * The leader's loop: list the store, make a backup if one is due or needed, and delete what has
  * expired. README.md gives the reasons.
  */
-import type { Index } from '#core';
+import type { Index } from '../../../core/src/index.ts';
 import { isInherited } from '../archive/claims.ts';
 import { logFolder } from '../archive/segment-name.ts';
 import type { BackupPlan, BackupSource, BackupStore, Task } from '../contract/backups.ts';

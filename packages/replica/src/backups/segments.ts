@@ -2,7 +2,7 @@
  * Lists an archive's segments in batches, yielding in between. A week produces 150,000 segments,
  * and the leader must keep serving requests meanwhile.
  */
-import type { Index } from '#core';
+import type { Index } from '../../../core/src/index.ts';
 import {
   logFolder,
   namesFrom,

@@ -2,7 +2,7 @@
  * Handles an operator's requests: changes of members, transfers of leadership, snapshots, pauses
  * and feature levels. A method that begins one returns its reply, or null if that is sent later.
  */
-import { crc32c } from '#codec';
+import { crc32c } from '../../../codec/src/index.ts';
 import type {
   MemberChange,
   MemberId,
@@ -10,7 +10,7 @@ import type {
   RefusalCode,
   SnapshotMetadata,
   TransferOutcome,
-} from '#core';
+} from '../../../core/src/index.ts';
 import type { AskedRequest, ClientReply, SwitchRequest } from '../contract/request.ts';
 import type { Member } from '../member.ts';
 import type { KnownPeers } from '../membership/known-peers.ts';

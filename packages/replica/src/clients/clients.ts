@@ -2,7 +2,7 @@
  * Admits each client request, passes it to the handler of its kind, and brings the results of the
  * core and the state machine back to it. Every request gets exactly one reply.
  */
-import type { Entry, Proposal, ProposalOutcome, Reply } from '#core';
+import type { Entry, Proposal, ProposalOutcome, Reply } from '../../../core/src/index.ts';
 import type { ReplayLog } from '../contract/ports.ts';
 import type { AskedRequest, ClientReply } from '../contract/request.ts';
 import type { Tables } from '../evaluation/tables.ts';

@@ -1,6 +1,6 @@
 /** Turns commands and requests for sessions into proposals, unless a limit forbids them. */
-import { crc32c } from '#codec';
-import type { MemberId, Proposal } from '#core';
+import { crc32c } from '../../../codec/src/index.ts';
+import type { MemberId, Proposal } from '../../../core/src/index.ts';
 import { type CommandRequest, encodeRequest } from '../contract/envelope.ts';
 import { type AskedRequest, type ClientReply, refusalMessage } from '../contract/request.ts';
 import type { Member } from '../member.ts';

@@ -1,4 +1,4 @@
-import { type Configuration, type MemberChange, memberOf } from '#core';
+import { type Configuration, type MemberChange, memberOf } from '../../../core/src/index.ts';
 
 const SEE = '`npx seedraft member list` shows all members.';
 

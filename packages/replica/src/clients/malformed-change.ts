@@ -2,8 +2,8 @@
  * Validates the shape of a membership change. A program can call its own member directly, bypassing
  * the wire decoder, and a configuration that no member can decode must never reach the log.
  */
-import { isWellFormed } from '#codec';
-import type { Member } from '#core';
+import { isWellFormed } from '../../../codec/src/index.ts';
+import type { Member } from '../../../core/src/index.ts';
 
 type Check = readonly [expected: string, is: (value: unknown) => boolean];
 

@@ -18,7 +18,7 @@ import {
   type MemberId,
   type ProposalOutcome,
   type Term,
-} from '#core';
+} from '../../../core/src/index.ts';
 import type { ClientReply } from '../contract/request.ts';
 import { type Outcome, RESULT_LOST } from '../state/execution.ts';
 

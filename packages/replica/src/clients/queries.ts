@@ -4,8 +4,8 @@
  * brought up to date (query-time.ts). A read is also deferred while its connection's send buffer is
  * full, or while the time slice for running reads is used up (deferred-reads.ts).
  */
-import { cutText } from '#codec';
-import type { Index, ProposalOutcome, ReadOutcome, RefusalCode } from '#core';
+import { cutText } from '../../../codec/src/index.ts';
+import type { Index, ProposalOutcome, ReadOutcome, RefusalCode } from '../../../core/src/index.ts';
 import type { ReadMode } from '../contract/ports.ts';
 import type { ClientReply, ReplyRoom } from '../contract/request.ts';
 import { MachineError, MemberStopped, SnapshotThrew } from '../contract/stopped.ts';

@@ -3,7 +3,7 @@
  * before the read began. The read then waits until the state machine has applied that index, and is
  * answered at once, unless it is deferred (deferred-reads.ts).
  */
-import type { Index } from '#core';
+import type { Index } from '../../../core/src/index.ts';
 import type { ReadMode } from '../contract/ports.ts';
 import type { ReplyRoom } from '../contract/request.ts';
 

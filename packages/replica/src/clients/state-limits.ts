@@ -3,7 +3,7 @@
  * while it is within the limit of every voter. Members announce their limits and the leader
  * enforces them; a mere "full" flag would arrive too late from a slow follower.
  */
-import { type ForwardProposal, isVoterIn, type MemberId } from '#core';
+import { type ForwardProposal, isVoterIn, type MemberId } from '../../../core/src/index.ts';
 import { commandsIn } from '../contract/envelope.ts';
 import type { StateLimit } from '../contract/messages.ts';
 import type { Member } from '../member.ts';

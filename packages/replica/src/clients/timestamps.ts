@@ -3,8 +3,8 @@
  * appends it, also those that followers forward: a follower's estimate may be behind, and a ttl
  * would then end early.
  */
-import { crc32c } from '#codec';
-import type { Entry, Persist, Receive } from '#core';
+import { crc32c } from '../../../codec/src/index.ts';
+import type { Entry, Persist, Receive } from '../../../core/src/index.ts';
 import { restamp, timestampOf } from '../contract/envelope.ts';
 import type { Member } from '../member.ts';
 

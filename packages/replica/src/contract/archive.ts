@@ -1,5 +1,5 @@
 /** The port to the object store that holds the archive of the log (archive/README.md). */
-import type { Index } from '#core';
+import type { Index } from '../../../core/src/index.ts';
 import type { DataDirectory } from './directory.ts';
 
 /**

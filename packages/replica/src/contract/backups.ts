@@ -1,5 +1,5 @@
 /** The I/O interfaces of the backup scheduler, and its status (backups/README.md). */
-import type { Index, Term } from '#core';
+import type { Index, Term } from '../../../core/src/index.ts';
 import type { ArchiveStatus } from './archive.ts';
 import type { History } from './cluster-state.ts';
 import type { DataDirectory } from './directory.ts';

@@ -2,7 +2,7 @@
  * What a cluster replicates about itself from feature level 5 on. It is the third field of a
  * snapshot's header, and no part of the state's digest, which a restore must keep.
  */
-import type { Index, Term } from '#core';
+import type { Index, Term } from '../../../core/src/index.ts';
 import type { Switch } from './request.ts';
 
 /**

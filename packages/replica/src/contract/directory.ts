@@ -1,4 +1,4 @@
-import type { Index } from '#core';
+import type { Index } from '../../../core/src/index.ts';
 
 /** @internal What a data directory has recorded about itself. */
 export interface DataDirectory {

@@ -17,8 +17,8 @@ import {
   decodeShared,
   encode,
   hexOf,
-} from '#codec';
-import { type Entry, type Index, InvariantError, type Proposal } from '#core';
+} from '../../../codec/src/index.ts';
+import { type Entry, type Index, InvariantError, type Proposal } from '../../../core/src/index.ts';
 import type { Fork } from './cluster-state.ts';
 import { EVALUATION_LEVEL, HIGHEST_LEVEL, HISTORY_LEVEL, VALIDATION_LEVEL } from './levels.ts';
 import type { ClientRequest, Switch } from './request.ts';

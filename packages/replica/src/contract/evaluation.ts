@@ -2,7 +2,7 @@
  * The port of a state machine whose commands only the leader runs. The log holds what they changed,
  * so members may differ in their code, clocks and randomness. `apply` and `onTime` are not called.
  */
-import type { Index } from '#core';
+import type { Index } from '../../../core/src/index.ts';
 import type { ClientRefusalCode, Switch } from './request.ts';
 
 /** @internal */

@@ -3,7 +3,7 @@
  * is logged or forwarded. They never run on an entry of the log, so an edit of a schema cannot
  * change what a stored log means.
  */
-import { isSchemaException, parseInput, tryEncode } from '#codec';
+import { isSchemaException, parseInput, tryEncode } from '../../../codec/src/index.ts';
 import { isUsersClass } from './classes.ts';
 import type { StateMachine } from './ports.ts';
 

@@ -1,5 +1,5 @@
 /** Messages between members that are not part of Raft. */
-import type { Index, MemberId, SnapshotMetadata } from '#core';
+import type { Index, MemberId, SnapshotMetadata } from '../../../core/src/index.ts';
 
 /** A bootstrap message between initial members. Its term is 0, since Raft does not use it. */
 export interface Meet {

@@ -3,7 +3,7 @@
  * production node to TCP and classic-level. Calls to a port return at once; the driver reports
  * their completion through a method of the replica.
  */
-import type { Schema } from '#codec';
+import type { Schema } from '../../../codec/src/index.ts';
 import type {
   Configuration,
   Effects,
@@ -14,7 +14,7 @@ import type {
   Persist,
   Recovered,
   SnapshotMetadata,
-} from '#core';
+} from '../../../core/src/index.ts';
 import type { ClusterState } from './cluster-state.ts';
 import type { Evaluation } from './evaluation.ts';
 import type { About, FetchSnapshot, Meet, StateDigest } from './messages.ts';

@@ -9,7 +9,7 @@ import {
   type RefusalCode,
   refusalMessage as raftRefusalMessage,
   type Term,
-} from '#core';
+} from '../../../core/src/index.ts';
 import type { ReadMode } from './ports.ts';
 
 export type ClientRequest =

@@ -3,7 +3,7 @@
  * `StateMachine` to use them. Log, snapshots, digests and replies are the same as with the state in
  * memory, so members of both kinds can form one cluster.
  */
-import type { Digest } from '#codec';
+import type { Digest } from '../../../codec/src/index.ts';
 import type { MemberStopped } from './stopped.ts';
 
 /** A key is a string of code units below 256; keys are ordered as bytes. */

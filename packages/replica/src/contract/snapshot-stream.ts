@@ -7,7 +7,7 @@
  * One piece can have 2 GiB or more, and Node 26 computes wrongly with the `length` of such an array.
  * So this file reads `byteLength`.
  */
-import { allocateOffHeap, crc32c, decodeOrThrow, encodeAfter } from '#codec';
+import { allocateOffHeap, crc32c, decodeOrThrow, encodeAfter } from '../../../codec/src/index.ts';
 import type { SnapshotHeader } from './cluster-state.ts';
 import { MemberStopped } from './stopped.ts';
 

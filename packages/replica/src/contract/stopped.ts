@@ -4,7 +4,7 @@
  * None of them may be caught to continue, since the memory no longer matches the durable state. The
  * driver ends the member, reports the reason, and starts a new one from its disk.
  */
-import type { Index, MemberId } from '#core';
+import type { Index, MemberId } from '../../../core/src/index.ts';
 
 /**
  * Why a member stopped. The code of a failed write is passed on (`EIO`, ...): a failed fsync is

@@ -2,7 +2,7 @@
  * The states that a healthy member must leave while a healthy majority exists. The simulator's rule
  * L10 and the problem NO_PROGRESS both use this table, and the manual prints it.
  */
-import type { MemberId } from '#core';
+import type { MemberId } from '../../../core/src/index.ts';
 
 interface TemporaryState {
   readonly endsWhen: string;

@@ -3,7 +3,7 @@
  * and the result of their dry run. This keeps what they said, and derives the cluster's date from
  * it.
  */
-import { type Configuration, isVoterIn, type MemberId } from '#core';
+import { type Configuration, isVoterIn, type MemberId } from '../../../core/src/index.ts';
 import type { About } from '../contract/messages.ts';
 import type { Member } from '../member.ts';
 import type { KnownPeers } from '../membership/known-peers.ts';

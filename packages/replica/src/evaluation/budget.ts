@@ -6,7 +6,7 @@
  * If the state machine is not defined with tables, only its reads have a budget. After a handler
  * was forcibly stopped, the user's code is reloaded, and the budget counts as spent meanwhile.
  */
-import type { RaftConfig } from '#core';
+import type { RaftConfig } from '../../../core/src/index.ts';
 import type { Evaluation } from '../contract/evaluation.ts';
 
 /** One kind of work that runs the user's code. */

@@ -6,7 +6,7 @@
  * It also asks once in each election timeout. A follower whose messages are lost still gets
  * heartbeats, but no entries, and only the failure of a read tells it so.
  */
-import type { Index } from '#core';
+import type { Index } from '../../../core/src/index.ts';
 import type { Member } from '../member.ts';
 
 export class CommitProbe {

@@ -4,7 +4,7 @@
  * handler runs on rows of a later version, and the switch to a later version needs a majority with
  * it and a dry run.
  */
-import { isVoterIn, type MemberId } from '#core';
+import { isVoterIn, type MemberId } from '../../../core/src/index.ts';
 import type { Evaluation } from '../contract/evaluation.ts';
 import type { TableFacts } from '../contract/messages.ts';
 import type { Member } from '../member.ts';

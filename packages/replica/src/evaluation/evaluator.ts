@@ -9,8 +9,16 @@
  *
  * The base does not cover the switches, so nothing is evaluated while one waits to be applied.
  */
-import { crc32c } from '#codec';
-import type { Entry, ForwardProposal, Index, Proposal, Propose, Receive, Reply } from '#core';
+import { crc32c } from '../../../codec/src/index.ts';
+import type {
+  Entry,
+  ForwardProposal,
+  Index,
+  Proposal,
+  Propose,
+  Receive,
+  Reply,
+} from '../../../core/src/index.ts';
 import {
   BATCH,
   COMMAND,

@@ -1,5 +1,5 @@
 /** The proposals that wait for their evaluation, and the order in which they are evaluated. */
-import type { ForwardProposal, Proposal, Propose, Receive } from '#core';
+import type { ForwardProposal, Proposal, Propose, Receive } from '../../../core/src/index.ts';
 import { BATCH, COMMAND, decodeProposal, type Envelope } from '../contract/envelope.ts';
 
 export interface Queued {

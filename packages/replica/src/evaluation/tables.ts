@@ -1,7 +1,7 @@
 /**
  * The part of a member that only a definition with tables has. The loop calls it after each input.
  */
-import type { Entry, MemberId, Propose, Receive } from '#core';
+import type { Entry, MemberId, Propose, Receive } from '../../../core/src/index.ts';
 import { decodeProposal, TICK } from '../contract/envelope.ts';
 import type { Evaluation } from '../contract/evaluation.ts';
 import type { About } from '../contract/messages.ts';

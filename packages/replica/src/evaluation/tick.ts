@@ -1,5 +1,5 @@
 /** An entry without commands brings the time up to date, and with tables does what is due. */
-import { crc32c } from '#codec';
+import { crc32c } from '../../../codec/src/index.ts';
 import { encodeEnvelope, TICK } from '../contract/envelope.ts';
 import type { Member } from '../member.ts';
 

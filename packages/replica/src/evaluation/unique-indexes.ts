@@ -3,7 +3,7 @@
  * duplicates, so it leaves the leadership to a voter that declares the index, while there is one.
  * A voter that does not take over in time, as with a full disk, counts as stopped.
  */
-import type { FollowerStatus } from '#core';
+import type { FollowerStatus } from '../../../core/src/index.ts';
 import type { Evaluation } from '../contract/evaluation.ts';
 import type { Member } from '../member.ts';
 import { type Announcements, MAX_SILENCE, type Voter } from './announcements.ts';

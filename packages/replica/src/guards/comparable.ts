@@ -1,5 +1,5 @@
 /** What is compared of a state, with other members and with this member's earlier starts. */
-import { type Digest, Hash64, hash64 } from '#codec';
+import { type Digest, Hash64, hash64 } from '../../../codec/src/index.ts';
 import { unwrapped } from '../contract/classes.ts';
 import type { StateMachine } from '../contract/ports.ts';
 import type { ReplicatedState } from '../state/state.ts';

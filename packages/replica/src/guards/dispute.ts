@@ -8,7 +8,7 @@
  * until an operator *accepts* the state of one member. The disputed members then fetch that state,
  * and serve again once their digest equals that of the accepted member.
  */
-import { type Index, isVoterIn, type MemberId } from '#core';
+import { type Index, isVoterIn, type MemberId } from '../../../core/src/index.ts';
 import type { Member } from '../member.ts';
 import type { Replacement } from './replacement.ts';
 import { majorityIn, type Report, type Round, votersIn } from './rounds.ts';

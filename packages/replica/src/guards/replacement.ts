@@ -3,7 +3,7 @@
  * snapshot, and stores it. Only then is the state replaced. It keeps its log and its vote
  * throughout, so any number of members can do this at once.
  */
-import type { InstallSnapshot, MemberId } from '#core';
+import type { InstallSnapshot, MemberId } from '../../../core/src/index.ts';
 import type { Member } from '../member.ts';
 import type { IndexJump } from '../membership/index-jump.ts';
 import { FetchedSnapshot } from '../snapshots/fetched-snapshot.ts';

@@ -3,8 +3,8 @@
  * changed, acknowledged commands could have another outcome. So a member records a hash of each
  * result, and of its state whenever members compare theirs, and stops if a replay differs.
  */
-import { hash64, tryEncode } from '#codec';
-import type { Entry, Index } from '#core';
+import { hash64, tryEncode } from '../../../codec/src/index.ts';
+import type { Entry, Index } from '../../../core/src/index.ts';
 import type { ReplayLog, ReplayRecord, StateMachine } from '../contract/ports.ts';
 import { MemberStopped } from '../contract/stopped.ts';
 import type { Member } from '../member.ts';

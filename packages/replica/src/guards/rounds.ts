@@ -1,5 +1,5 @@
 /** What follows from the digests that the members had at one index. */
-import { type Configuration, isVoterIn, type MemberId } from '#core';
+import { type Configuration, isVoterIn, type MemberId } from '../../../core/src/index.ts';
 import type { StateDigest } from '../contract/messages.ts';
 
 export type Report = Pick<StateDigest, 'version' | 'digest' | 'check' | 'isAccepted'>;

@@ -8,7 +8,7 @@
  * If no member passes, all keep their rows until an operator accepts those of one. That member then
  * rebuilds its rows from a snapshot of themselves, and passes.
  */
-import type { MemberId } from '#core';
+import type { MemberId } from '../../../core/src/index.ts';
 import type { CheckStatus } from '../contract/messages.ts';
 import type { Member } from '../member.ts';
 import type { FrozenRows } from '../rows/frozen-rows.ts';

@@ -7,8 +7,8 @@
  * Corrupt rows can spoil the digests of a majority. So with keys and tables, a difference first
  * makes the members check their rows (row-repair.ts), and only those that pass have a say.
  */
-import { hexOf } from '#codec';
-import { type Index, type MemberId, memberOf } from '#core';
+import { hexOf } from '../../../codec/src/index.ts';
+import { type Index, type MemberId, memberOf } from '../../../core/src/index.ts';
 import type { StateDigest } from '../contract/messages.ts';
 import type { StateMachine } from '../contract/ports.ts';
 import { MemberStopped } from '../contract/stopped.ts';

@@ -16,7 +16,12 @@
  * quorum, two members that never met a lost directory could begin a second history.
  */
 
-import { type Configuration, changedMember, type MemberId, memberOf } from '#core';
+import {
+  type Configuration,
+  changedMember,
+  type MemberId,
+  memberOf,
+} from '../../../core/src/index.ts';
 import type { Meet } from '../contract/messages.ts';
 import type { RecoveredMember, Store, Transport } from '../contract/ports.ts';
 

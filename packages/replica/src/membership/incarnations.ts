@@ -21,7 +21,7 @@ import {
   type MemberId,
   memberOf,
   type PeerMessage,
-} from '#core';
+} from '../../../core/src/index.ts';
 
 export class Incarnations {
   /** Number of refused messages. */

@@ -13,8 +13,8 @@
  * - The term jumps too. Otherwise a member that has jumped would forget the term in which the entry
  *   was committed, and could elect one that lacks it (Figure 8).
  */
-import { crc32c } from '#codec';
-import type { Entry, Propose } from '#core';
+import { crc32c } from '../../../codec/src/index.ts';
+import type { Entry, Propose } from '../../../core/src/index.ts';
 import { encodeJump, isJump } from '../contract/envelope.ts';
 import type { PlannedJump, RecoveredMember } from '../contract/ports.ts';
 import type { Member } from '../member.ts';

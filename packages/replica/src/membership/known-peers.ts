@@ -3,7 +3,13 @@
  * addresses. Raft does not use this; status, address corrections and the feature level do.
  */
 
-import { type Configuration, isVoterIn, type Member, type MemberId, memberOf } from '#core';
+import {
+  type Configuration,
+  isVoterIn,
+  type Member,
+  type MemberId,
+  memberOf,
+} from '../../../core/src/index.ts';
 import type { About, ProcessFacts, StateLimit, TableFacts } from '../contract/messages.ts';
 
 const NO_FACTS: ProcessFacts = {

@@ -13,7 +13,7 @@ import {
   type MemberChange,
   type MemberId,
   memberOf,
-} from '#core';
+} from '../../../core/src/index.ts';
 import type { ClientReply } from '../contract/request.ts';
 import type { Member } from '../member.ts';
 

@@ -4,8 +4,8 @@
  * needs a level stops each member that cannot read it, so a wrong decision here cannot make states
  * differ.
  */
-import { crc32c } from '#codec';
-import type { MemberId, Proposal, Propose } from '#core';
+import { crc32c } from '../../../codec/src/index.ts';
+import type { MemberId, Proposal, Propose } from '../../../core/src/index.ts';
 import { encodeRaise } from '../contract/envelope.ts';
 import { HISTORY_LEVEL, VALIDATION_LEVEL } from '../contract/levels.ts';
 import type { Member } from '../member.ts';

@@ -2,7 +2,7 @@
  * Reads a frozen view of the rows page by page, and yields it as the pieces of a snapshot. The
  * pieces are the same as for a state in memory.
  */
-import { decodeOrThrow } from '#codec';
+import { decodeOrThrow } from '../../../codec/src/index.ts';
 import { snapshotHeader } from '../contract/cluster-state.ts';
 import type { RowStore, SavedState } from '../contract/ports.ts';
 import type { MachineOnDisk, Row } from '../contract/rows.ts';

@@ -3,7 +3,7 @@
  * replicated, so that applying them seldom waits for the disk. Results never depend on it: a
  * replaced entry wastes a read, and a row that arrives too late is read synchronously.
  */
-import type { Index, Raft } from '#core';
+import type { Index, Raft } from '../../../core/src/index.ts';
 import { commandsIn } from '../contract/envelope.ts';
 import type { MachineOnDisk } from '../contract/rows.ts';
 import type { RowTable } from './row-table.ts';

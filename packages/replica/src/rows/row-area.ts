@@ -2,7 +2,7 @@
  * A range of rows that was loaded for one call of the state machine, kept up to date with later
  * writes.
  */
-import { firstFrom } from '#basics';
+import { firstFrom } from '../../../basics/src/index.ts';
 import type { Row, RowRange } from '../contract/rows.ts';
 
 /** Counts rows against the limits of a range. */

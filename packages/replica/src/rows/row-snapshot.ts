@@ -5,7 +5,7 @@
  * checksum, so the view is read once beforehand. That reading also checks the rows, and the
  * checksum extends the result to the later ones.
  */
-import type { InstallSnapshot, MemberId } from '#core';
+import type { InstallSnapshot, MemberId } from '../../../core/src/index.ts';
 import type { FrozenRows } from './frozen-rows.ts';
 
 /**

@@ -5,8 +5,8 @@
  *
  * Invariant: a written row is dropped from memory only once a read of the disk would return it.
  */
-import { PackedMap, Recent } from '#basics';
-import { sameBytes } from '#codec';
+import { PackedMap, Recent } from '../../../basics/src/index.ts';
+import { sameBytes } from '../../../codec/src/index.ts';
 import type { RowBatch, RowStore } from '../contract/ports.ts';
 import type { Row, RowRange, Rows } from '../contract/rows.ts';
 import type { MemberStopped } from '../contract/stopped.ts';

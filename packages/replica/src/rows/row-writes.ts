@@ -2,7 +2,7 @@
  * Changed rows by name, with null for a deletion. The names are sorted when a range is first read,
  * and kept sorted from then on.
  */
-import { firstFrom } from '#basics';
+import { firstFrom } from '../../../basics/src/index.ts';
 import type { Row } from '../contract/rows.ts';
 
 type RowWrite = readonly [name: string, row: Row | null];

@@ -1,5 +1,5 @@
 /** The digest of a replicated state, and how to compute it from the pieces of a snapshot. */
-import { type Digest, Hash64 } from '#codec';
+import { type Digest, Hash64 } from '../../../codec/src/index.ts';
 import type { SnapshotHeader } from '../contract/cluster-state.ts';
 import type { ComputedDigest, Digester } from '../contract/rows.ts';
 import { HEADER, type Piece, SESSIONS } from '../contract/snapshot-stream.ts';

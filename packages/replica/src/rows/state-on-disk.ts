@@ -13,8 +13,8 @@
  *   from its bytes by batches without `saved`. Until the first batch with `saved`, a start finds no
  *   state in the rows, and begins again from the bytes.
  */
-import { encode } from '#codec';
-import type { Index, MemberId } from '#core';
+import { encode } from '../../../codec/src/index.ts';
+import type { Index, MemberId } from '../../../core/src/index.ts';
 import type { RowBatch, RowStore, SavedState } from '../contract/ports.ts';
 import type { MachineOnDisk, Row } from '../contract/rows.ts';
 import { rowsUnreadable, writeFailed } from '../contract/stopped.ts';

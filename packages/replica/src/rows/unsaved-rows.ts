@@ -1,5 +1,5 @@
 /** Reads a frozen view of the rows, merged with the changes that a full disk has refused. */
-import { firstFrom } from '#basics';
+import { firstFrom } from '../../../basics/src/index.ts';
 import type { Row } from '../contract/rows.ts';
 import type { RowReads } from './row-reads.ts';
 

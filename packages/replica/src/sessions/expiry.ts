@@ -2,7 +2,7 @@
  * A priority queue for items whose deadlines only move later. Each command extends its session's
  * deadline, which costs nothing here: an item keeps its position until it reaches the top.
  */
-import { Heap } from '#basics';
+import { Heap } from '../../../basics/src/index.ts';
 
 export interface Expiring {
   readonly id: number;

@@ -9,7 +9,7 @@
  * a first attempt. Sessions expire by cluster time, which is in the log, so they expire at the same
  * entry on every member.
  */
-import { type Digest, Hash64 } from '#codec';
+import { type Digest, Hash64 } from '../../../codec/src/index.ts';
 import { type Expiring, ExpiryQueue } from './expiry.ts';
 
 /**

@@ -8,8 +8,8 @@
  * Ticks are proposed one at a time and at least a heartbeat apart, so ten thousand keys that expire
  * a millisecond apart cost ten entries per second, not a thousand.
  */
-import { crc32c } from '#codec';
-import type { MemberId, Propose } from '#core';
+import { crc32c } from '../../../codec/src/index.ts';
+import type { MemberId, Propose } from '../../../core/src/index.ts';
 import { encodeEnvelope, TICK } from '../contract/envelope.ts';
 import type { ClusterTime } from './cluster-time.ts';
 

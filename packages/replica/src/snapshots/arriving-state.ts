@@ -8,7 +8,7 @@
  * - If the snapshot is abandoned, because another one or the entries from index 1 arrive instead,
  *   the rows are deleted.
  */
-import type { SnapshotChunk, SnapshotMetadata } from '#core';
+import type { SnapshotChunk, SnapshotMetadata } from '../../../core/src/index.ts';
 import type { Member } from '../member.ts';
 import type { ReplicatedState } from '../state/state.ts';
 

@@ -8,7 +8,7 @@ import {
   entrySize,
   type Index,
   type SnapshotMetadata,
-} from '#core';
+} from '../../../core/src/index.ts';
 import type { Member } from '../member.ts';
 import type { OwnSnapshots, SnapshotPolicy } from './own-snapshots.ts';
 import { OutgoingEntries } from './transfer.ts';

@@ -2,8 +2,8 @@
  * Fetches a snapshot from another member, one chunk at a time, and yields its bytes. Raft sends no
  * snapshot to a member whose log is complete, however wrong its state is.
  */
-import { crc32c } from '#codec';
-import type { InstallSnapshot, MemberId, SnapshotMetadata } from '#core';
+import { crc32c } from '../../../codec/src/index.ts';
+import type { InstallSnapshot, MemberId, SnapshotMetadata } from '../../../core/src/index.ts';
 import type { Member } from '../member.ts';
 import type { LatePieces } from './own-snapshots.ts';
 

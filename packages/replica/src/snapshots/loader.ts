@@ -2,7 +2,7 @@
  * Replaces the state with one that this member has stored: a durable snapshot, or rows that move
  * from the disk into memory.
  */
-import type { SnapshotMetadata } from '#core';
+import type { SnapshotMetadata } from '../../../core/src/index.ts';
 import type { RowStore, SavedState } from '../contract/ports.ts';
 import type { MachineOnDisk, Row } from '../contract/rows.ts';
 import type { Member } from '../member.ts';

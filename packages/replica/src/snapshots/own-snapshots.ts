@@ -3,7 +3,7 @@
  * chunk, and which ones to keep. Only one is taken at a time. The log may be compacted only after
  * the store has sealed the snapshot, because until then the entries are the only durable copy.
  */
-import type { Configuration, Index, SnapshotMetadata, Term } from '#core';
+import type { Configuration, Index, SnapshotMetadata, Term } from '../../../core/src/index.ts';
 import type { Store } from '../contract/ports.ts';
 import { SnapshotWriter } from '../contract/snapshot-stream.ts';
 import { FrozenRows } from '../rows/frozen-rows.ts';

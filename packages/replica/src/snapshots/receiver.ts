@@ -2,7 +2,7 @@
  * Receives a leader's snapshot: from its first chunk, until the write that installs it is durable.
  * The chunks go to the store, or straight into the rows (arriving-state.ts).
  */
-import type { SnapshotChunk, SnapshotMetadata } from '#core';
+import type { SnapshotChunk, SnapshotMetadata } from '../../../core/src/index.ts';
 import type { Member } from '../member.ts';
 import { ArrivingState } from './arriving-state.ts';
 import type { SnapshotSender } from './sender.ts';

@@ -5,7 +5,7 @@
  * view keeps write buffers in memory and replaced files on the disk, so there are few of them, and
  * none stays for a member that is down, or that answers but takes nothing.
  */
-import type { InstallSnapshot, MemberId, SnapshotMetadata } from '#core';
+import type { InstallSnapshot, MemberId, SnapshotMetadata } from '../../../core/src/index.ts';
 import type { FetchSnapshot } from '../contract/messages.ts';
 import type { Member } from '../member.ts';
 import type { OwnSnapshots } from './own-snapshots.ts';

@@ -1,5 +1,5 @@
 /** The ways in which the bytes of a durable snapshot replace the state. */
-import type { SnapshotMetadata } from '#core';
+import type { SnapshotMetadata } from '../../../core/src/index.ts';
 import { drain } from '../contract/snapshot-stream.ts';
 import type { Member } from '../member.ts';
 import type { SnapshotSink } from './transfer.ts';

@@ -7,7 +7,7 @@
  * the base snapshot is loaded, nor from the core's order to install a received snapshot until that
  * is loaded. Meanwhile committed entries wait, and the core continues.
  */
-import type { Entry, InstallSnapshot, SnapshotMetadata } from '#core';
+import type { Entry, InstallSnapshot, SnapshotMetadata } from '../../../core/src/index.ts';
 import type { FetchSnapshot } from '../contract/messages.ts';
 import { writeFailed } from '../contract/stopped.ts';
 import type { Member } from '../member.ts';

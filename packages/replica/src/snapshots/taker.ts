@@ -4,7 +4,7 @@
  * With the state on disk, the log is compacted to the saved rows and no snapshot bytes are written.
  * Those for followers are generated from the rows.
  */
-import type { Index, SnapshotMetadata } from '#core';
+import type { Index, SnapshotMetadata } from '../../../core/src/index.ts';
 import { SnapshotRefused } from '../contract/stopped.ts';
 import type { Member } from '../member.ts';
 import type { IndexJump } from '../membership/index-jump.ts';

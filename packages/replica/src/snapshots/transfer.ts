@@ -4,7 +4,7 @@
  * snapshot back to replace the state. A received snapshot is complete only if its total checksum is
  * right, since its chunks may come from different leaders.
  */
-import { crc32c } from '#codec';
+import { crc32c } from '../../../codec/src/index.ts';
 import {
   type AppendEntries,
   type Entry,
@@ -16,7 +16,7 @@ import {
   type RaftConfig,
   type SnapshotChunk,
   type SnapshotMetadata,
-} from '#core';
+} from '../../../core/src/index.ts';
 import type { Store } from '../contract/ports.ts';
 import { MemberStopped } from '../contract/stopped.ts';
 import { receivedRows } from '../state/state.ts';

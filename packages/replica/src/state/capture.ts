@@ -6,8 +6,8 @@
  * the moment of the freeze, so bytes and digest belong to the same index. A capture must be read to
  * its end or released, since the state machine records changes for it until then.
  */
-import { hexOf } from '#codec';
-import type { Configuration, Index, MemberId, Term } from '#core';
+import { hexOf } from '../../../codec/src/index.ts';
+import type { Configuration, Index, MemberId, Term } from '../../../core/src/index.ts';
 import { SnapshotWriter } from '../contract/snapshot-stream.ts';
 import { FrozenRows } from '../rows/frozen-rows.ts';
 import type { ReplicatedState } from './state.ts';

@@ -1,5 +1,5 @@
 /** Describes command entries for people who inspect a log. */
-import type { Entry } from '#core';
+import type { Entry } from '../../../core/src/index.ts';
 import {
   BATCH,
   CLOSE_SESSION,

@@ -2,7 +2,7 @@
  * Copies what a user's class returns. A class may return a part of its state, and change that part
  * in the next command, before the member has encoded the reply.
  */
-import { isBytes, MAX_DEPTH, prototypeOf } from '#codec';
+import { isBytes, MAX_DEPTH, prototypeOf } from '../../../codec/src/index.ts';
 
 /** Returns a copy of plain data. Other objects are kept, since they cannot be sent anyway. */
 export function detached(value: unknown): unknown {

@@ -1,6 +1,6 @@
 /** What the envelope of an entry does: to the sessions and, at most once, to the state machine. */
-import { CodecError, decodeOrThrow, encode } from '#codec';
-import type { Entry, Index } from '#core';
+import { CodecError, decodeOrThrow, encode } from '../../../codec/src/index.ts';
+import type { Entry, Index } from '../../../core/src/index.ts';
 import {
   BATCH,
   CLOSE_SESSION,

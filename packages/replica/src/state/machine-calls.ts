@@ -2,7 +2,7 @@
  * Calls the user's state machine: loads the rows that a call needs, notes what is running, and
  * turns an exception or a promise into a MachineError.
  */
-import type { Index } from '#core';
+import type { Index } from '../../../core/src/index.ts';
 import { isThenable, isUsersClass } from '../contract/classes.ts';
 import { type CheckedInput, checkInput, type InputKind } from '../contract/input-schemas.ts';
 import type { ApplyContext, Definition, StateMachine, Tracer } from '../contract/ports.ts';

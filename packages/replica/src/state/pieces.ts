@@ -1,5 +1,5 @@
 /** A state in memory as the pieces of a snapshot, and back. */
-import { CodecError } from '#codec';
+import { CodecError } from '../../../codec/src/index.ts';
 import { BREACHES } from '../contract/classes.ts';
 import type { SnapshotHeader } from '../contract/cluster-state.ts';
 import {

@@ -4,8 +4,14 @@
  * Safety), which `digest` makes verifiable.
  */
 
-import { type Digest, decodeOrThrow } from '#codec';
-import type { Configuration, Entry, Index, SnapshotMetadata, Term } from '#core';
+import { type Digest, decodeOrThrow } from '../../../codec/src/index.ts';
+import type {
+  Configuration,
+  Entry,
+  Index,
+  SnapshotMetadata,
+  Term,
+} from '../../../core/src/index.ts';
 import { ownsDirectory, streamsRestore } from '../contract/classes.ts';
 import {
   type ClusterState,

@@ -5,7 +5,7 @@
  * Invariant: a watch receives every change after its index and no other, until it is cancelled or
  * lost.
  */
-import type { Index } from '#core';
+import type { Index } from '../../../core/src/index.ts';
 import { isUsersClass } from '../contract/classes.ts';
 import { checkInput } from '../contract/input-schemas.ts';
 import type { StateMachine } from '../contract/ports.ts';

@@ -1,8 +1,7 @@
 /** A command of `seedraft`, with examples in its help and an action that returns the exit code. */
 import { Command, type Help } from 'commander';
-import { bold } from '#support/colours';
-import { commandLine } from '#support/shell';
-import { columns, terminalWidth, wrap } from '#testbed/exports/terminal';
+import { bold, commandLine } from '../../../support/src/index.ts';
+import { columns, terminalWidth, wrap } from '../../../testbed/src/index.ts';
 
 export type Example = readonly [command: string, purpose: string];
 

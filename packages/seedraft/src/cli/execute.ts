@@ -1,12 +1,15 @@
 /** Runs a command line, and turns any error into a message and an exit code. */
 
 import { type Command, CommanderError } from 'commander';
-import { S3Failure } from '#server/s3/failure';
-import { red } from '#support/colours';
-import { environmentFailure } from '#support/environment-failure';
-import { sanitize } from '#support/escape';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { withLocalCommands } from '#support/shell';
+import { S3Failure } from '../../../server/src/index.ts';
+import {
+  EXIT,
+  environmentFailure,
+  red,
+  sanitize,
+  UsageError,
+  withLocalCommands,
+} from '../../../support/src/index.ts';
 import { note, outObject, remark } from './output.ts';
 import { program } from './program.ts';
 

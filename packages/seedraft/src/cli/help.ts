@@ -1,10 +1,8 @@
 /**
  * `seedraft --help`, which fits on one screen, and `seedraft help`, which has the details by topic.
  */
-import { bold } from '#support/colours';
-import { EXIT, EXIT_MEANINGS, UsageError } from '#support/exit-codes';
-import { commandLine } from '#support/shell';
-import { columns, wrap } from '#testbed/exports/terminal';
+import { bold, commandLine, EXIT, EXIT_MEANINGS, UsageError } from '../../../support/src/index.ts';
+import { columns, wrap } from '../../../testbed/src/index.ts';
 import type { CliCommand } from './command.ts';
 import { out } from './output.ts';
 
@@ -24,13 +22,16 @@ const TOPICS: ReadonlyMap<string, (program: CliCommand) => string | Promise<stri
     async () =>
       table(
         'Rules (S: after every event; LIN: over the whole history; L: once all faults are over):',
-        (await import('#testbed/rules')).RULE_DEFINITIONS.map(({ id, name }) => [id, name]),
+        (await import('../../../testbed/src/rules.ts')).RULE_DEFINITIONS.map(({ id, name }) => [
+          id,
+          name,
+        ]),
       ),
   ],
   [
     'faults',
     async () => {
-      const { DRAWN_FAULTS } = await import('#simulator');
+      const { DRAWN_FAULTS } = await import('../../../../sim/src/index.ts');
       return [...new Set(DRAWN_FAULTS.map(({ group }) => group))]
         .map((group) => {
           const faults = DRAWN_FAULTS.filter((fault) => fault.group === group);

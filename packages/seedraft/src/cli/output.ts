@@ -5,12 +5,15 @@
  */
 
 import { fstatSync, writeFileSync } from 'node:fs';
-import { yellow } from '#support/colours';
-import { sanitize, sanitizeJson } from '#support/escape';
-import { EXIT } from '#support/exit-codes';
-import { maskedValue } from '#support/secrets/masked';
-import { writeProblem } from '#support/write-problem';
-import { terminalWidth, wrap } from '#testbed/exports/terminal';
+import {
+  EXIT,
+  maskedValue,
+  sanitize,
+  sanitizeJson,
+  writeProblem,
+  yellow,
+} from '../../../support/src/index.ts';
+import { terminalWidth, wrap } from '../../../testbed/src/index.ts';
 
 const STDOUT = 1;
 

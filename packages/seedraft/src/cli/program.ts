@@ -1,9 +1,12 @@
 /** All commands of `seedraft`, in the groups of --help. */
-import { version } from '#support/installation';
-import { preload } from '#support/preload';
-import { commandLine } from '#support/shell';
-import { SIMULATING, SIMULATOR_FLAGS } from '#support/simulator-flags';
-import { terminalWidth } from '#testbed/exports/terminal';
+import {
+  commandLine,
+  preload,
+  SIMULATING,
+  SIMULATOR_FLAGS,
+  version,
+} from '../../../support/src/index.ts';
+import { terminalWidth } from '../../../testbed/src/index.ts';
 import { CliCommand } from './command.ts';
 
 /** Help is no wider than this, even if the terminal is. */
@@ -21,7 +24,7 @@ const operate = () => import('./commands/operate.ts');
 async function serve() {
   process.on('SIGHUP', () => {});
   // Load in two steps: Node opens all files of an import at once, and the limit may be low.
-  await import('#store/level');
+  await import('../../../store/src/level/index.ts');
   return (await import('./commands/serve.ts')).addServe;
 }
 
@@ -161,7 +164,7 @@ export async function program(requested: string | undefined): Promise<CliCommand
   // Set the V8 flags after the imports, because changing a flag makes Node recompile its built-in
   // modules. For the same reason `fuzz` sets them later, once its first worker has started.
   if (isSimulating && requested !== 'fuzz')
-    (await import('#support/v8-flags')).setV8Flags(SIMULATOR_FLAGS);
+    (await import('../../../support/src/v8-flags.ts')).setV8Flags(SIMULATOR_FLAGS);
 
   for (const command of root.commands) {
     command.allowExcessArguments(false);

@@ -1,6 +1,12 @@
 /** Reads a page of rows as the running code sees them, and lays them out in columns. */
-import { errorOf, type Key, type Range, type Table, type TableMachine } from '#machine';
-import type { RowsPage, RowsRequest } from '#viewer';
+import {
+  errorOf,
+  type Key,
+  type Range,
+  type Table,
+  type TableMachine,
+} from '../../../machine/src/index.ts';
+import type { RowsPage, RowsRequest } from '../../../viewer/src/index.ts';
 import { FilterError, rangeOf } from './key-filters.ts';
 import { showValue } from './show-value.ts';
 

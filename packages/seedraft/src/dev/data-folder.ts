@@ -5,11 +5,9 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
 import path from 'node:path';
-import { renameWithRetries } from '#rename';
-import { inspectDirectory } from '#store/level';
-import { UsageError } from '#support/exit-codes';
-import { replaceFile } from '#support/replace-file';
-import { writeProblem } from '#support/write-problem';
+import { inspectDirectory } from '../../../store/src/level/index.ts';
+import { renameWithRetries } from '../../../store/src/level/rename.ts';
+import { replaceFile, UsageError, writeProblem } from '../../../support/src/index.ts';
 
 /** How the rows have got their version. */
 export interface Migration {

@@ -1,10 +1,8 @@
 /** Loads `.env` and `.env.local` into the environment, below the variables that `dev` was given. */
 import { statSync } from 'node:fs';
 import path from 'node:path';
-import type { Logger } from '#server/exports/serve';
-import { type EnvFile, parseEnvFile } from '#support/env-file';
-import { readText } from '#support/read-text';
-import { shownPath } from '#support/shell';
+import type { Logger } from '../../../server/src/index.ts';
+import { type EnvFile, parseEnvFile, readText, shownPath } from '../../../support/src/index.ts';
 
 export type Variables = Readonly<Record<string, string>>;
 

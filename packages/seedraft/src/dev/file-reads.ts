@@ -1,5 +1,5 @@
 /** Notes the files that the top level of a user's code reads, such as a price list or a key. */
-import { observeReads } from '#support/observe-reads';
+import { observeReads } from '../../../support/src/index.ts';
 import { readStamp } from './watcher.ts';
 
 /** A file has its stamp, or null if it has changed during the load. */

@@ -1,10 +1,7 @@
 /** The child process that fuzzer.ts starts. It loads the saved code, and then fuzzes it. */
 
 import { once } from 'node:events';
-import { preload } from '#support/preload';
-import { maskedValue } from '#support/secrets/masked';
-import { SIMULATOR_FLAGS } from '#support/simulator-flags';
-import { setV8Flags } from '#support/v8-flags';
+import { maskedValue, preload, SIMULATOR_FLAGS, setV8Flags } from '../../../support/src/index.ts';
 import type { SavedCode, SearchRequest } from './fuzzer.ts';
 
 process.on('disconnect', () => process.exit());

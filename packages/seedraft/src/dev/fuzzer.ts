@@ -3,10 +3,10 @@
  * while loading never reaches the member. A spare process is started in advance for the next save.
  */
 import { type ChildProcess, fork } from 'node:child_process';
-import type { Logger } from '#server/exports/serve';
-import type { Bundle } from '#support/bundle';
-import { UsageError } from '#support/exit-codes';
-import type { FuzzReport } from '#viewer';
+import type { Logger } from '../../../server/src/index.ts';
+import type { Bundle } from '../../../support/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
+import type { FuzzReport } from '../../../viewer/src/index.ts';
 import type { Variables } from './env-files.ts';
 import type { FileReads } from './file-reads.ts';
 

@@ -3,8 +3,8 @@
  * declare the types of their keys, and a bound of another type sorts before or after all of them.
  * So the stored keys decide whether `7` means the number, the string, or the start of a tuple.
  */
-import { encodeKey, isKey, type Key, type Range } from '#machine';
-import type { RowsRequest } from '#viewer';
+import { encodeKey, isKey, type Key, type Range } from '../../../machine/src/index.ts';
+import type { RowsRequest } from '../../../viewer/src/index.ts';
 
 /** Whether the table or index has a key in this range. */
 export type HasKeys = (range: Range) => boolean;

@@ -4,12 +4,11 @@
  */
 
 import { stripVTControlCharacters } from 'node:util';
-import { withoutFrames } from '#frames';
-import type { NodeEvent } from '#node';
-import { createLogger, eventWriter, type Logger } from '#server/exports/serve';
-import { dim, red, yellow } from '#support/colours';
-import { sanitizeBlock } from '#support/escape';
-import type { ReportedEvent } from '#viewer';
+import { withoutFrames } from '../../../basics/src/index.ts';
+import type { NodeEvent } from '../../../node/src/index.ts';
+import { createLogger, eventWriter, type Logger } from '../../../server/src/index.ts';
+import { dim, red, sanitizeBlock, yellow } from '../../../support/src/index.ts';
+import type { ReportedEvent } from '../../../viewer/src/index.ts';
 
 const MAX_EVENTS = 100;
 const MAX_LENGTH = 4000;

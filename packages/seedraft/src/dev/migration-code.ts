@@ -1,6 +1,6 @@
 /** Tells whether a `migrate` was edited, by its text and that of the declarations that it uses. */
 import { createHash } from 'node:crypto';
-import type { Spec } from '#machine';
+import type { Spec } from '../../../machine/src/index.ts';
 
 export interface MigrationCode {
   readonly hash: string;

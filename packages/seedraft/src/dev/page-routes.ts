@@ -1,6 +1,7 @@
 /** Answers the requests of the page from the running member. */
-import { parseJson } from '#api';
-import { ask } from '#api/dev';
+
+import { ask } from '../../../api/src/dev.ts';
+import { parseJson } from '../../../api/src/index.ts';
 import {
   callerOf,
   callOperation,
@@ -12,9 +13,9 @@ import {
   type Request,
   resultOf,
   type Spec,
-} from '#machine';
-import { combineAnswers, reportRows } from '#server/exports/status';
-import type { ReportedEvent, RunningReport } from '#viewer';
+} from '../../../machine/src/index.ts';
+import { combineAnswers, reportRows } from '../../../server/src/index.ts';
+import type { ReportedEvent, RunningReport } from '../../../viewer/src/index.ts';
 import { browse } from './browse.ts';
 import type { PageRoutes } from './page-server.ts';
 import type { Running } from './reloader.ts';

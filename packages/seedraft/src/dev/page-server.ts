@@ -9,9 +9,9 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
-import { NO_SNIFFING, validateRequest } from '#api/origin';
-import { type Address, Credentials, formatAddress } from '#node';
-import type { DevRoutes } from '#viewer';
+import { NO_SNIFFING, validateRequest } from '../../../api/src/origin.ts';
+import { type Address, Credentials, formatAddress } from '../../../node/src/index.ts';
+import type { DevRoutes } from '../../../viewer/src/index.ts';
 
 export type PageRoutes = {
   readonly [Name in keyof DevRoutes]: (

@@ -1,5 +1,5 @@
 /** Finds out whether saved code fits the stored rows, and describes the user's choices if not. */
-import { defaultConfig } from '#core';
+import { defaultConfig } from '../../../core/src/index.ts';
 import {
   type CheckedInvariant,
   checkEachInvariant,
@@ -7,10 +7,10 @@ import {
   describeRows,
   nameOfOtherKind,
   type TableMachine,
-} from '#machine';
-import { commandLine } from '#support/shell';
-import { type TimeLimit, timeLimit } from '#time-limit';
-import type { DevProblem } from '#viewer';
+} from '../../../machine/src/index.ts';
+import { type TimeLimit, timeLimit } from '../../../node/src/runtime/time-limit.ts';
+import { commandLine } from '../../../support/src/index.ts';
+import type { DevProblem } from '../../../viewer/src/index.ts';
 import { withoutOwnFrames } from './log.ts';
 import { showValue } from './show-value.ts';
 

@@ -1,6 +1,6 @@
 /** The user's files: the definition, the config that tests it, and whatever those two read. */
 import path from 'node:path';
-import type { Logger } from '#server/exports/serve';
+import type { Logger } from '../../../server/src/index.ts';
 import { EnvFiles } from './env-files.ts';
 import type { FileReads } from './file-reads.ts';
 import type { SavedCode, SavedConfig } from './fuzzer.ts';
@@ -39,7 +39,9 @@ export class Project {
   /** Returns null unless the project has a config that imports the definition. */
   async buildConfig(): Promise<SavedConfig | null> {
     // Imported lazily, because only fuzzing needs this module.
-    const { defaultConfigPaths, findDefaultConfig } = await import('#testbed/config/locate');
+    const { defaultConfigPaths, findDefaultConfig } = await import(
+      '../../../testbed/src/config/locate.ts'
+    );
     for (const one of defaultConfigPaths()) this.watcher.add(one);
     const file = findDefaultConfig(false);
     if (file === undefined || path.resolve(file) === path.resolve(this.#file)) return null;

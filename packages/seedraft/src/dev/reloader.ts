@@ -3,13 +3,13 @@
  * attached. New indexes and versions then take the same path as in a deployment.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Gateway, MemberGateway } from '#api';
-import type { ReloadableApi } from '#api/dev';
-import type { TableMachine } from '#machine';
-import type { RunningNode } from '#node';
-import { type Logger, type MemberOptions, startMember } from '#server/exports/serve';
-import { UsageError } from '#support/exit-codes';
-import type { Choice } from '#viewer';
+import type { ReloadableApi } from '../../../api/src/dev.ts';
+import { type Gateway, MemberGateway } from '../../../api/src/index.ts';
+import type { TableMachine } from '../../../machine/src/index.ts';
+import type { RunningNode } from '../../../node/src/index.ts';
+import { type Logger, type MemberOptions, startMember } from '../../../server/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
+import type { Choice } from '../../../viewer/src/index.ts';
 import type { DataFolder } from './data-folder.ts';
 import { memberLog } from './log.ts';
 import { migrationCodeOf } from './migration-code.ts';

@@ -1,23 +1,24 @@
 /** Opens the ports of `seedraft dev`, and reloads the code at each save until it is stopped. */
 import { url as debuggerUrl } from 'node:inspector';
 import path from 'node:path';
-import { ReloadableApi } from '#api/dev';
-import { type Address, formatAddress } from '#node';
-import { freePorts } from '#server/exports/local-cluster';
+import { ReloadableApi } from '../../../api/src/dev.ts';
+import { type Address, formatAddress } from '../../../node/src/index.ts';
 import {
+  CLUSTER_FILE,
+  freePorts,
   type Logger,
+  LongRuns,
   listenForStop,
   mergeSettings,
   nodeOptions,
-  type ServeSettings,
-} from '#server/exports/serve';
-import { LongRuns, Origins, StrayErrors, TOP_LEVEL } from '#server/exports/user-code';
-import {
-  CLUSTER_FILE,
+  Origins,
   removeClusterFile,
+  type ServeSettings,
+  StrayErrors,
+  TOP_LEVEL,
   writeClusterFile,
-} from '#server/local-cluster/cluster-file';
-import { UsageError } from '#support/exit-codes';
+} from '../../../server/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import { DataFolder } from './data-folder.ts';
 import { Fuzzer } from './fuzzer.ts';
 import { DevLog } from './log.ts';

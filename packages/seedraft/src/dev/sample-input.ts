@@ -2,15 +2,15 @@
  * Makes the inputs that prefill the page's form. They meet the bounds, formats and patterns of a
  * schema. Only `examples` can meet a check that is a function.
  */
-import { jsonSchemaOf } from '#api/dev';
-import { type Schema, toJson } from '#machine';
+import { jsonSchemaOf } from '../../../api/src/dev.ts';
+import { type Schema, toJson } from '../../../machine/src/index.ts';
 import {
   type NumberConstraints,
   numberPool,
   type StringConstraints,
   stringDomain,
   stringPool,
-} from '#testbed/exports/inputs';
+} from '../../../testbed/src/index.ts';
 
 interface Shape extends NumberConstraints, StringConstraints {
   readonly type?: string | readonly string[];

@@ -1,7 +1,7 @@
 /**
  * Limits the search of a save to a few seconds. A busy host gets longer, to do some work at all.
  */
-import type { Deadline } from '#testbed/exports/machines';
+import type { Deadline } from '../../../testbed/src/index.ts';
 
 /** These times are in ms. A search gets them once, and the shrinking of its finding again. */
 const CPU_TIME = 3000;

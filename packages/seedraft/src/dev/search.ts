@@ -1,20 +1,28 @@
 /** Fuzzes the saved code for a few seconds without a cluster, and describes the result. */
 import { stripVTControlCharacters } from 'node:util';
-import { type RunResult, record, searchBudget, searchPlan, withoutClusterFor } from '#simulator';
-import { commandLine } from '#support/shell';
-import { withWatchdog } from '#testbed/endless/main-thread';
+import {
+  type RunResult,
+  record,
+  searchBudget,
+  searchPlan,
+  withoutClusterFor,
+} from '../../../../sim/src/index.ts';
+import { commandLine } from '../../../support/src/index.ts';
+import type { RunsWithoutCluster } from '../../../testbed/src/index.ts';
 import {
   type Config,
+  causeLines,
+  ExercisedSums,
   findScenarios,
+  hardlyRan,
+  knownNotes,
   loadScenario,
   planOptions,
   runBundle,
   systemOf,
-} from '#testbed/exports/config';
-import type { RunsWithoutCluster } from '#testbed/exports/machines';
-import { ExercisedSums, hardlyRan, knownNotes } from '#testbed/exports/reports';
-import { causeLines } from '#testbed/reporters/failure';
-import type { FuzzReport } from '#viewer';
+  withWatchdog,
+} from '../../../testbed/src/index.ts';
+import type { FuzzReport } from '../../../viewer/src/index.ts';
 import { type FileReads, recordReads } from './file-reads.ts';
 import type { SavedCode, SearchAnswer, SearchRequest } from './fuzzer.ts';
 import { SearchClock } from './search-clock.ts';

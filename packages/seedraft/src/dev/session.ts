@@ -5,12 +5,10 @@
 import { readFileSync } from 'node:fs';
 import { createInterface, type Interface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Logger } from '#server/exports/serve';
-import { type Origins, TOP_LEVEL } from '#server/exports/user-code';
-import { importMachine } from '#server/load-machine';
-import { UsageError } from '#support/exit-codes';
-import { commandLine } from '#support/shell';
-import type { Choice, FuzzReport } from '#viewer';
+import type { Logger } from '../../../server/src/index.ts';
+import { importMachine, type Origins, TOP_LEVEL } from '../../../server/src/index.ts';
+import { commandLine, UsageError } from '../../../support/src/index.ts';
+import type { Choice, FuzzReport } from '../../../viewer/src/index.ts';
 import { recordReads } from './file-reads.ts';
 import type { Fuzzer } from './fuzzer.ts';
 import { loadProblem, type Problem } from './problems.ts';

@@ -3,7 +3,7 @@ import { mkdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Plugin } from 'esbuild';
-import { bundleModule } from '#support/bundle';
+import { bundleModule } from '../../../support/src/index.ts';
 import { watchBuildSettings } from './build-settings.ts';
 import { isInstalled, type Watcher } from './watcher.ts';
 

@@ -10,4 +10,4 @@ export {
   runCommands,
   type ScenarioConstraints,
   scenarios,
-} from '#testbed/exports/fast-check';
+} from '../../../testbed/src/index.ts';

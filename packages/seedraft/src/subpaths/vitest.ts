@@ -5,7 +5,7 @@
  * @module seedraft/vitest
  */
 import { expect } from 'vitest';
-import { matchers, type SimulationMatchers } from '#testbed/exports/vitest';
+import { matchers, type SimulationMatchers } from '../../../testbed/src/index.ts';
 
 expect.extend(matchers);
 
@@ -19,11 +19,9 @@ export {
   assertPass,
   describeRun,
   type FailureDetails,
-  SimulationFailure,
-} from '#testbed/exports/testing';
-export {
   matchers,
   type ScenarioTestOptions,
+  SimulationFailure,
   type SimulationMatchers,
   testScenario,
-} from '#testbed/exports/vitest';
+} from '../../../testbed/src/index.ts';

@@ -2,7 +2,7 @@
  * Observes a replay, and reports what it changes. It listens to the machine and does not read the
  * entries, since a repeated, refused or stale entry changes nothing.
  */
-import type { KvChangeKind, KvMachine } from '#kv';
+import type { KvChangeKind, KvMachine } from '../../../kv/src/index.ts';
 import {
   inputOf,
   isBuiltInName,
@@ -12,9 +12,15 @@ import {
   rowChanges,
   type TableMachine,
   toJson,
-} from '#machine';
-import { type ArchivedEntry, type ArchiveReplay, BATCH, decodeEnvelope, TICK } from '#replica';
-import { UsageError } from '#support/exit-codes';
+} from '../../../machine/src/index.ts';
+import {
+  type ArchivedEntry,
+  type ArchiveReplay,
+  BATCH,
+  decodeEnvelope,
+  TICK,
+} from '../../../replica/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import type { RestoredState } from './restored-state.ts';
 
 export interface ChangeFilter {

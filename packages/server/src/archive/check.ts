@@ -1,6 +1,6 @@
 /** Verifies every backup and segment that a restore from an archive could use. */
-import { ArchiveError, SegmentChain } from '#replica';
-import type { CheckedBackup } from '#store';
+import { ArchiveError, SegmentChain } from '../../../replica/src/index.ts';
+import type { CheckedBackup } from '../../../store/src/index.ts';
 import { BackupDigest, type DigestVerdict, describeWrongDigest } from '../backup-digest.ts';
 import type { ArchiveBackup } from '../s3/archive.ts';
 import { isInvalidBackup, type S3Backups } from '../s3/backups.ts';

@@ -2,9 +2,9 @@
  * Replays segments on a backup. The state moves to the disk when it outgrows its share of memory.
  */
 import path from 'node:path';
-import { KvMachine } from '#kv';
-import { machineWithoutCode } from '#machine';
-import { stateLimits } from '#node';
+import { KvMachine } from '../../../kv/src/index.ts';
+import { machineWithoutCode } from '../../../machine/src/index.ts';
+import { stateLimits } from '../../../node/src/index.ts';
 import {
   ArchiveError,
   ArchiveReplay,
@@ -14,8 +14,8 @@ import {
   type SegmentName,
   type StateMachine,
   snapshotFits,
-} from '#replica';
-import type { BackupFile } from '#store/level';
+} from '../../../replica/src/index.ts';
+import type { BackupFile } from '../../../store/src/level/index.ts';
 import type { LoadedMachine } from '../load-machine.ts';
 import { machineOfBackup, partsOf } from '../restore.ts';
 import { RestoredState } from './restored-state.ts';

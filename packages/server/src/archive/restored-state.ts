@@ -1,6 +1,6 @@
 /** A backup as a live state outside any member: in memory, or in temporary rows on disk. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { defaultConfig } from '#core';
+import { defaultConfig } from '../../../core/src/index.ts';
 import {
   Capture,
   ClusterTime,
@@ -8,7 +8,7 @@ import {
   ReplicatedState,
   type StateMachine,
   StateOnDisk,
-} from '#replica';
+} from '../../../replica/src/index.ts';
 import {
   type BackupFile,
   encodeBackup,
@@ -16,8 +16,8 @@ import {
   readBackup,
   type ScratchRows,
   writeBackup,
-} from '#store/level';
-import { UsageError } from '#support/exit-codes';
+} from '../../../store/src/level/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import { partsOf } from '../restore.ts';
 import { TemporaryMachine } from '../temporary-machine.ts';
 

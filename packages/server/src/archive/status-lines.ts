@@ -1,6 +1,10 @@
 /** The lines of `status` about the history, the scheduled backups and the archive. */
-import { type ArchiveStatus, type BackupScheduleStatus, isUpToDate } from '#replica';
-import type { MemberStatus } from '#wire';
+import {
+  type ArchiveStatus,
+  type BackupScheduleStatus,
+  isUpToDate,
+} from '../../../replica/src/index.ts';
+import type { MemberStatus } from '../../../wire/src/index.ts';
 import type { ClusterView } from '../status/cluster-view.ts';
 
 /** How many restorable ranges `status` shows. `backup --check` lists them all. */

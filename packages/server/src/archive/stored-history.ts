@@ -11,8 +11,8 @@ import {
   type ListedSegment,
   type Segment,
   type SegmentName,
-} from '#replica';
-import { BackupCheck } from '#store';
+} from '../../../replica/src/index.ts';
+import { BackupCheck } from '../../../store/src/index.ts';
 import { type ArchiveBackup, concurrently, S3Archive } from '../s3/archive.ts';
 import type { S3Backups, StoredBackup } from '../s3/backups.ts';
 import { S3Failure } from '../s3/failure.ts';

@@ -2,7 +2,7 @@
  * Distinguishes a cluster that has moved from a test copy. Both fork the history in the same
  * folder, but only with a copy does the parent history keep growing.
  */
-import { type ArchivedEntry, type History, MIN_JUMP } from '#replica';
+import { type ArchivedEntry, type History, MIN_JUMP } from '../../../replica/src/index.ts';
 import { headerOf, ignoreFlaw, type StoredHistory } from './stored-history.ts';
 
 /** For how many ms after a fork a lagging member may still upload entries to the parent history. */

@@ -4,8 +4,8 @@
  */
 import { mkdtempSync } from 'node:fs';
 import path from 'node:path';
-import { ArchiveCatalog, ArchiveError, type Segment } from '#replica';
-import type { BackupFile } from '#store/level';
+import { ArchiveCatalog, ArchiveError, type Segment } from '../../../replica/src/index.ts';
+import type { BackupFile } from '../../../store/src/level/index.ts';
 import type { S3Archive } from '../s3/archive.ts';
 import { type ReplayJob, replayBackup } from './replay-backup.ts';
 import { isFlaw } from './stored-history.ts';

@@ -4,8 +4,8 @@
  */
 import { rmSync } from 'node:fs';
 import path from 'node:path';
-import { formatAddress } from '#node';
-import { UsageError } from '#support/exit-codes';
+import { formatAddress } from '../../../node/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import { addressOf, digestOf, logLevelOf } from './flags.ts';
 import type { Launch } from './launch.ts';
 

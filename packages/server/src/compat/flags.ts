@@ -1,7 +1,7 @@
 /** Parsing that the imitated command lines share. */
 import { createHash } from 'node:crypto';
-import { type Address, parseAddress } from '#node';
-import { UsageError } from '#support/exit-codes';
+import { type Address, parseAddress } from '../../../node/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import type { Launch } from './launch.ts';
 
 export function addressOf(flag: string, text: string): Address {

@@ -3,10 +3,10 @@
  * answer in the meantime.
  */
 import type { Socket } from 'node:net';
-import type { GatewayHost } from '#api';
-import { type RunningNode, VERSION } from '#node';
-import { type ClientReply, type ClientRequest, HIGHEST_LEVEL } from '#replica';
-import type { MemberStatus } from '#wire';
+import type { GatewayHost } from '../../../api/src/index.ts';
+import { type RunningNode, VERSION } from '../../../node/src/index.ts';
+import { type ClientReply, type ClientRequest, HIGHEST_LEVEL } from '../../../replica/src/index.ts';
+import type { MemberStatus } from '../../../wire/src/index.ts';
 
 export class LateMember implements GatewayHost {
   readonly #unjoined: MemberStatus;

@@ -6,7 +6,13 @@
  */
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { MemberGateway, type Membership, openApi, openNativePort, type ProtocolName } from '#api';
+import {
+  MemberGateway,
+  type Membership,
+  openApi,
+  openNativePort,
+  type ProtocolName,
+} from '../../../api/src/index.ts';
 import {
   type Address,
   Credentials,
@@ -15,8 +21,8 @@ import {
   type RunningNode,
   type Start,
   type StartCode,
-} from '#node';
-import { EXIT, UsageError } from '#support/exit-codes';
+} from '../../../node/src/index.ts';
+import { EXIT, UsageError } from '../../../support/src/index.ts';
 import { leaderAsker } from '../serve/ask-leader.ts';
 import type { BackupSchedule } from '../serve/backup-schedule.ts';
 import { eventWriter } from '../serve/event-log.ts';

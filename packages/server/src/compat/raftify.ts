@@ -3,7 +3,7 @@
  * of the cluster to join.
  */
 import path from 'node:path';
-import { formatAddress, type Start } from '#node';
+import { formatAddress, type Start } from '../../../node/src/index.ts';
 import { addressOf, digestOf } from './flags.ts';
 import type { Launch } from './launch.ts';
 

@@ -7,12 +7,11 @@ import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';
 import { type IncomingMessage, request } from 'node:http';
 import { json } from 'node:stream/consumers';
-import type { Membership, Reason } from '#api';
-import { ringSize } from '#kv';
-import { type Address, formatAddress } from '#node';
-import { refusalMessage } from '#replica';
-import { UsageError } from '#support/exit-codes';
-import { wholeNumber } from '#support/whole-number';
+import type { Membership, Reason } from '../../../api/src/index.ts';
+import { ringSize } from '../../../kv/src/index.ts';
+import { type Address, formatAddress } from '../../../node/src/index.ts';
+import { refusalMessage } from '../../../replica/src/index.ts';
+import { UsageError, wholeNumber } from '../../../support/src/index.ts';
 import { addressOf } from './flags.ts';
 import type { Launch, Launched } from './launch.ts';
 

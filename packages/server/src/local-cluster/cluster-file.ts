@@ -14,9 +14,7 @@ import {
 } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import path from 'node:path';
-import { UsageError } from '#support/exit-codes';
-import { replaceFile } from '#support/replace-file';
-import { writeProblem } from '#support/write-problem';
+import { replaceFile, UsageError, writeProblem } from '../../../support/src/index.ts';
 
 export interface ClusterMember {
   readonly id: number;

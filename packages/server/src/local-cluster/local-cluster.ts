@@ -5,7 +5,7 @@
 
 import { mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { formatAddress } from '#node';
+import { formatAddress } from '../../../node/src/index.ts';
 import type { ApiSetting } from '../serve/setting-kinds.ts';
 import type { ClusterMember } from './cluster-file.ts';
 import { claimPorts, freePorts } from './free-ports.ts';

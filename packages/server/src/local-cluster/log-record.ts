@@ -1,5 +1,5 @@
 /** Reads the lines that a member writes with `--log-format json`. */
-import type { NodeEvent } from '#node';
+import type { NodeEvent } from '../../../node/src/index.ts';
 
 export interface LogRecord {
   readonly time: number;

@@ -5,7 +5,7 @@
  */
 import { mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { replaceFile } from '#support/replace-file';
+import { replaceFile } from '../../../support/src/index.ts';
 
 interface SavedCluster {
   readonly version: 1;

@@ -1,7 +1,7 @@
 /** The archives of the log in a bucket. `replica/src/archive/README.md` describes their objects. */
 import { buffer } from 'node:stream/consumers';
-import { MIN_BANDWIDTH } from '#core';
-import type { NodeOptions } from '#node';
+import { MIN_BANDWIDTH } from '../../../core/src/index.ts';
+import type { NodeOptions } from '../../../node/src/index.ts';
 import {
   claimsFolder,
   decodeSegment,
@@ -11,7 +11,7 @@ import {
   parseSegmentName,
   type Segment,
   type SegmentName,
-} from '#replica';
+} from '../../../replica/src/index.ts';
 import type { S3Backups, StoredBackup } from './backups.ts';
 import { ARCHIVE, type ArchivePlace, folderOf } from './location.ts';
 

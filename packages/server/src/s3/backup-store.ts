@@ -1,5 +1,5 @@
 /** Implements the backup scheduler's `BackupStore` on a cluster's folder in an S3 bucket. */
-import type { BackupStore, Task } from '#replica';
+import type { BackupStore, Task } from '../../../replica/src/index.ts';
 import { concurrently } from './archive.ts';
 import { isInvalidBackup, type S3Backups } from './backups.ts';
 import { S3Failure } from './failure.ts';

@@ -5,8 +5,8 @@
 import http, { type ClientRequest, type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { Readable } from 'node:stream';
-import { lookupWhile } from '#client/resolver';
-import { DIAL_OPTIONS } from '#wire';
+import { lookupWhile } from '../../../client/src/resolver.ts';
+import { DIAL_OPTIONS } from '../../../wire/src/index.ts';
 import { GarbledAnswer, rootOf } from './answer.ts';
 
 /** The idle timer restarts only after this many bytes, so that a mere trickle still times out. */

@@ -2,8 +2,8 @@
  * Selects the backup for `--latest`. A wrong choice would lose data unnoticed, so the operator must
  * choose unless the backups are those of one cluster and of the recoveries that followed it.
  */
-import { type BackupOrigin, MIN_JUMP } from '#replica';
-import { UsageError } from '#support/exit-codes';
+import { type BackupOrigin, MIN_JUMP } from '../../../replica/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import { originalName } from '../cluster-name.ts';
 import { concurrently } from './archive.ts';
 import { isByCopy, type S3Backups, type StoredBackup } from './backups.ts';

@@ -3,7 +3,7 @@
  * with one object per backup, whose name contains the index of its last entry. A URL that ends in
  * `.backup` names one object, and any other one a prefix.
  */
-import { UsageError } from '#support/exit-codes';
+import { UsageError } from '../../../support/src/index.ts';
 
 const SUFFIX = '.backup';
 

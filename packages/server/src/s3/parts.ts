@@ -1,5 +1,5 @@
 /** Splits an upload into parts, keeping at most two of them in memory. */
-import { commandLine } from '#support/shell';
+import { commandLine } from '../../../support/src/index.ts';
 import { S3Failure } from './failure.ts';
 
 const MIB = 2 ** 20;

@@ -3,8 +3,7 @@
  * credentials come from the usual places of the SDK; credentials are never taken from a flag.
  */
 import type { S3Client, S3ClientConfig } from '@aws-sdk/client-s3';
-import { UsageError } from '#support/exit-codes';
-import { packageManager } from '#support/package-manager';
+import { packageManager, UsageError } from '../../../support/src/index.ts';
 import { HttpHandler, type SdkRequest } from './http.ts';
 
 export type Sdk = typeof import('@aws-sdk/client-s3');

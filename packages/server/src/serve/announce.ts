@@ -4,7 +4,7 @@
  * so the event's name must not change.
  */
 import type { EventEmitter } from 'node:events';
-import type { RunningNode } from '#node';
+import type { RunningNode } from '../../../node/src/index.ts';
 
 export const NODE_STARTED = 'seedraft:node-started';
 

@@ -1,5 +1,5 @@
 /** The protocols of `--api`: those of the key-value store, and `http` for a user's machine. */
-import { PROTOCOLS, type ProtocolName } from '#api/protocols';
+import { PROTOCOLS, type ProtocolName } from '../../../api/src/protocols.ts';
 
 export type ApiName = ProtocolName | 'http';
 

@@ -1,6 +1,6 @@
 /** Opens the ports for other protocols of a member. They share one session. */
 import { X509Certificate } from 'node:crypto';
-import { MemberGateway, type OpenedApi, openApi, openMachineApi } from '#api';
+import { MemberGateway, type OpenedApi, openApi, openMachineApi } from '../../../api/src/index.ts';
 import {
   type Credentials,
   type ListenRefusal,
@@ -9,8 +9,8 @@ import {
   parseAddress,
   type RunningNode,
   retryUnresolved,
-} from '#node';
-import type { HideError, StateMachine } from '#replica';
+} from '../../../node/src/index.ts';
+import type { HideError, StateMachine } from '../../../replica/src/index.ts';
 import { asClient, leaderAsker } from './ask-leader.ts';
 import { connectionGate } from './connection-gate.ts';
 import type { ApiSetting } from './setting-kinds.ts';

@@ -2,11 +2,11 @@
  * Sends requests to other members on behalf of a member's own clients, for operations that only the
  * leader can execute. Each is sent once, over the native protocol.
  */
-import { type ConnectOptions, connect, SeedraftError } from '#client';
-import type { Credentials } from '#node';
-import type { ClientRefusalCode, ClientReply, ClientRequest } from '#replica';
-import type { MemberStatus } from '#wire';
-import { isSameCluster } from '#wire';
+import { type ConnectOptions, connect, SeedraftError } from '../../../client/src/index.ts';
+import type { Credentials } from '../../../node/src/index.ts';
+import type { ClientRefusalCode, ClientReply, ClientRequest } from '../../../replica/src/index.ts';
+import type { MemberStatus } from '../../../wire/src/index.ts';
+import { isSameCluster } from '../../../wire/src/index.ts';
 
 /** Error codes that come from the client library instead of the leader. */
 const LOCAL: ReadonlySet<string> = new Set([

@@ -3,14 +3,14 @@
  * loses leadership aborts its upload; until it notices, two members may each write a backup.
  */
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
-import type { NodeEvent, NodeOptions, RunningNode, Start } from '#node';
+import type { NodeEvent, NodeOptions, RunningNode, Start } from '../../../node/src/index.ts';
 import {
   type BackupMetrics,
   type BackupPlan,
   BackupScheduler,
   type BackupSource,
   type Task,
-} from '#replica';
+} from '../../../replica/src/index.ts';
 import { memberArchive } from '../s3/archive.ts';
 import { awaited, backupStore, runTask } from '../s3/backup-store.ts';
 import { lineageOf, lineageOfCopy, type S3Backups } from '../s3/backups.ts';

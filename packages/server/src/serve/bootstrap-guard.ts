@@ -3,8 +3,8 @@
  * writes under the old name, and their first backup would be the newest.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Start } from '#node';
-import { commandLine } from '#support/shell';
+import type { Start } from '../../../node/src/index.ts';
+import { commandLine } from '../../../support/src/index.ts';
 import { S3Backups } from '../s3/backups.ts';
 import type { Logger } from './log.ts';
 

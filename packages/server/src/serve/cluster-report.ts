@@ -3,10 +3,15 @@
  * as `seedraft status`.
  */
 
-import { type Client, connect } from '#client';
-import type { Credentials, RunningNode } from '#node';
-import { formatAddress, isLoopback, isWildcard, parseAddress } from '#node/address';
-import type { ClusterReport, ReportedMember } from '#viewer';
+import { type Client, connect } from '../../../client/src/index.ts';
+import type { Credentials, RunningNode } from '../../../node/src/index.ts';
+import {
+  formatAddress,
+  isLoopback,
+  isWildcard,
+  parseAddress,
+} from '../../../node/src/net/address.ts';
+import type { ClusterReport, ReportedMember } from '../../../viewer/src/index.ts';
 import { withoutRowKeys } from '../problems-of.ts';
 import { advice } from '../status/advice.ts';
 import { ask, STATUS_TIMEOUT_MS } from '../status/ask.ts';

@@ -2,8 +2,8 @@
  * Counts connections to other protocols' ports towards the limit for client connections, which
  * protects the remaining file descriptors of the process.
  */
-import type { OpenGate } from '#api';
-import { connectionLimit } from '#node';
+import type { OpenGate } from '../../../api/src/index.ts';
+import { connectionLimit } from '../../../node/src/index.ts';
 
 /** `inner` is a further gate, such as TLS, for the connections that are admitted. */
 export function connectionGate(inner?: OpenGate): OpenGate {

@@ -1,7 +1,6 @@
 /** The events of a member as lines of a log. */
-import type { NodeEvent } from '#node';
-import { sanitizeBlock } from '#support/escape';
-import { withLocalCommands } from '#support/shell';
+import type { NodeEvent } from '../../../node/src/index.ts';
+import { sanitizeBlock, withLocalCommands } from '../../../support/src/index.ts';
 import { withOptionNames } from '../option-names.ts';
 import { LogThrottle } from './log-throttle.ts';
 

@@ -2,8 +2,8 @@
  * Keeps a member's metrics of the last minutes, so that its status page also shows the time before
  * it was opened.
  */
-import type { NodeMetrics, RunningNode } from '#node';
-import type { Sample } from '#viewer';
+import type { NodeMetrics, RunningNode } from '../../../node/src/index.ts';
+import type { Sample } from '../../../viewer/src/index.ts';
 
 const EVERY_MS = 5000;
 /** Ten minutes. */

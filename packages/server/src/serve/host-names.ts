@@ -1,7 +1,7 @@
 /** The host names under which a member's tokenless HTTP ports on loopback may be called. */
 
-import { hostName } from '#api/origin';
-import { type Address, parseAddress } from '#node/address';
+import { hostName } from '../../../api/src/origin.ts';
+import { type Address, parseAddress } from '../../../node/src/net/address.ts';
 import type { MemberOptions } from '../member-options.ts';
 
 type Addresses = Pick<

@@ -8,8 +8,13 @@ import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { parentPort, workerData } from 'node:worker_threads';
-import { isBoundToLoopback, NO_SNIFFING, type PageRules, validateHost } from '#api/origin';
-import type { Address } from '#node';
+import {
+  isBoundToLoopback,
+  NO_SNIFFING,
+  type PageRules,
+  validateHost,
+} from '../../../api/src/origin.ts';
+import type { Address } from '../../../node/src/index.ts';
 
 /** The address to listen on, and the further hosts that the port serves if that is loopback. */
 export interface MonitoringPort extends Address {

@@ -6,11 +6,16 @@
  */
 
 import { Worker } from 'node:worker_threads';
-import { messageOf } from '#codec';
-import { formatAddress, type NameRetry, type RunningNode, retryUnresolved } from '#node';
-import type { BackupMetrics } from '#replica';
-import { withLocalCommands } from '#support/shell';
-import type { ClusterReport } from '#viewer';
+import { messageOf } from '../../../codec/src/index.ts';
+import {
+  formatAddress,
+  type NameRetry,
+  type RunningNode,
+  retryUnresolved,
+} from '../../../node/src/index.ts';
+import type { BackupMetrics } from '../../../replica/src/index.ts';
+import { withLocalCommands } from '../../../support/src/index.ts';
+import type { ClusterReport } from '../../../viewer/src/index.ts';
 import { withoutRowKeys } from '../problems-of.ts';
 import type { Answer, FromThread, MonitoringPort, ToThread } from './http-thread.ts';
 import type { MonitoredMember } from './monitored-member.ts';

@@ -1,9 +1,14 @@
 /** The log of a running member: JSON lines from pino for programs, or text for people. */
 
 import { type LogFn, type Logger, pino } from 'pino';
-import { cyan, dim, red, yellow } from '#support/colours';
-import { sanitizeBlock } from '#support/escape';
-import { withLocalCommands } from '#support/shell';
+import {
+  cyan,
+  dim,
+  red,
+  sanitizeBlock,
+  withLocalCommands,
+  yellow,
+} from '../../../support/src/index.ts';
 import type { ServeSettings } from './settings.ts';
 
 export type { Logger };

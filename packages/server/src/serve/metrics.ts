@@ -4,10 +4,15 @@
  */
 
 import { Counter, Gauge, Registry } from '@prometheus-io/client';
-import type { HistogramSnapshot, NodeMetrics } from '#node';
-import type { BackupMetrics, BuiltInStatus, MachineInfo, TableStatus } from '#replica';
-import { SWITCHES } from '#replica';
-import type { HandlerStatus, MemberStatus } from '#wire';
+import type { HistogramSnapshot, NodeMetrics } from '../../../node/src/index.ts';
+import type {
+  BackupMetrics,
+  BuiltInStatus,
+  MachineInfo,
+  TableStatus,
+} from '../../../replica/src/index.ts';
+import { SWITCHES } from '../../../replica/src/index.ts';
+import type { HandlerStatus, MemberStatus } from '../../../wire/src/index.ts';
 
 /** `metrics` is null while the member starts, and `backups` is null if none are scheduled. */
 export async function metricsText(

@@ -2,10 +2,10 @@
  * A member as the HTTP port shows it: its progress while it starts, and then its view of the
  * cluster.
  */
-import { Credentials, type NodeEvent, type RunningNode } from '#node';
-import type { BackupMetrics } from '#replica';
-import { withLocalCommands } from '#support/shell';
-import type { ClusterReport, ReportedEvent } from '#viewer';
+import { Credentials, type NodeEvent, type RunningNode } from '../../../node/src/index.ts';
+import type { BackupMetrics } from '../../../replica/src/index.ts';
+import { withLocalCommands } from '../../../support/src/index.ts';
+import type { ClusterReport, ReportedEvent } from '../../../viewer/src/index.ts';
 import type { ClusterReporter } from './cluster-report.ts';
 import { describeEvent, isOwnLeadership, UNAUTHENTICATED_EVENTS } from './event-log.ts';
 import { History } from './history.ts';

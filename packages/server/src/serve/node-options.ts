@@ -14,10 +14,8 @@ import {
   type Start,
   type TlsMaterial,
   validateTls,
-} from '#node';
-import { UsageError } from '#support/exit-codes';
-import { readInput } from '#support/read-input';
-import { readText } from '#support/read-text';
+} from '../../../node/src/index.ts';
+import { readInput, readText, UsageError } from '../../../support/src/index.ts';
 import type { MemberOptions, SettingNames } from '../member-options.ts';
 import { parseApi, parseFirstMember, parsePeer, ROLES } from './setting-kinds.ts';
 import type { ServeSettings, SettingName } from './settings.ts';

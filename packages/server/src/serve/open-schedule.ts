@@ -1,7 +1,7 @@
 /** Creates the schedule of backups from the settings, without a request to the object store. */
 
-import { isLoopbackHost } from '#node/address';
-import { UsageError } from '#support/exit-codes';
+import { isLoopbackHost } from '../../../node/src/net/address.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import { S3Backups } from '../s3/backups.ts';
 import { S3Bucket } from '../s3/bucket.ts';
 import { parseEncryption } from '../s3/encryption.ts';

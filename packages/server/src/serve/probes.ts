@@ -1,6 +1,6 @@
 /** The HTTP port for monitoring of a member, together with what it shows. */
-import type { Credentials, NameRetry, NodeEvent, RunningNode } from '#node';
-import type { BackupMetrics } from '#replica';
+import type { Credentials, NameRetry, NodeEvent, RunningNode } from '../../../node/src/index.ts';
+import type { BackupMetrics } from '../../../replica/src/index.ts';
 import { openHttpListener } from './http.ts';
 import type { MonitoringPort } from './http-thread.ts';
 import { MonitoredMember } from './monitored-member.ts';

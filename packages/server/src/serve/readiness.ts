@@ -1,5 +1,5 @@
 /** The verdict of `/readyz`, by which balancers choose members, and rollouts stop the next one. */
-import type { MemberStatus } from '#wire';
+import type { MemberStatus } from '../../../wire/src/index.ts';
 import { describeLag } from '../lag.ts';
 import { blocksWrites, wrongStateIn } from '../problems-of.ts';
 

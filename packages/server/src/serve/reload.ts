@@ -1,5 +1,10 @@
 /** Reads certificates and tokens again on SIGHUP. Either all of them are replaced, or none. */
-import { type Credentials, expiryOf, type Renewal, type TlsMaterial } from '#node';
+import {
+  type Credentials,
+  expiryOf,
+  type Renewal,
+  type TlsMaterial,
+} from '../../../node/src/index.ts';
 import type { Logger } from './log.ts';
 import { renewalOf } from './node-options.ts';
 import type { ServeSettings } from './settings.ts';

@@ -1,6 +1,6 @@
 /** The kinds of values that settings can have, each with its parser. */
-import { MICROS, microsOf } from '#basics';
-import { type Address, parseAddress } from '#node/address';
+import { MICROS, microsOf } from '../../../basics/src/index.ts';
+import { type Address, parseAddress } from '../../../node/src/net/address.ts';
 import { ENCRYPTION_FORM, parseEncryption } from '../s3/encryption.ts';
 import { readLocation } from '../s3/location.ts';
 import { validateEndpoint } from '../s3/sdk.ts';

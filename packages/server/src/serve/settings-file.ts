@@ -3,8 +3,8 @@
  * not load the YAML parser.
  */
 import { type Document, isAlias, isMap, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
-import { didYouMean } from '#nearest';
-import { UsageError } from '#support/exit-codes';
+import { didYouMean } from '../../../basics/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import { SETTINGS, type SettingsFile } from './settings.ts';
 
 const SYNTAX = `Write "name: value", and put a value such as '*' or '[::1]:7400' in quotes`;

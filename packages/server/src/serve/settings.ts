@@ -5,9 +5,9 @@
  * the default.
  */
 
-import { didYouMean } from '#nearest';
-import { type Address, DEFAULT_RAISE_LEVEL_AFTER } from '#node';
-import { UsageError } from '#support/exit-codes';
+import { didYouMean } from '../../../basics/src/index.ts';
+import { type Address, DEFAULT_RAISE_LEVEL_AFTER } from '../../../node/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import { ENCRYPTION_FORM } from '../s3/encryption.ts';
 import {
   address,

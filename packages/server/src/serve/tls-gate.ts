@@ -4,8 +4,8 @@
  * warning.
  */
 import type { Socket } from 'node:net';
-import type { OpenGate } from '#api';
-import { TlsAcceptor, turnAway } from '#node';
+import type { OpenGate } from '../../../api/src/index.ts';
+import { TlsAcceptor, turnAway } from '../../../node/src/index.ts';
 import type { ApiName } from './api-names.ts';
 import type { ApiPorts } from './apis.ts';
 

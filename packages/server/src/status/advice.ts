@@ -1,6 +1,6 @@
 /** Tells an operator what is wrong with a cluster, and what helps. */
-import { commandLine, withLocalCommands } from '#support/shell';
-import type { Problem } from '#wire';
+import { commandLine, withLocalCommands } from '../../../support/src/index.ts';
+import type { Problem } from '../../../wire/src/index.ts';
 import { problemsOf } from '../problems-of.ts';
 import { type ClusterView, describeStranger, type MemberRow, nameOf } from './cluster-view.ts';
 import { describeStuckIndexes, divergedIds, whyNoWrites } from './health.ts';

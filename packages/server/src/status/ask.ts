@@ -1,6 +1,6 @@
 /** Asks a member for its status. */
-import { type Client, SeedraftError, type SeedraftErrorCode } from '#client';
-import { describeTooOld, isTooOld, type MemberStatus } from '#wire';
+import { type Client, SeedraftError, type SeedraftErrorCode } from '../../../client/src/index.ts';
+import { describeTooOld, isTooOld, type MemberStatus } from '../../../wire/src/index.ts';
 
 /** The answer from an address, or the failure. */
 export type Answer =

@@ -4,9 +4,9 @@
  * one with the highest commit index. The cluster works if a majority answers, which during a joint
  * change means a majority of both halves.
  */
-import type { SeedraftErrorCode } from '#client';
-import { type Configuration, type Member, quorumSize } from '#core';
-import { isSameCluster, type MemberStatus } from '#wire';
+import type { SeedraftErrorCode } from '../../../client/src/index.ts';
+import { type Configuration, type Member, quorumSize } from '../../../core/src/index.ts';
+import { isSameCluster, type MemberStatus } from '../../../wire/src/index.ts';
 import type { Answer } from './ask.ts';
 
 /** A member, or an address whose member is unknown. */

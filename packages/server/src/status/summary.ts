@@ -1,7 +1,7 @@
 /** The lines that say who leads a cluster, and which feature level, machine and hosts it has. */
-import type { MachineInfo } from '#replica';
-import { commandLine } from '#support/shell';
-import type { MemberStatus } from '#wire';
+import type { MachineInfo } from '../../../replica/src/index.ts';
+import { commandLine } from '../../../support/src/index.ts';
+import type { MemberStatus } from '../../../wire/src/index.ts';
 import { type ClusterView, nameOf } from './cluster-view.ts';
 
 /** One line about the leader. */

@@ -3,7 +3,7 @@
  * valid only after its last record has confirmed all others. One record is held at a time, so that
  * a backup of any size needs little memory.
  */
-import { allocate } from '#codec';
+import { allocate } from '../../../codec/src/index.ts';
 import { ChunkIndex } from '../format/chunk.ts';
 import {
   BACKUP_LENGTH_BYTES,

@@ -9,9 +9,9 @@
  * also covers its number in the file, so a lost, repeated or moved record is detected. The chunks
  * together are the bytes of a snapshot as the replica writes it; this code does not interpret them.
  */
-import { allocate, crc32c } from '#codec';
-import type { BackupHeader } from '#replica';
-import { backupHeaderTuple, field, readBackupHeader } from '#wire';
+import { allocate, crc32c } from '../../../codec/src/index.ts';
+import type { BackupHeader } from '../../../replica/src/index.ts';
+import { backupHeaderTuple, field, readBackupHeader } from '../../../wire/src/index.ts';
 import { encodeRecord, openRecord } from '../format/record.ts';
 
 export const BACKUP_MAGIC = 'seedraft backup\n';

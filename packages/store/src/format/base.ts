@@ -3,9 +3,9 @@
  * written under a new key, and is durable before the first deletion, so at any moment the disk
  * holds a base and all groups that follow it.
  */
-import type { Digest } from '#codec';
-import type { Configuration, Index, SnapshotMetadata } from '#core';
-import { field, shape } from '#wire';
+import type { Digest } from '../../../codec/src/index.ts';
+import type { Configuration, Index, SnapshotMetadata } from '../../../core/src/index.ts';
+import { field, shape } from '../../../wire/src/index.ts';
 import { baseKey } from './keys.ts';
 import { encodeRecord } from './record.ts';
 import { versionFor } from './without-bytes.ts';

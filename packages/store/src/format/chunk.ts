@@ -2,10 +2,10 @@
  * Snapshot bytes, in records of at most 256 KiB, whose keys contain snapshot and offset. A snapshot
  * exists only if the chain holds a seal or an install for it; other chunks are garbage.
  */
-import { firstFrom } from '#basics';
-import { crc32c } from '#codec';
-import type { SnapshotMetadata } from '#core';
-import { field } from '#wire';
+import { firstFrom } from '../../../basics/src/index.ts';
+import { crc32c } from '../../../codec/src/index.ts';
+import type { SnapshotMetadata } from '../../../core/src/index.ts';
+import { field } from '../../../wire/src/index.ts';
 import { isIntact } from './integrity.ts';
 import { chunkKey } from './keys.ts';
 import { encodeRecord, type Opened, openRecord } from './record.ts';

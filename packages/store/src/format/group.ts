@@ -3,10 +3,18 @@
  * state, entries and snapshots are stored only here. Each group contains the hash of the previous
  * one, so the newest group of an unbroken chain defines the state of the member.
  */
-import type { Digest } from '#codec';
-import { crc32c, hash64, putBytes, putList, putNumber, putText, putValue } from '#codec';
-import type { Entry, HardState, Index, SnapshotMetadata } from '#core';
-import { field, shape } from '#wire';
+import type { Digest } from '../../../codec/src/index.ts';
+import {
+  crc32c,
+  hash64,
+  putBytes,
+  putList,
+  putNumber,
+  putText,
+  putValue,
+} from '../../../codec/src/index.ts';
+import type { Entry, HardState, Index, SnapshotMetadata } from '../../../core/src/index.ts';
+import { field, shape } from '../../../wire/src/index.ts';
 import type { Put } from './engine.ts';
 import { isIntact } from './integrity.ts';
 import { groupKey } from './keys.ts';

@@ -3,7 +3,7 @@
  * blocks, snapshots and entries, and the hashes of the chain. They are in one place so that a
  * planted bug (test/mutants) can disable them all.
  */
-import type { Digest } from '#codec';
+import type { Digest } from '../../../codec/src/index.ts';
 
 /** True if the stored checksum equals the computed one. */
 export function isIntact(recorded: number, computed: number): boolean {

@@ -3,7 +3,7 @@
  * width, so that the order of keys is the order of sequence numbers and offsets.
  */
 
-import { asciiDecode, crc32c, utf8Decode, utf8Encode } from '#codec';
+import { asciiDecode, crc32c, utf8Decode, utf8Encode } from '../../../codec/src/index.ts';
 
 /** 14 hex digits can represent every safe integer. */
 const DIGITS = 14;

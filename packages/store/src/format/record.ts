@@ -4,7 +4,7 @@
  * a wrong key counts as damaged. These five bytes must stay the same in all future versions, so
  * that an older reader can distinguish "newer" from "damaged".
  */
-import { crc32c, decodeShared, encodeBy, putValue } from '#codec';
+import { crc32c, decodeShared, encodeBy, putValue } from '../../../codec/src/index.ts';
 import { isIntact } from './integrity.ts';
 import { checksumOfKey } from './keys.ts';
 

@@ -1,5 +1,5 @@
-import type { Entry, Index } from '#core';
-import type { Row } from '#replica';
+import type { Entry, Index } from '../../../core/src/index.ts';
+import type { Row } from '../../../replica/src/index.ts';
 
 /**
  * Events of a store, each reported when it becomes true. The driver calls the method of the replica

@@ -9,9 +9,9 @@
  * With only one copy, a single misdirected write could roll back both the marker and the log
  * unnoticed.
  */
-import { allocate, type Digest, putList, putNumber, putText } from '#codec';
-import type { HardState, Index } from '#core';
-import { field } from '#wire';
+import { allocate, type Digest, putList, putNumber, putText } from '../../../codec/src/index.ts';
+import type { HardState, Index } from '../../../core/src/index.ts';
+import { field } from '../../../wire/src/index.ts';
 import { encodeRecordBy, type Opened, openRecord } from './record.ts';
 
 /** Disks write at least this much at once. */

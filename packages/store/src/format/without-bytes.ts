@@ -3,8 +3,8 @@
  * Such a snapshot has the size 0, which no other one has. An older version would start with an
  * empty state, so records that name one have a newer format.
  */
-import type { SnapshotMetadata } from '#core';
-import { OWN_ROWS, type RecoveredMember } from '#replica';
+import type { SnapshotMetadata } from '../../../core/src/index.ts';
+import { OWN_ROWS, type RecoveredMember } from '../../../replica/src/index.ts';
 import { FORMAT_VERSION } from './record.ts';
 
 export const isWithoutBytes = ({ size }: SnapshotMetadata): boolean => size === 0;

@@ -2,8 +2,13 @@
  * The log file of a user's own driver of the core. It holds our store's group records, each behind
  * a header: a magic number, the record's length, and a CRC32C of both, all big-endian.
  */
-import { crc32c } from '#codec';
-import { type Entry, type Persist, type Stored, validateRecovered } from '#core';
+import { crc32c } from '../../../codec/src/index.ts';
+import {
+  type Entry,
+  type Persist,
+  type Stored,
+  validateRecovered,
+} from '../../../core/src/index.ts';
 import { decodeGroup, encodeGroup, type Group, type LogChange } from './group.ts';
 import { groupKey } from './keys.ts';
 import { type Opened, openRecord } from './record.ts';

@@ -17,8 +17,8 @@ import {
 } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { firstFrom } from '#basics';
-import { allocate } from '#codec';
+import { firstFrom } from '../../../basics/src/index.ts';
+import { allocate } from '../../../codec/src/index.ts';
 import { READ_ATTEMPTS } from '../leveldb-reader/directory.ts';
 import { coalesceReads } from '../rows/coalesce-reads.ts';
 import { lengthOfWhole, type Place } from '../rows/sealed-row.ts';

@@ -2,7 +2,7 @@
  * Creates a data directory: a join request, or a member. It needs an explicit call and exclusive
  * access, and leaves either a complete directory or none.
  */
-import type { Configuration } from '#core';
+import type { Configuration } from '../../../core/src/index.ts';
 import { createDirectory as layOutNew } from '../log/fresh.ts';
 import { exclusively } from './exclusive.ts';
 import { DurableFiles } from './files.ts';

@@ -4,7 +4,7 @@
  * write is synced. Errors are converted to codes here.
  */
 import type { ClassicLevel, DatabaseOptions, Iterator, IteratorOptions } from 'classic-level';
-import { offHeap } from '#codec';
+import { offHeap } from '../../../codec/src/index.ts';
 import type { Batch, WriteFailure } from '../format/engine.ts';
 import type { Page } from '../rows/rows.ts';
 import { codeOf } from './refusal.ts';

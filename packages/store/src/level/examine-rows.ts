@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
-import type { SnapshotMetadata } from '#core';
+import type { SnapshotMetadata } from '../../../core/src/index.ts';
 import { readWhole } from '../leveldb-reader/directory.ts';
 import { recordsOf } from '../leveldb-reader/scan.ts';
 import { type FoundRows, HEAD_KEY, recoverRows } from '../rows/rows.ts';

@@ -9,7 +9,7 @@
  * in which anything was damaged is kept beside the new one.
  */
 import path from 'node:path';
-import { type Configuration, firstConfiguration } from '#core';
+import { type Configuration, firstConfiguration } from '../../../core/src/index.ts';
 import { scanLevelDirectory } from '../leveldb-reader/scan.ts';
 import { type Forcing, layOutForced, planForcing } from '../recovery/new-cluster.ts';
 import { recover } from '../recovery/recovery.ts';

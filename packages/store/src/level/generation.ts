@@ -11,7 +11,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
-import type { PlannedJump } from '#replica';
+import type { PlannedJump } from '../../../replica/src/index.ts';
 import type { Batch, Put } from '../format/engine.ts';
 import { SLOT_OFFSETS, TAIL_MARKER_BYTES, TAIL_MARKER_FILE } from '../format/tail-marker.ts';
 import { scanLevelDirectory } from '../leveldb-reader/scan.ts';

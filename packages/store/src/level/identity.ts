@@ -4,8 +4,8 @@
  * nothing.
  */
 import path from 'node:path';
-import type { MemberId } from '#core';
-import { field } from '#wire';
+import type { MemberId } from '../../../core/src/index.ts';
+import { field } from '../../../wire/src/index.ts';
 import { encodeRecord, openRecord } from '../format/record.ts';
 import { readWhole } from '../leveldb-reader/directory.ts';
 import { type DurableFiles, RealDirectory } from './files.ts';

@@ -6,8 +6,8 @@
 import { copyFileSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import type { SnapshotMetadata } from '#core';
-import type { RecoveredMember } from '#replica';
+import type { SnapshotMetadata } from '../../../core/src/index.ts';
+import type { RecoveredMember } from '../../../replica/src/index.ts';
 import { TAIL_MARKER_FILE } from '../format/tail-marker.ts';
 import { scanLevelDirectory } from '../leveldb-reader/scan.ts';
 import { recover, type Verdict } from '../recovery/recovery.ts';

@@ -3,7 +3,7 @@
  * a caller in the middle of a step is not called back. The order of events is kept, and after `end`
  * there are none.
  */
-import type { Store } from '#replica';
+import type { Store } from '../../../replica/src/index.ts';
 import { relay } from '../format/relay.ts';
 import type { StoreEvents } from '../format/store-events.ts';
 

@@ -9,7 +9,7 @@
  */
 
 import { closeSync, fdatasync, openSync } from 'node:fs';
-import { messageOf } from '#codec';
+import { messageOf } from '../../../codec/src/index.ts';
 import type { Batch, Engine } from '../format/engine.ts';
 import { SLOT_OFFSETS, type Slot, TAIL_MARKER_FILE } from '../format/tail-marker.ts';
 import type { MemberStore } from '../log/member-store.ts';

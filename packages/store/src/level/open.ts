@@ -5,8 +5,8 @@
  */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import type { Configuration } from '#core';
-import type { PlannedJump, RecoveredMember, RowStore, Store } from '#replica';
+import type { Configuration } from '../../../core/src/index.ts';
+import type { PlannedJump, RecoveredMember, RowStore, Store } from '../../../replica/src/index.ts';
 import type { StoreEvents } from '../format/store-events.ts';
 import { SLOT_OFFSETS, TAIL_MARKER_FILE } from '../format/tail-marker.ts';
 import { MemberStore } from '../log/member-store.ts';

@@ -4,8 +4,8 @@
  */
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
-import type { Index } from '#core';
-import { MIN_JUMP, type PlannedJump } from '#replica';
+import type { Index } from '../../../core/src/index.ts';
+import { MIN_JUMP, type PlannedJump } from '../../../replica/src/index.ts';
 import type { DurableFiles } from './files.ts';
 import { type Refused, refused } from './refusal.ts';
 

@@ -3,4 +3,4 @@
  *
  * @module seedraft/store/level
  */
-export { forceConfiguration, restoreDirectory } from '#store/level';
+export { forceConfiguration, restoreDirectory } from './index.ts';

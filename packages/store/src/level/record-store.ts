@@ -5,7 +5,7 @@
  */
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { crc32c } from '#codec';
+import { crc32c } from '../../../codec/src/index.ts';
 import type { Put } from '../format/engine.ts';
 import { encodeRecord, openRecord } from '../format/record.ts';
 import { recordsOf } from '../leveldb-reader/scan.ts';

@@ -2,7 +2,7 @@
  * Remedies for a damaged directory: complete commands that can be copied, with the known addresses
  * and paths.
  */
-import type { Configuration, Member, MemberId } from '#core';
+import type { Configuration, Member, MemberId } from '../../../core/src/index.ts';
 
 export const LOST_STATE_REMEDY =
   'No other voter has the state, and the log cannot rebuild it, so this member waits. The damaged files stay in its directory. ' +

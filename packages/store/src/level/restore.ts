@@ -2,7 +2,7 @@
  * Creates the data directory of an initial member of a new cluster from a backup. As at bootstrap,
  * this needs exclusive access, and leaves either a complete directory or none.
  */
-import type { Configuration } from '#core';
+import type { Configuration } from '../../../core/src/index.ts';
 import { encodeChunk } from '../format/chunk.ts';
 import type { Put } from '../format/engine.ts';
 import { chunkKey } from '../format/keys.ts';

@@ -8,7 +8,7 @@ import { readdirSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
-import { sameBytes } from '#codec';
+import { sameBytes } from '../../../codec/src/index.ts';
 import type { Put } from '../format/engine.ts';
 import type { StoreEvents } from '../format/store-events.ts';
 import { READ_ATTEMPTS } from '../leveldb-reader/directory.ts';

@@ -1,5 +1,5 @@
 /** Rows on disk that belong to no member, for a replay whose state does not fit into memory. */
-import type { RowStore } from '#replica';
+import type { RowStore } from '../../../replica/src/index.ts';
 import { MemberRows, type RowEvents } from '../rows/rows.ts';
 import { DurableFiles } from './files.ts';
 import { openRows } from './level-rows.ts';

@@ -4,7 +4,7 @@
  * which changes nothing.
  */
 import path from 'node:path';
-import type { Configuration, MemberId, SnapshotMetadata } from '#core';
+import type { Configuration, MemberId, SnapshotMetadata } from '../../../core/src/index.ts';
 import type { Scan } from '../format/engine.ts';
 import { scanLevelDirectory } from '../leveldb-reader/scan.ts';
 import { recover, type Verdict } from '../recovery/recovery.ts';

@@ -7,7 +7,7 @@
  * steps over all deleted rows behind it, which may be millions. So a read seeks to an earlier key
  * that is known or likely to exist, and goes on from there in the thread pool.
  */
-import { firstFrom } from '#basics';
+import { firstFrom } from '../../../basics/src/index.ts';
 import type { Put } from '../format/engine.ts';
 import type { Page } from '../rows/rows.ts';
 

@@ -1,4 +1,4 @@
-import { copyInto, crc32c } from '#codec';
+import { copyInto, crc32c } from '../../../codec/src/index.ts';
 
 /** A growing byte string with LevelDB's primitive types. */
 export class ByteWriter {

@@ -3,7 +3,7 @@
  * CRC32C, length, type), and a record is one FULL fragment, or FIRST, MIDDLE..., LAST. Source:
  * LevelDB's doc/log_format.md.
  */
-import { crc32c } from '#codec';
+import { crc32c } from '../../../codec/src/index.ts';
 
 export const LOG_BLOCK_BYTES = 32_768;
 export const LOG_HEADER_BYTES = 7;

@@ -8,7 +8,7 @@
  * In both cases a neighbouring version still has all its files, and with its logs it holds all data.
  * Damage to a completed edit finds no such version, because LevelDB has deleted the replaced files.
  */
-import { utf8Decode, utf8Encode } from '#codec';
+import { utf8Decode, utf8Encode } from '../../../codec/src/index.ts';
 import { type Directory, readWhole } from './directory.ts';
 import { CURRENT_FILE, logName, manifestName, manifestNumber, tableName } from './file-names.ts';
 import { type FileDefect, type LogRecord, readLog } from './log-reader.ts';

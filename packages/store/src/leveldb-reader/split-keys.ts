@@ -7,7 +7,7 @@
  *
  * It merges all tables in one pass, in which the versions of a key come in LevelDB's order.
  */
-import { copyInto } from '#codec';
+import { copyInto } from '../../../codec/src/index.ts';
 import { textOfKey } from '../format/keys.ts';
 import type { Directory } from './directory.ts';
 import { DamagedTable, RunCursor } from './run-cursor.ts';

@@ -1,5 +1,5 @@
 /** The blocks of a sorted table. Source: LevelDB's doc/table_format.md. */
-import { copyInto, crc32c } from '#codec';
+import { copyInto, crc32c } from '../../../codec/src/index.ts';
 import { isIntact } from '../format/integrity.ts';
 import { ByteReader } from './byte-reader.ts';
 import { maskChecksum } from './log-format.ts';

@@ -3,7 +3,13 @@
  * chunks, and deletions that are now safe. One batch costs one fsync. A batch always builds on the
  * state that the previous batch made durable.
  */
-import type { Configuration, HardState, Index, Persist, SnapshotMetadata } from '#core';
+import type {
+  Configuration,
+  HardState,
+  Index,
+  Persist,
+  SnapshotMetadata,
+} from '../../../core/src/index.ts';
 import type { Base } from '../format/base.ts';
 import { encodeBase } from '../format/base.ts';
 import { encodeChunk } from '../format/chunk.ts';

@@ -4,8 +4,8 @@
  * as the running store, so both accept the same groups. Invariants: every live entry above the
  * base's floor is in exactly one live group; the newest group is never deleted.
  */
-import type { Digest } from '#codec';
-import type { Entry, HardState, Index, SnapshotMetadata } from '#core';
+import type { Digest } from '../../../codec/src/index.ts';
+import type { Entry, HardState, Index, SnapshotMetadata } from '../../../core/src/index.ts';
 import type { Base } from '../format/base.ts';
 import type { Group, LogChange } from '../format/group.ts';
 import { isSameDigest } from '../format/integrity.ts';

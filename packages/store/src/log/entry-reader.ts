@@ -2,7 +2,7 @@
  * Reads entries of the log that are no longer in memory, for a follower that is far behind. Their
  * groups are verified like those of a recovery.
  */
-import type { Entry, Index } from '#core';
+import type { Entry, Index } from '../../../core/src/index.ts';
 import { decodeGroup } from '../format/group.ts';
 import { groupKey } from '../format/keys.ts';
 import { openRecord } from '../format/record.ts';

@@ -3,10 +3,16 @@
  * open the old files. Base, groups, snapshot chunks and both slots of the tail marker are one
  * state. The driver writes them under another name, and renames the directory when it is complete.
  */
-import type { Digest } from '#codec';
-import { hash64 } from '#codec';
-import type { Configuration, Entry, HardState, Index, SnapshotMetadata } from '#core';
-import type { RecoveredMember } from '#replica';
+import type { Digest } from '../../../codec/src/index.ts';
+import { hash64 } from '../../../codec/src/index.ts';
+import type {
+  Configuration,
+  Entry,
+  HardState,
+  Index,
+  SnapshotMetadata,
+} from '../../../core/src/index.ts';
+import type { RecoveredMember } from '../../../replica/src/index.ts';
 import { type Base, encodeBase } from '../format/base.ts';
 import { ChunkIndex } from '../format/chunk.ts';
 import type { Put } from '../format/engine.ts';

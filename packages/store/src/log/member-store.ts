@@ -9,9 +9,15 @@
  * Invariants: no completion before the tail marker is updated; completions in the order of the
  * calls; nothing is deleted before its replacement is durable.
  */
-import { crc32c } from '#codec';
-import type { Configuration, HardState, Index, Persist, SnapshotMetadata } from '#core';
-import type { Store } from '#replica';
+import { crc32c } from '../../../codec/src/index.ts';
+import type {
+  Configuration,
+  HardState,
+  Index,
+  Persist,
+  SnapshotMetadata,
+} from '../../../core/src/index.ts';
+import type { Store } from '../../../replica/src/index.ts';
 import type { Base } from '../format/base.ts';
 import { ChunkIndex, MAX_CHUNK_BYTES } from '../format/chunk.ts';
 import type { Engine, WriteFailure } from '../format/engine.ts';

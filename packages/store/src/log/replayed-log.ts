@@ -1,6 +1,6 @@
 /** The log with all its entries, as the groups define it. Recovery passes it to the core. */
 
-import type { Entry, Index, SnapshotMetadata } from '#core';
+import type { Entry, Index, SnapshotMetadata } from '../../../core/src/index.ts';
 import type { Base } from '../format/base.ts';
 import type { Group, LogChange } from '../format/group.ts';
 

@@ -2,8 +2,8 @@
  * Opens all records that a scan found, and sorts them into groups, bases and chunks. Records that
  * fail their checks are listed as defects.
  */
-import type { Digest } from '#codec';
-import type { Configuration, SnapshotMetadata } from '#core';
+import type { Digest } from '../../../codec/src/index.ts';
+import type { Configuration, SnapshotMetadata } from '../../../core/src/index.ts';
 import { type Base, decodeBase } from '../format/base.ts';
 import { ChunkIndex, openChunk } from '../format/chunk.ts';
 import {

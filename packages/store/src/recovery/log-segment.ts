@@ -5,7 +5,7 @@
  * order, so the same entries precede them wherever they are found.
  */
 
-import type { Entry, Index, Term } from '#core';
+import type { Entry, Index, Term } from '../../../core/src/index.ts';
 import type { Group } from '../format/group.ts';
 import { isSameDigest } from '../format/integrity.ts';
 import { floorBefore, ReplayedLog } from '../log/replayed-log.ts';

@@ -4,7 +4,7 @@
  * acknowledgements of the old cluster do not bind them, because its members cannot connect: every
  * handshake contains the cluster id.
  */
-import { crc32c, hash64 } from '#codec';
+import { crc32c, hash64 } from '../../../codec/src/index.ts';
 import type {
   Configuration,
   Entry,
@@ -13,8 +13,8 @@ import type {
   Member,
   MemberId,
   SnapshotMetadata,
-} from '#core';
-import { isJump } from '#replica';
+} from '../../../core/src/index.ts';
+import { isJump } from '../../../replica/src/index.ts';
 import type { BackupAbout } from '../backup/backup.ts';
 import type { ChunkIndex } from '../format/chunk.ts';
 import type { Put } from '../format/engine.ts';

@@ -14,8 +14,8 @@
  * unreadable slot may have been the newer one; then the directory counts as intact only if it shows
  * no other damage.
  */
-import type { Configuration, SnapshotMetadata } from '#core';
-import type { RecoveredMember } from '#replica';
+import type { Configuration, SnapshotMetadata } from '../../../core/src/index.ts';
+import type { RecoveredMember } from '../../../replica/src/index.ts';
 import type { Base } from '../format/base.ts';
 import { ChunkIndex } from '../format/chunk.ts';
 import { describeDefect, type FoundRecord, type Place, type Scan } from '../format/engine.ts';

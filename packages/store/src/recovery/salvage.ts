@@ -6,9 +6,15 @@
  * An entry that is intact in no directory is replaced by a no-op, so that all later entries keep
  * their index.
  */
-import { crc32c } from '#codec';
-import type { Configuration, Entry, HardState, Index, SnapshotMetadata } from '#core';
-import { MIN_JUMP, type RecoveredMember } from '#replica';
+import { crc32c } from '../../../codec/src/index.ts';
+import type {
+  Configuration,
+  Entry,
+  HardState,
+  Index,
+  SnapshotMetadata,
+} from '../../../core/src/index.ts';
+import { MIN_JUMP, type RecoveredMember } from '../../../replica/src/index.ts';
 import { ChunkIndex } from '../format/chunk.ts';
 import type { Put, Scan } from '../format/engine.ts';
 import { Collection } from './collect.ts';

@@ -2,15 +2,15 @@
  * The rows of a state on disk. The record `head` says what they hold; without it, they hold nothing
  * that can be used.
  */
-import { decodeOrThrow, encode } from '#codec';
+import { decodeOrThrow, encode } from '../../../codec/src/index.ts';
 import {
   MemberStopped,
   type RecoveredMember,
   type Row,
   type RowBatch,
   type RowStore,
-} from '#replica';
-import { field, shape } from '#wire';
+} from '../../../replica/src/index.ts';
+import { field, shape } from '../../../wire/src/index.ts';
 import type { Batch, Put, WriteFailure } from '../format/engine.ts';
 import { encodeRecord, FORMAT_VERSION, openRecord } from '../format/record.ts';
 import type { StoreEvents } from '../format/store-events.ts';

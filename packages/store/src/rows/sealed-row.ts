@@ -7,7 +7,15 @@
  * - A content in the value log: its length (4 bytes), the checksum of its offset and itself, then
  *   the content.
  */
-import { allocate, crc32c, decodeShared, encodeBy, putBytes, putList, putNumber } from '#codec';
+import {
+  allocate,
+  crc32c,
+  decodeShared,
+  encodeBy,
+  putBytes,
+  putList,
+  putNumber,
+} from '../../../codec/src/index.ts';
 import type { Put } from '../format/engine.ts';
 import { isIntact } from '../format/integrity.ts';
 import { checksumOfKey } from '../format/keys.ts';

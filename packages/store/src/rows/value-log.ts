@@ -8,7 +8,7 @@
  * the oldest part of the log is deleted. A crash leaves at most one batch of unreferenced contents,
  * which the next batch overwrites.
  */
-import type { Row } from '#replica';
+import type { Row } from '../../../replica/src/index.ts';
 import type { Put, WriteFailure } from '../format/engine.ts';
 import { encodeRecord, openRecord } from '../format/record.ts';
 import { RecentSizes } from './recent-sizes.ts';

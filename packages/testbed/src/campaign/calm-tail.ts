@@ -7,7 +7,7 @@ import {
   type PlanOptions,
   type Scenario,
   scenarioToPlan,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
 
 const SECOND = 1_000_000;
 /**

@@ -3,7 +3,7 @@
  * and its result, and driver.ts runs it.
  */
 
-import type { Bundle } from '#support/bundle';
+import type { Bundle } from '../../../support/src/index.ts';
 import { systemOf } from '../config/define.ts';
 import { runBundle } from '../config/load.ts';
 import type { RemotePrograms } from '../programs/remote.ts';

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { type Profiler, Session } from 'node:inspector';
-import type { RunResult } from '#simulator';
+import type { RunResult } from '../../../../sim/src/index.ts';
 
 /** Coverage as a step function: `levels[i]` applies from `places[i]` to the next place. */
 export interface Coverage {

@@ -1,7 +1,13 @@
 /** Extracts from a run's result the counts that untested.ts sums over the campaign. */
 
-import type { KnownFinding, Plan, RunResult, Scenario, Waivers } from '#simulator';
-import { knownEntryOf, writtenFaultsOf } from '#simulator';
+import type {
+  KnownFinding,
+  Plan,
+  RunResult,
+  Scenario,
+  Waivers,
+} from '../../../../sim/src/index.ts';
+import { knownEntryOf, writtenFaultsOf } from '../../../../sim/src/index.ts';
 import { countsByName, type Tried } from './tried.ts';
 import { OF_MESSAGES } from './unreached.ts';
 import {

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
-import { messageOf } from '#codec';
-import { commandLine } from '#support/shell';
+import { messageOf } from '../../../codec/src/index.ts';
+import { commandLine } from '../../../support/src/index.ts';
 import type { BundledConfig } from '../config/locate.ts';
 import type { Saved } from '../errands/failures.ts';
 import type { Cause } from '../reporters/failure.ts';

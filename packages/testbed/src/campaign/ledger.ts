@@ -3,7 +3,7 @@
  * run with it and with all seeds before it. Its results are then added up and dropped, so memory
  * does not grow with the number of seeds.
  */
-import { identityText } from '#simulator/results';
+import { identityText } from '../../../../sim/src/index.ts';
 import { CampaignTally } from './tally.ts';
 import { isFailure, type UnitResult } from './unit.ts';
 

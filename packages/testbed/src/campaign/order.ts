@@ -8,7 +8,7 @@
  * 2. Later units start in order of their number: by seed, and within a seed by scenario.
  * 3. Among the last units, the longest start first, so that the workers finish together.
  */
-import type { Plan } from '#simulator';
+import type { Plan } from '../../../../sim/src/index.ts';
 
 /** The units that are sorted at the start; more would only delay the first complete seeds. */
 const OPENING_UNITS = 48;

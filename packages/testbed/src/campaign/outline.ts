@@ -2,7 +2,7 @@
  * Precomputes the data that the campaign driver needs from the simulator, so that the driver does
  * not have to load the simulator.
  */
-import { hasSearch, scenarioToPlan } from '#simulator';
+import { hasSearch, scenarioToPlan } from '../../../../sim/src/index.ts';
 import { planOptions } from '../config/define.ts';
 import { runBundle } from '../config/load.ts';
 import { loadScenario } from '../scenarios.ts';

@@ -21,7 +21,7 @@ import {
   scenarioToPlan,
   searchPlan,
   withCalls,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
 import type { CoverageMeter } from './coverage.ts';
 import { exercisedBy, triedBy } from './exercised.ts';
 import type { CampaignTask, ParsedWork } from './task.ts';

@@ -17,7 +17,7 @@ import {
   soloSeeds,
   type UserSystem,
   WorkloadDraw,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
 import { runAlone, type SoloStep } from '../machine/replayed/run-alone.ts';
 import { loadScenario } from '../scenarios.ts';
 import { within } from '../testing/within.ts';

@@ -3,9 +3,10 @@
  * tallies of two shards add up to that of both. This includes the campaign hash, a sum modulo 2^64
  * of the hashes of all units. It detects accidental differences, not forgery.
  */
-import { hash64, hexOf } from '#codec';
-import type { OperationOutcomes } from '#simulator';
-import { OutcomeSums } from '#simulator/results';
+
+import type { OperationOutcomes } from '../../../../sim/src/index.ts';
+import { OutcomeSums } from '../../../../sim/src/index.ts';
+import { hash64, hexOf } from '../../../codec/src/index.ts';
 import { type Tolerated, ToleratedSums, toleratedIn } from './tolerated.ts';
 import { isFailure, type UnitResult } from './unit.ts';
 import { type Exercised, ExercisedSums, type Untested, untestedOf } from './untested.ts';

@@ -1,6 +1,6 @@
 /** The data that workers receive: the campaign once, then one task after another. */
-import type { KnownFinding, OwnOperations, Scenario } from '#simulator';
-import type { Bundle } from '#support/bundle';
+import type { KnownFinding, OwnOperations, Scenario } from '../../../../sim/src/index.ts';
+import type { Bundle } from '../../../support/src/index.ts';
 import type { UnitResult } from './unit.ts';
 
 export interface ScenarioSource {

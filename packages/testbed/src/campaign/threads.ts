@@ -2,8 +2,8 @@
  * The worker threads of one CLI command. Besides simulations they run "errands": jobs such as
  * loading the config or formatting the report (../errands/errands.ts).
  */
-import type { Attachments } from '#support/bundle';
-import { UsageError } from '#support/exit-codes';
+import type { Attachments } from '../../../support/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import type { Errand, ErrandName, InputOf, OutputOf } from '../errands/errands.ts';
 import type { RemotePrograms } from '../programs/remote.ts';
 import { programsThread, simulatorThread, type TaskThread } from './task-thread.ts';

@@ -2,8 +2,8 @@
  * Counts the violations that do not fail a campaign: findings that the config lists as known, and
  * those that a scenario expects. The totals do not depend on the order in which results arrive.
  */
-import type { FindingIdentity, KnownFinding, RunResult } from '#simulator';
-import { identityText, knownEntryOf } from '#simulator/results';
+import type { FindingIdentity, KnownFinding, RunResult } from '../../../../sim/src/index.ts';
+import { identityText, knownEntryOf } from '../../../../sim/src/index.ts';
 import { isFinding, type UnitResult } from './unit.ts';
 
 export interface Tolerated {

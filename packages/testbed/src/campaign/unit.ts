@@ -4,8 +4,8 @@
  * or in many shards.
  */
 
-import type { Divergence, KnownCrash, RunResult } from '#simulator';
-import { identityText } from '#simulator/results';
+import type { Divergence, KnownCrash, RunResult } from '../../../../sim/src/index.ts';
+import { identityText } from '../../../../sim/src/index.ts';
 import type { Coverage } from './coverage.ts';
 import type { CampaignWork } from './task.ts';
 import { splitUnit } from './unit-numbers.ts';

@@ -5,8 +5,14 @@
  * and a part is untested if its sum is zero.
  */
 
-import type { Gap, HandlerCount, MissedFault, RunResult, SearchDepth } from '#simulator';
-import { formatDuration } from '#simulator/results';
+import type {
+  Gap,
+  HandlerCount,
+  MissedFault,
+  RunResult,
+  SearchDepth,
+} from '../../../../sim/src/index.ts';
+import { formatDuration } from '../../../../sim/src/index.ts';
 import { sumOfTried, type Tried } from './tried.ts';
 
 /** A fault that is written in a scenario, with the runs in which it struck and those it missed. */

@@ -14,7 +14,7 @@ import {
   namedGaps,
   type RunOptions,
   VACUITY_RUNS,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
 import type { CampaignTally } from './tally.ts';
 
 export interface Vacuity {

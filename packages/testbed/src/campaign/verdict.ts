@@ -3,8 +3,8 @@
  * The worst outcome wins: an internal error is never reported as a violation, and an interruption
  * or inconclusive runs never hide one. Runs that pass have still failed if they tested too little.
  */
-import { isUndecidedHistory, NO_SUCCESS, type RunResult } from '#simulator';
-import { EXIT } from '#support/exit-codes';
+import { isUndecidedHistory, NO_SUCCESS, type RunResult } from '../../../../sim/src/index.ts';
+import { EXIT } from '../../../support/src/index.ts';
 import { brokenRule, compareRules } from '../rules.ts';
 import type { CampaignResult } from './campaign.ts';
 import type { CampaignTally } from './tally.ts';

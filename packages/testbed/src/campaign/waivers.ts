@@ -2,8 +2,8 @@
  * Decides which untested parts fail a command or a test. That depends on how much has run, and on
  * the waivers of the config and the scenarios.
  */
-import type { Scenario, Waivers } from '#simulator';
-import { EXIT } from '#support/exit-codes';
+import type { Scenario, Waivers } from '../../../../sim/src/index.ts';
+import { EXIT } from '../../../support/src/index.ts';
 import { type Exercised, MOST_OPERATIONS, type Untested } from './untested.ts';
 
 export const FULL_SEEDS = 64;

@@ -4,8 +4,7 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import { workerData } from 'node:worker_threads';
-import { UsageError } from '#support/exit-codes';
-import { preload } from '#support/preload';
+import { preload, UsageError } from '../../../support/src/index.ts';
 import { globalState, loadsOtherModules } from '../config/global-state.ts';
 import type { Errand, Reply } from '../errands/errands.ts';
 import type { UnitRunner } from './runner.ts';
@@ -27,7 +26,7 @@ let runner: UnitRunner | undefined;
 
 async function loadSystem(bundle: NonNullable<ParsedWork['config']>) {
   sharesModules = loadsOtherModules(bundle);
-  const { current } = await import('#simulator');
+  const { current } = await import('../../../../sim/src/index.ts');
   (await import('../endless/published-handler.ts')).publishHandler(current, running);
   const { systemOf } = await import('../config/define.ts');
   return systemOf(await (await import('../config/load.ts')).runBundle(bundle));

@@ -3,10 +3,6 @@
  * (the same one that members run) with its workload and model, a protocol, or programs.
  */
 
-import type { ProgramsConfig } from 'seedraft/programs';
-import type { Model } from '#check';
-import { isMachineDefinition } from '#machine';
-import type { StateMachine } from '#replica';
 import {
   type FindingIdentity,
   type KnownFinding,
@@ -25,8 +21,12 @@ import {
   type UserSystem,
   validateProtocol,
   type Waivers,
-} from '#simulator';
-import { UsageError } from '#support/exit-codes';
+} from '../../../../sim/src/index.ts';
+import type { Model } from '../../../check/src/index.ts';
+import { isMachineDefinition } from '../../../machine/src/index.ts';
+import type { ProgramsConfig } from '../../../programs/src/index.ts';
+import type { StateMachine } from '../../../replica/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
 import { definedSystem } from '../machine/system.ts';
 import { hookLoadedIdLibraries } from './id-libraries/already-loaded.ts';
@@ -211,7 +211,8 @@ export async function validateConfig(value: unknown): Promise<string | null> {
   if (scenarios !== undefined && !Array.isArray(scenarios)) return 'scenarios must be a list';
   const ofExceptions = validateKnown(config.known) ?? validateWaivers(config.waive);
   if (ofExceptions !== null) return ofExceptions;
-  if ('programs' in config) return (await import('#programs/config')).validatePrograms(config);
+  if ('programs' in config)
+    return (await import('../../../programs/src/index.ts')).validatePrograms(config);
   const problem = validateSystem(config);
   if (problem !== null) return problem;
 

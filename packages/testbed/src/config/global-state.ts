@@ -3,7 +3,7 @@
  * the bundle. A thread with such state cannot verify that a failure is independent of earlier runs.
  */
 import { readFileSync } from 'node:fs';
-import type { Bundle } from '#support/bundle';
+import type { Bundle } from '../../../support/src/index.ts';
 
 const CLASSES = [
   Object,

@@ -1,5 +1,5 @@
 /** Validates what a config exempts from failing a campaign: `known` findings, and waivers. */
-import { IDENTITY_FIELDS, isRecord } from '#simulator';
+import { IDENTITY_FIELDS, isRecord } from '../../../../sim/src/index.ts';
 
 const EXAMPLE =
   "known: [{ invariant: 'money is kept', operation: 'move', reason: 'fixed in the next release' }]";

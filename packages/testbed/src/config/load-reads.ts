@@ -4,8 +4,6 @@
  */
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
-import { encode } from '#codec';
-import type { StateMachine } from '#replica';
 import {
   acceptedInput,
   callerOf,
@@ -26,8 +24,10 @@ import {
   TEMPORAL_CLOCKS,
   type UserSystem,
   WorkloadDraw,
-} from '#simulator';
-import { userPositionOf } from '#support/import-bundle';
+} from '../../../../sim/src/index.ts';
+import { encode } from '../../../codec/src/index.ts';
+import type { StateMachine } from '../../../replica/src/index.ts';
+import { userPositionOf } from '../../../support/src/index.ts';
 import { BuiltIns } from '../machine/checks/built-ins.ts';
 import { within } from '../testing/within.ts';
 

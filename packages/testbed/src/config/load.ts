@@ -4,11 +4,16 @@
  */
 
 import { fileURLToPath } from 'node:url';
-import type { ProgramsConfig } from 'seedraft/programs';
-import { HOSTS, type Host, type SimulatedPrograms, setTraps, type UserSystem } from '#simulator';
-import type { Bundle } from '#support/bundle';
-import { UsageError } from '#support/exit-codes';
-import { importDefault } from '#support/import-bundle';
+import {
+  HOSTS,
+  type Host,
+  type SimulatedPrograms,
+  setTraps,
+  type UserSystem,
+} from '../../../../sim/src/index.ts';
+import type { ProgramsConfig } from '../../../programs/src/index.ts';
+import type { Bundle } from '../../../support/src/index.ts';
+import { importDefault, UsageError } from '../../../support/src/index.ts';
 import { setSource } from '../machine/search/literals.ts';
 import { type Config, configOf, hasDefinition, systemOf, validateConfig } from './define.ts';
 import { ruleWarnings } from './idle-rules.ts';

@@ -2,9 +2,7 @@
 
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
-import { type Bundle, bundleConfig } from '#support/bundle';
-import { UsageError } from '#support/exit-codes';
-import { learnAround } from '#support/secrets/learn';
+import { type Bundle, bundleConfig, learnAround, UsageError } from '../../../support/src/index.ts';
 import { hookedIdLibraries } from './id-libraries/in-bundles.ts';
 import { projectFolders } from './project.ts';
 

@@ -3,7 +3,7 @@
 import { findSourceMap, type SourceMapping } from 'node:module';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { HOST_ADVICE } from '#simulator';
+import { HOST_ADVICE } from '../../../../sim/src/index.ts';
 import { filesOfBundle } from './own-source.ts';
 
 /** Returns a warning for each use. `module` is a bundle that has been imported. */

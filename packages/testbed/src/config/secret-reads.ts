@@ -1,6 +1,6 @@
 /** Remembers which files with secrets each config has read while this thread loaded it. */
-import type { Bundle } from '#support/bundle';
-import { learnWhileLoading, type SecretFiles } from '#support/secrets/learn';
+import type { Bundle } from '../../../support/src/index.ts';
+import { learnWhileLoading, type SecretFiles } from '../../../support/src/index.ts';
 
 const byModule = new Map<string, Map<string, Uint8Array>>();
 

@@ -7,8 +7,8 @@
 
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { IDENTITY_FIELDS, isFullyRandom, type PlannedCall } from '#simulator';
-import { buildIdentity } from '#support/build-identity';
+import { IDENTITY_FIELDS, isFullyRandom, type PlannedCall } from '../../../../sim/src/index.ts';
+import { buildIdentity } from '../../../support/src/index.ts';
 import { COUNTS, knownRuns, NUMBERS, type TallyRecord } from '../campaign/tally.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
 import type { UnitVerdict } from '../campaign/unit.ts';

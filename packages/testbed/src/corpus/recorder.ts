@@ -5,9 +5,7 @@
  */
 
 import { appendFileSync, existsSync, readFileSync, statSync } from 'node:fs';
-import { UsageError } from '#support/exit-codes';
-import { maskedValue } from '#support/secrets/masked';
-import { writeProblem } from '#support/write-problem';
+import { maskedValue, UsageError, writeProblem } from '../../../support/src/index.ts';
 import { CampaignTally } from '../campaign/tally.ts';
 import type { UnitResult } from '../campaign/unit.ts';
 import { BLOCK, type CampaignLine, CORPUS_FORMAT, type SeedsLine } from './line.ts';

@@ -3,7 +3,7 @@
  * watchdog of main-thread.ts would end the process with all its other tests.
  */
 import { performance } from 'node:perf_hooks';
-import { current } from '#simulator';
+import { current } from '../../../../sim/src/index.ts';
 import { within } from '../testing/within.ts';
 import { describeEndless, ENDLESS_MS } from './endless-call.ts';
 

@@ -1,9 +1,8 @@
 /** Ends a command that runs a machine in the main thread, if a handler never returns. */
 import { closeSync, writeSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
-import { current } from '#simulator';
-import { sanitizeLine } from '#support/escape';
-import { EXIT } from '#support/exit-codes';
+import { current } from '../../../../sim/src/index.ts';
+import { EXIT, sanitizeLine } from '../../../support/src/index.ts';
 import { describeEndless } from './endless-call.ts';
 import { installProbe } from './probe.ts';
 import { PublishedHandler, publishHandler } from './published-handler.ts';

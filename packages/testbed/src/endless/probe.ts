@@ -3,7 +3,7 @@
  * inspector can interrupt it, and run the probe on top of its stack. V8 can crash if optimised code
  * goes on after that, so only a thread that is about to be ended may be probed.
  */
-import { userPositionOf } from '#support/import-bundle';
+import { userPositionOf } from '../../../support/src/index.ts';
 
 export interface Sample {
   readonly position: string | undefined;

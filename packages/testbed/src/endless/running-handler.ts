@@ -1,6 +1,6 @@
 /** Names the handler of a worker even if that handler aborts the whole process. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { sanitizeLine } from '#support/escape';
+import { sanitizeLine } from '../../../support/src/index.ts';
 import { PublishedHandler } from './published-handler.ts';
 
 const POLL_MILLISECONDS = 100;

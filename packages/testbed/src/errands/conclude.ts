@@ -1,8 +1,8 @@
 /** Judges a campaign of `fuzz` that has ended, and formats its report. */
 
 import { isMainThread } from 'node:worker_threads';
-import { vacuityGaps } from '#simulator';
-import { EXIT } from '#support/exit-codes';
+import { vacuityGaps } from '../../../../sim/src/index.ts';
+import { EXIT } from '../../../support/src/index.ts';
 import type { CampaignResult } from '../campaign/campaign.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import type { SampledRun } from '../campaign/sample.ts';

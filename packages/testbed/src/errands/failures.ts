@@ -9,8 +9,8 @@ import {
   scenarioToPlan,
   withCalls,
   withFound,
-} from '#simulator';
-import { commandLine, shownPath } from '#support/shell';
+} from '../../../../sim/src/index.ts';
+import { commandLine, shownPath } from '../../../support/src/index.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
 import type { UnitResult } from '../campaign/unit.ts';

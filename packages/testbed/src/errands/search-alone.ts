@@ -2,7 +2,7 @@
  * Tests the config's state machine without a cluster (campaign/solo.ts). Skips a state machine that
  * keeps its state in tables.
  */
-import type { UserSystem } from '#simulator';
+import type { UserSystem } from '../../../../sim/src/index.ts';
 import type { CampaignOptions, CampaignResult } from '../campaign/campaign.ts';
 import { searchWithoutCluster } from '../campaign/solo.ts';
 import type { UnitResult } from '../campaign/unit.ts';

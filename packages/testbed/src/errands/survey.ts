@@ -1,8 +1,8 @@
 /** Loads the config and the scenarios of `fuzz`, and summarises them for the main thread. */
 
 import { isMainThread } from 'node:worker_threads';
-import type { Expected, KnownFinding, Waivers } from '#simulator';
-import { isFullyRandom } from '#simulator';
+import type { Expected, KnownFinding, Waivers } from '../../../../sim/src/index.ts';
+import { isFullyRandom } from '../../../../sim/src/index.ts';
 import { calmTailNote } from '../campaign/calm-tail.ts';
 import { drawsFaults } from '../campaign/exercised.ts';
 import type { ScenarioSource } from '../campaign/task.ts';

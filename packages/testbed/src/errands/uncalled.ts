@@ -1,7 +1,7 @@
 /**
  * Finds untested functions in separate runs, which cannot affect the campaign's hash or exit code.
  */
-import { run, scenarioToPlan, withConsole } from '#simulator';
+import { run, scenarioToPlan, withConsole } from '../../../../sim/src/index.ts';
 import type { SampledRun } from '../campaign/sample.ts';
 import { planOptions, systemOf } from '../config/define.ts';
 import { loadScenario } from '../scenarios.ts';

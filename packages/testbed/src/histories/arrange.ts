@@ -1,6 +1,12 @@
 /** Moves the keys of operations to where the model expects them. */
-import { hasKeys, joinKeys, mayHaveKeys, type Operation, splitKeys } from '#check';
-import { UsageError } from '#support/exit-codes';
+import {
+  hasKeys,
+  joinKeys,
+  mayHaveKeys,
+  type Operation,
+  splitKeys,
+} from '../../../check/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import type { ModelChoice } from './models.ts';
 
 /**

@@ -10,8 +10,8 @@ import {
   type Operation,
   partitionOf,
   type Verdict,
-} from '#check';
-import { UsageError } from '#support/exit-codes';
+} from '../../../check/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import { arrange } from './arrange.ts';
 import { modelWithInitial } from './initial-state.ts';
 import { otherInterpretations } from './interpretations.ts';

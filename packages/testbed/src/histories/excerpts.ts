@@ -8,7 +8,7 @@ import {
   type Operation,
   partitionOf,
   type Verdict,
-} from '#check';
+} from '../../../check/src/index.ts';
 
 export type Violation = Extract<Verdict, { readonly verdict: 'illegal' }>;
 

@@ -1,7 +1,7 @@
 /** Finds the history file that an argument refers to, also in a folder such as Jepsen's `store`. */
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { UsageError } from '#support/exit-codes';
+import { UsageError } from '../../../support/src/index.ts';
 
 const NAMES = ['history.edn', 'history.jsonl', 'history.ndjson', 'history.json'];
 

@@ -9,7 +9,7 @@ import {
   type Model,
   type Operation,
   partitionOf,
-} from '#check';
+} from '../../../check/src/index.ts';
 import { beginningOf } from './excerpts.ts';
 import type { ModelChoice } from './models.ts';
 

@@ -2,8 +2,8 @@
  * Searches for other interpretations under which an illegal history is legal, so that a wrong
  * assumption about the file is not mistaken for a violation.
  */
-import { checkLinearizability, mayHaveKeys, type Operation } from '#check';
-import { shellWord } from '#support/shell';
+import { checkLinearizability, mayHaveKeys, type Operation } from '../../../check/src/index.ts';
+import { shellWord } from '../../../support/src/index.ts';
 import { arrange } from './arrange.ts';
 import type { Assumptions } from './check.ts';
 import { remainsFromAnyState, type Violation } from './excerpts.ts';

@@ -13,9 +13,8 @@ import {
   register,
   ring,
   set,
-} from '#check';
-import { bundleToImport } from '#support/bundle';
-import { UsageError } from '#support/exit-codes';
+} from '../../../check/src/index.ts';
+import { bundleToImport, UsageError } from '../../../support/src/index.ts';
 
 export interface ModelChoice {
   /** Creates the model, optionally with an initial state. */

@@ -1,9 +1,8 @@
 /** Reads and parses a history file. */
 
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
-import { type ParsedOperations, parseOperations } from '#check';
-import { UsageError } from '#support/exit-codes';
-import { readText } from '#support/read-text';
+import { type ParsedOperations, parseOperations } from '../../../check/src/index.ts';
+import { readText, UsageError } from '../../../support/src/index.ts';
 
 export type ReadHistory = ParsedOperations & { readonly ok: true };
 

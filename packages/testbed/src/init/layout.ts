@@ -2,13 +2,13 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
-import { OLDEST_NODE } from '#node-version';
+import { OLDEST_NODE } from '../../../basics/src/index.ts';
 import {
   type FoundManager,
   foldersUp,
   isRepository,
   packageManager,
-} from '#support/package-manager';
+} from '../../../support/src/index.ts';
 import { isCommonJs } from '../config/project.ts';
 
 export interface Layout {

@@ -2,7 +2,7 @@
  * The files that `seedraft init` writes: an example state machine, and everything needed to test
  * it.
  */
-import { commandLine } from '#support/shell';
+import { commandLine } from '../../../support/src/index.ts';
 import type { Layout } from './layout.ts';
 import { githubWorkflow, gitlabJob } from './pipelines.ts';
 

@@ -2,10 +2,8 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { isFields } from '#codec';
-import { UsageError } from '#support/exit-codes';
-import { TOP } from '#support/installation';
-import { readText } from '#support/read-text';
+import { isFields } from '../../../codec/src/index.ts';
+import { readText, TOP, UsageError } from '../../../support/src/index.ts';
 import type { Layout } from './layout.ts';
 import { ENV_FILES, ignoreFile, pipeline, type Template } from './templates.ts';
 

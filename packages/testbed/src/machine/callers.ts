@@ -2,6 +2,8 @@
  * The callers of simulated clients. `fromToken` is never called: a client directly sends the caller
  * that a member would derive from a valid token.
  */
+
+import { isSame, runUserCode, shown, UserMistake } from '../../../../sim/src/index.ts';
 import {
   type Caller,
   callerOf,
@@ -11,9 +13,8 @@ import {
   type Schema,
   type Spec,
   toJson,
-} from '#machine';
-import { isSame, runUserCode, shown, UserMistake } from '#simulator';
-import { UsageError } from '#support/exit-codes';
+} from '../../../machine/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import type { Draw, Sources } from './inputs/dice.ts';
 import { fixedDraw, type Inputs, inputsOf } from './inputs/inputs.ts';
 import type { TableApplication } from './tables/application.ts';

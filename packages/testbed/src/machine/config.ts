@@ -1,7 +1,9 @@
 /**
  * The config of a machine of `defineMachine`. Its workload and model are typed by the definition.
  */
-import type { Model } from '#check';
+
+import type { KnownFinding, ScenarioInput, UserDraw, Waivers } from '../../../../sim/src/index.ts';
+import type { Model } from '../../../check/src/index.ts';
 import type {
   HandlerContext,
   Input,
@@ -12,9 +14,8 @@ import type {
   Result,
   Table,
   Timer,
-} from '#machine';
-import type { ReadMode } from '#replica';
-import type { KnownFinding, ScenarioInput, UserDraw, Waivers } from '#simulator';
+} from '../../../machine/src/index.ts';
+import type { ReadMode } from '../../../replica/src/index.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: no other type admits every instance of a generic one.
 type Any = any;

@@ -2,7 +2,7 @@
  * Chooses the calls of a run from the schemas. Operations that are seldom accepted get more draws,
  * and their inputs are tried on a copy of the state first.
  */
-import type { UserDraw } from '#simulator';
+import type { UserDraw } from '../../../../sim/src/index.ts';
 import { type SimulatedCaller, simulatedCaller } from './callers.ts';
 import type { Sources } from './inputs/dice.ts';
 import { fixedDraw, type Inputs } from './inputs/inputs.ts';

@@ -3,7 +3,7 @@
  * correctly and incorrectly. Any client may repeat a command, so the first request may still be in
  * flight, be lost, or have been answered.
  */
-import type { UserDraw } from '#simulator';
+import type { UserDraw } from '../../../../sim/src/index.ts';
 import type { SimulatedCaller } from './callers.ts';
 
 export interface Sending {

@@ -3,6 +3,8 @@
  * accepts, the time at which a timer runs, and whether a handler treats the time as a date.
  * Exceptions from user code are not reported here, since the members will run into them next.
  */
+
+import { shown, TIMER_HORIZON } from '../../../../sim/src/index.ts';
 import {
   DefinedMachine,
   decodeState,
@@ -14,8 +16,7 @@ import {
   parseInput,
   Rejection,
   type Request,
-} from '#machine';
-import { shown, TIMER_HORIZON } from '#simulator';
+} from '../../../machine/src/index.ts';
 import { type MemberState, withTimerRuns } from './progress.ts';
 import { restored } from './step.ts';
 import { operationNamed } from './view.ts';

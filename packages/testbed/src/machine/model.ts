@@ -3,7 +3,8 @@
  * JSON form, and the cluster time at which the operation took effect.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { Model, Operation } from '#check';
+import { asHandler, shown, snapshotOf, sorted } from '../../../../sim/src/index.ts';
+import type { Model, Operation } from '../../../check/src/index.ts';
 import {
   assertNoRowTimers,
   DefinedMachine,
@@ -15,9 +16,8 @@ import {
   Rejection,
   type Spec,
   specOf,
-} from '#machine';
-import { asHandler, shown, snapshotOf, sorted } from '#simulator';
-import { UsageError } from '#support/exit-codes';
+} from '../../../machine/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import type { AnySpecification } from './config.ts';
 import { takeStep } from './step.ts';
 import {

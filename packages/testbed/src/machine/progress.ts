@@ -2,8 +2,9 @@
  * The progress of a run as a whole: how often each handler has run, and the latest state. Members
  * apply the same entries, so only the first to take a step counts it.
  */
-import type { Answer, Request, Spec } from '#machine';
-import type { HandlerCount } from '#simulator';
+
+import type { HandlerCount } from '../../../../sim/src/index.ts';
+import type { Answer, Request, Spec } from '../../../machine/src/index.ts';
 import { withCodes } from '../campaign/untested.ts';
 import type { MachineStep } from './step.ts';
 

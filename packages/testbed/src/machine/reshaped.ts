@@ -3,8 +3,9 @@
  * value, the call can be skipped. If the schema's shape has changed, the call must be updated, or
  * the test would pass without testing anything.
  */
-import { parseInput, type Schema, type Spec } from '#machine';
-import { isRecord } from '#simulator';
+
+import { isRecord } from '../../../../sim/src/index.ts';
+import { parseInput, type Schema, type Spec } from '../../../machine/src/index.ts';
 import { candidatesOf } from './callers.ts';
 import { callerFromJson } from './view.ts';
 

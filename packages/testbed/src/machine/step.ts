@@ -1,5 +1,12 @@
 /** A step of a machine, and its outcome. */
-import type { Digest } from '#codec';
+
+import {
+  type Difference,
+  firstDifferingPart,
+  firstExecution,
+  sorted,
+} from '../../../../sim/src/index.ts';
+import type { Digest } from '../../../codec/src/index.ts';
 import {
   type Answer,
   type DefinedMachine,
@@ -10,8 +17,7 @@ import {
   encodeState,
   Rejection,
   type Request,
-} from '#machine';
-import { type Difference, firstDifferingPart, firstExecution, sorted } from '#simulator';
+} from '../../../machine/src/index.ts';
 import { RESULT } from './checks/hooks.ts';
 import { noticingPromises } from './checks/promises.ts';
 import { showRequest, showReturned } from './view.ts';

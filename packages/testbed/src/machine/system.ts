@@ -1,9 +1,8 @@
 /** Builds the simulator's `UserSystem` from the config of a machine made by `defineMachine`. */
 
-import { isMachineDefinition, type Spec } from '#machine';
-import type { CheckedRun, HandlerCount, UserSystem } from '#simulator';
-import { UsageError } from '#support/exit-codes';
-import { commandLine } from '#support/shell';
+import type { CheckedRun, HandlerCount, UserSystem } from '../../../../sim/src/index.ts';
+import { isMachineDefinition, type Spec } from '../../../machine/src/index.ts';
+import { commandLine, UsageError } from '../../../support/src/index.ts';
 import { Checker } from './checks/checker.ts';
 import { REPLAYED } from './checks/kinds.ts';
 import { Watch } from './checks/watch.ts';

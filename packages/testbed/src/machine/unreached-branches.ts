@@ -1,5 +1,5 @@
 /** Lists the branches of a definition's schemas for which the simulator has no valid value. */
-import type { HandlerCount } from '#simulator';
+import type { HandlerCount } from '../../../../sim/src/index.ts';
 import { inputsOfCaller } from './callers.ts';
 import type { DefinitionConfig } from './config.ts';
 import { inputsFor } from './inputs/inputs.ts';

@@ -3,6 +3,9 @@
  * input is null if the operation takes none, and `{"$call": {input, caller, key}}` if the call has
  * a caller or a key. The output is the result, or `{"$rejected": {code, details}}`.
  */
+
+import type { MachineView } from '../../../../sim/src/index.ts';
+import { isRecord, shown } from '../../../../sim/src/index.ts';
 import {
   type Call,
   decodeAnswer,
@@ -15,9 +18,7 @@ import {
   type Run,
   type Spec,
   toJson,
-} from '#machine';
-import type { MachineView } from '#simulator';
-import { isRecord, shown } from '#simulator';
+} from '../../../machine/src/index.ts';
 
 export function operationNamed(spec: Spec, f: string): Operation | undefined {
   return spec.commands.get(f) ?? spec.queries.get(f);

@@ -3,8 +3,14 @@
  * calls. If a search finds a failure, its calls are shrunk, and the result of replaying them is
  * returned.
  */
-import { Hash64 } from '#codec';
-import type { FindingIdentity, Plan, Recorded, RunOptions, RunResult } from '#simulator';
+
+import type {
+  FindingIdentity,
+  Plan,
+  Recorded,
+  RunOptions,
+  RunResult,
+} from '../../../../sim/src/index.ts';
 import {
   ChoiceLog,
   EventKind,
@@ -28,7 +34,8 @@ import {
   type WithoutCluster,
   withHandlerLogs,
   withoutAmbient,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
+import { Hash64 } from '../../../codec/src/index.ts';
 import { isValidCaller } from './callers.ts';
 import { recordingOf } from './findings/recording.ts';
 import { needsRepeats, type Replayed, replay, trailingUpgrade } from './findings/replay.ts';

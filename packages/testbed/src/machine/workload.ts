@@ -3,6 +3,8 @@
  * upgraded they send only what the earlier version understands, as a careful operator ensures.
  */
 
+import type { UserClient, UserDraw, UserOperation } from '../../../../sim/src/index.ts';
+import { askInMix, isRecord, shown, UserMistake } from '../../../../sim/src/index.ts';
 import {
   type Call,
   decodeAnswer,
@@ -13,10 +15,8 @@ import {
   publicNames,
   Rejection,
   type Spec,
-} from '#machine';
-import type { ReadMode } from '#replica';
-import type { UserClient, UserDraw, UserOperation } from '#simulator';
-import { askInMix, isRecord, shown, UserMistake } from '#simulator';
+} from '../../../machine/src/index.ts';
+import type { ReadMode } from '../../../replica/src/index.ts';
 import {
   Callers,
   callerFor,

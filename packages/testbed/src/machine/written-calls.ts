@@ -4,8 +4,7 @@
  * definition fails the run, since it would pass without testing anything.
  */
 
-import { fromJson, mayCall, parseInput, type Spec } from '#machine';
-import type { UserClient } from '#simulator';
+import type { UserClient } from '../../../../sim/src/index.ts';
 import {
   type CheckedRun,
   type RunSetting,
@@ -13,7 +12,8 @@ import {
   UserMistake,
   unsentNotes,
   type WrittenCall,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
+import { fromJson, mayCall, parseInput, type Spec } from '../../../machine/src/index.ts';
 import { simulatedCaller } from './callers.ts';
 import type { Sending } from './keyed-calls.ts';
 import { isReshaped, isReshapedCaller, strippedField } from './reshaped.ts';

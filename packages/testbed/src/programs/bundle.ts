@@ -4,10 +4,10 @@
  */
 import { appendFileSync } from 'node:fs';
 import path from 'node:path';
-import type { ProgramsConfig } from 'seedraft/programs';
-import { machinesOf, mayServeMachine, memberBundleKey } from '#programs/config';
-import type { Bundle } from '#support/bundle';
-import { UsageError } from '#support/exit-codes';
+import type { ProgramsConfig } from '../../../programs/src/index.ts';
+import { machinesOf, mayServeMachine, memberBundleKey } from '../../../programs/src/index.ts';
+import type { Bundle } from '../../../support/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import { sha256 } from '../run-folder/record.ts';
 import { type Sources, sourcesOf } from './copies.ts';
 import { type Layout, type Location, layoutOf, locationOf } from './project.ts';

@@ -5,11 +5,14 @@
 
 import { accessSync, constants, readdirSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
-import type { ProgramsConfig } from 'seedraft/programs';
-import { type Copies, machinePathOf, machinesOf, type Project } from '#programs/config';
-import { UsageError } from '#support/exit-codes';
-import { isEnvFile } from '#support/secrets/sources';
-import { withSlashes } from '#support/shell';
+import type { ProgramsConfig } from '../../../programs/src/index.ts';
+import {
+  type Copies,
+  machinePathOf,
+  machinesOf,
+  type Project,
+} from '../../../programs/src/index.ts';
+import { isEnvFile, UsageError, withSlashes } from '../../../support/src/index.ts';
 
 /**
  * These have the keys of `Copies`, and each file's path in the project in place of its contents.

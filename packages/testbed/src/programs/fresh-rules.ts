@@ -3,10 +3,8 @@
  * see what earlier runs left in it, and a failure would not replay.
  */
 import { readFileSync } from 'node:fs';
-import type { ProgramsConfig } from 'seedraft/programs';
-import { defaultOf } from '#support/import-bundle';
-import { importBundle } from '#support/link-bundle';
-import { repeatable } from '#support/repeatable-bundle';
+import type { ProgramsConfig } from '../../../programs/src/index.ts';
+import { defaultOf, importBundle, repeatable } from '../../../support/src/index.ts';
 
 /** What `withPrograms` has appended to the module. */
 const ADDED = /\nexport const seedraftLocation = (?![\s\S]*\n\/\/# sourceMappingURL=)[\s\S]*$/;

@@ -1,7 +1,12 @@
 /** A project that notices which of the files that programs read hold secrets, and saves none. */
-import { Project, type SavedProject } from '#programs/config';
-import { holdsCredential, isOfPackage, learnFile, type SecretFiles } from '#support/secrets/learn';
-import { isEnvFile } from '#support/secrets/sources';
+import { Project, type SavedProject } from '../../../programs/src/index.ts';
+import {
+  holdsCredential,
+  isEnvFile,
+  isOfPackage,
+  learnFile,
+  type SecretFiles,
+} from '../../../support/src/index.ts';
 
 export class GuardedProject extends Project {
   /** The files that programs know as `.env`, although the project has them under another name. */

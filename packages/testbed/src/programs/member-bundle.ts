@@ -2,11 +2,11 @@
 import { readFileSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import type { BuildOptions, Plugin } from 'esbuild';
-import type { ClusterDefinition } from 'seedraft/programs';
-import { bundleProgram, cachedBundle } from '#programs';
-import { NODE_STARTED } from '#server/serve/announce';
-import { TOP, version } from '#support/installation';
-import { isTooOld, OLDEST_RELEASE } from '#wire';
+import type { ClusterDefinition } from '../../../programs/src/index.ts';
+import { bundleProgram, cachedBundle } from '../../../programs/src/index.ts';
+import { NODE_STARTED } from '../../../server/src/index.ts';
+import { TOP, version } from '../../../support/src/index.ts';
+import { isTooOld, OLDEST_RELEASE } from '../../../wire/src/index.ts';
 
 const MAIN = path.join(TOP, 'packages/seedraft/dist/main.js');
 
@@ -41,7 +41,7 @@ const WITHOUT_MACHINE: Plugin = {
 };
 
 /**
- * Replacements for modules of `#support` in a member that sees the project. `serve` compiles no
+ * Replacements for modules of `support` in a member that sees the project. `serve` compiles no
  * `--machine`: the file is loaded like that of any program, so a run folder saves it.
  */
 const SUPPORT_MODULES: Readonly<Record<string, string>> = {
@@ -51,7 +51,7 @@ const SUPPORT_MODULES: Readonly<Record<string, string>> = {
   bundle: `export const bundleToImport = async (file) => ({ file, module: '/tmp/seedraft-config/none' });`,
   'repeatable-bundle': `
     import * as server from 'seedraft/server';
-    import { defaultOf, loading } from '#support/import-bundle';
+    import { defaultOf, loading } from './import-bundle.js';
     export async function importRepeatable({ file }) {
       // The settings have been read. This turns off the time limits, which use real time.
       process.env.SEEDRAFT_SIMULATION = '1';

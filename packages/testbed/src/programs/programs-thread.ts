@@ -1,6 +1,6 @@
 /** The thread in which programs run, as its caller sees it. It has one request at a time. */
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
-import { ownCode } from '#support/own-code';
+import { ownCode } from '../../../support/src/index.ts';
 import type { Answer, Progress, Request, Work } from './work.ts';
 
 /** The real time after which a callback of a program counts as an endless loop. */

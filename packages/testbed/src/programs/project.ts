@@ -4,9 +4,15 @@ import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import path from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import type { ProgramsConfig, Settings } from 'seedraft/programs';
-import { machinePathOf, machinesOf, Project, Resolver, type SavedProject } from '#programs/config';
-import { UsageError } from '#support/exit-codes';
+import type { ProgramsConfig, Settings } from '../../../programs/src/index.ts';
+import {
+  machinePathOf,
+  machinesOf,
+  Project,
+  Resolver,
+  type SavedProject,
+} from '../../../programs/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import { projectRoot } from '../config/project.ts';
 import { PROJECT_FILE } from '../run-folder/record.ts';
 import { GuardedProject } from './guarded-project.ts';

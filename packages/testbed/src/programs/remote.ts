@@ -5,8 +5,6 @@
 import { appendFileSync } from 'node:fs';
 import path from 'node:path';
 import { isMainThread } from 'node:worker_threads';
-import type { ProgramsConfig } from 'seedraft/programs';
-import { impossibleFaults, machinesOf } from '#programs/config';
 import type {
   Plan,
   PlayOptions,
@@ -14,9 +12,11 @@ import type {
   RecordingPrograms,
   RunResult,
   WorldView,
-} from '#simulator';
-import type { Attached, Attachments } from '#support/bundle';
-import { UsageError } from '#support/exit-codes';
+} from '../../../../sim/src/index.ts';
+import type { ProgramsConfig } from '../../../programs/src/index.ts';
+import { impossibleFaults, machinesOf } from '../../../programs/src/index.ts';
+import type { Attached, Attachments } from '../../../support/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import { type OnProgress, ProgramsThread } from './programs-thread.ts';
 import { changedSince, type Location } from './project.ts';
 import { withSplitAdvice } from './split-writes.ts';

@@ -2,9 +2,8 @@
  * Saves a finding of a search for races in a run folder. Its run is the search up to the end of its
  * race, so nothing has to run again.
  */
-import type { Plan, RaceFinding, RunResult } from '#simulator';
-import { UsageError } from '#support/exit-codes';
-import { commandLine, shownPath } from '#support/shell';
+import type { Plan, RaceFinding, RunResult } from '../../../../sim/src/index.ts';
+import { commandLine, shownPath, UsageError } from '../../../support/src/index.ts';
 import type { ActiveConfig } from '../config/load.ts';
 import { CHOICE_BYTES } from '../run-folder/record.ts';
 import { writeRunFolder } from '../run-folder/write.ts';

@@ -2,8 +2,8 @@
  * Detects failures that occur only when TCP splits a write into two reads, which is rare on a
  * developer's loopback interface.
  */
-import type { Plan, Recorded, RunResult } from '#simulator';
-import { isSameFinding, withoutSplitWrites } from '#simulator';
+import type { Plan, Recorded, RunResult } from '../../../../sim/src/index.ts';
+import { isSameFinding, withoutSplitWrites } from '../../../../sim/src/index.ts';
 
 const CAUSE = 'This failure needs split writes: TCP may deliver one write in two reads.';
 const FOR_RAW_BYTES =

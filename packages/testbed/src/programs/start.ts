@@ -1,7 +1,5 @@
 /** The entry point of the thread in which programs run. */
-import { importCached } from '#support/import-cached';
-import { INTERRUPTIBLE_LOOPS } from '#support/simulator-flags';
-import { setV8Flags } from '#support/v8-flags';
+import { INTERRUPTIBLE_LOOPS, importCached, setV8Flags } from '../../../support/src/index.ts';
 
 // A test runner's process has none of the simulator's flags.
 setV8Flags([INTERRUPTIBLE_LOOPS]);

@@ -5,7 +5,9 @@
 import { performance } from 'node:perf_hooks';
 import { fileURLToPath } from 'node:url';
 import { type MessagePort, workerData } from 'node:worker_threads';
-import type { ProgramsConfig } from 'seedraft/programs';
+import type { RaceFinding, RecordedEvent, RunResult } from '../../../../sim/src/index.ts';
+import { identityText, Run, rangeOf } from '../../../../sim/src/index.ts';
+import type { ProgramsConfig } from '../../../programs/src/index.ts';
 import {
   drive,
   Program,
@@ -19,13 +21,9 @@ import {
   ScriptCache,
   ServerError,
   withAddonsSummarized,
-} from '#programs';
-import type { RaceFinding, RecordedEvent, RunResult } from '#simulator';
-import { identityText, Run, rangeOf } from '#simulator';
-import type { Attached } from '#support/bundle';
-import { UsageError } from '#support/exit-codes';
-import { importBundle } from '#support/link-bundle';
-import { ownCode } from '#support/own-code';
+} from '../../../programs/src/index.ts';
+import type { Attached } from '../../../support/src/index.ts';
+import { importBundle, ownCode, UsageError } from '../../../support/src/index.ts';
 import { runBundle } from '../config/load.ts';
 import { PROJECT_FILE, REPLIES_FILE, SERVERS_FILE } from '../run-folder/record.ts';
 import type { Added } from './bundle.ts';
@@ -49,7 +47,9 @@ const SERVER = fileURLToPath(import.meta.resolve('seedraft/server'));
 const OWN_MODULES = {
   seedraft: SERVER,
   'seedraft/server': SERVER,
-  'seedraft/http-thread.js': fileURLToPath(import.meta.resolve('#server/serve/http-thread')),
+  'seedraft/http-thread.js': fileURLToPath(
+    new URL('../../../server/dist/serve/http-thread.js', import.meta.url),
+  ),
 };
 
 /** Real servers are checked in the first runs, in one of so many, and in each that may be saved. */

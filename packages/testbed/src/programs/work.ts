@@ -1,6 +1,13 @@
 /** Messages to and from the thread in which programs run. */
-import type { Observer, Plan, PlayOptions, RaceFinding, Recording, RunResult } from '#simulator';
-import type { Bundle } from '#support/bundle';
+import type {
+  Observer,
+  Plan,
+  PlayOptions,
+  RaceFinding,
+  Recording,
+  RunResult,
+} from '../../../../sim/src/index.ts';
+import type { Bundle } from '../../../support/src/index.ts';
 
 export interface Work {
   readonly bundle: Pick<Bundle, 'file' | 'module'>;

@@ -7,11 +7,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { deflateRawSync } from 'node:zlib';
-import { packRecording } from '#simulator';
-import { UsageError } from '#support/exit-codes';
-import { maskedValue } from '#support/secrets/masked';
-import { commandLine } from '#support/shell';
-import type { DATA_ELEMENT, PackedReport, Report } from '#viewer';
+import { packRecording } from '../../../../sim/src/index.ts';
+import { commandLine, maskedValue, UsageError } from '../../../support/src/index.ts';
+import type { DATA_ELEMENT, PackedReport, Report } from '../../../viewer/src/index.ts';
 
 /** The path is right for sources and for compiled code. */
 const TEMPLATE = fileURLToPath(new URL('../../dist/report.html', import.meta.url));

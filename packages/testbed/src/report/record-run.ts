@@ -11,8 +11,8 @@ import {
   record,
   relevantPast,
   withFound,
-} from '#simulator';
-import type { ReportedRun } from '#viewer';
+} from '../../../../sim/src/index.ts';
+import type { ReportedRun } from '../../../viewer/src/index.ts';
 import { recordedRule } from '../rules.ts';
 
 /** A run to be shown. */

@@ -1,13 +1,16 @@
 /** Writes report.html, for `report`, and automatically for short failures. */
 
 import path from 'node:path';
-import type { RunOptions } from '#simulator';
-import { buildIdentity } from '#support/build-identity';
-import { UsageError } from '#support/exit-codes';
-import { replaceFile } from '#support/replace-file';
-import { commandLine, shownPath } from '#support/shell';
-import { writeProblem } from '#support/write-problem';
-import type { ReportedRun } from '#viewer';
+import type { RunOptions } from '../../../../sim/src/index.ts';
+import {
+  buildIdentity,
+  commandLine,
+  replaceFile,
+  shownPath,
+  UsageError,
+  writeProblem,
+} from '../../../support/src/index.ts';
+import type { ReportedRun } from '../../../viewer/src/index.ts';
 import { REPORT_FILE } from '../run-folder/record.ts';
 import { pageOf, readTemplate } from './page.ts';
 import { recordRun, reportedRun, type ShownRun } from './record-run.ts';

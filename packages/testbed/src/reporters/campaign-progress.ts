@@ -1,9 +1,7 @@
 /** Formats the output that is printed while a campaign is running. */
 
-import { NO_SUCCESS } from '#simulator/results';
-import { yellow } from '#support/colours';
-import { sanitizeBlock } from '#support/escape';
-import { commandLine } from '#support/shell';
+import { NO_SUCCESS } from '../../../../sim/src/index.ts';
+import { commandLine, sanitizeBlock, yellow } from '../../../support/src/index.ts';
 import type { CampaignProgress } from '../campaign/campaign.ts';
 import type { CampaignWork } from '../campaign/task.ts';
 import type { UnitResult } from '../campaign/unit.ts';

@@ -1,7 +1,7 @@
 /**
  * The contents of a campaign's report, for all output formats: text, JSON, JUnit XML and GitHub.
  */
-import type { KnownFinding } from '#simulator';
+import type { KnownFinding } from '../../../../sim/src/index.ts';
 import type { CampaignResult } from '../campaign/campaign.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import type { UnitResult } from '../campaign/unit.ts';

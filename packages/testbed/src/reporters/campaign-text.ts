@@ -1,10 +1,7 @@
 /** The text that `fuzz` prints: progress, then each distinct failure, and the verdict. */
 
-import { identityText, isSoloSeed, VACUITY_RUNS } from '#simulator';
-import { bold, green, red } from '#support/colours';
-import { sanitizeLine } from '#support/escape';
-import { EXIT } from '#support/exit-codes';
-import { shellWord } from '#support/shell';
+import { identityText, isSoloSeed, VACUITY_RUNS } from '../../../../sim/src/index.ts';
+import { bold, EXIT, green, red, sanitizeLine, shellWord } from '../../../support/src/index.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import { bareCounts } from '../campaign/tally.ts';
 import { byFinding, isFinding, isFoundBySearch, kindOf } from '../campaign/unit.ts';

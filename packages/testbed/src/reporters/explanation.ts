@@ -13,10 +13,8 @@ import {
   thinned,
   type Waiting,
   whoWaits,
-} from '#simulator';
-import { bold, dim } from '#support/colours';
-import { sanitize, sanitizeLine } from '#support/escape';
-import { maskedValue } from '#support/secrets/masked';
+} from '../../../../sim/src/index.ts';
+import { bold, dim, maskedValue, sanitize, sanitizeLine } from '../../../support/src/index.ts';
 import { checkJson, recordedRule } from '../rules.ts';
 import { causeLines } from './failure.ts';
 import { plural, terminalWidth, withCode, wrap } from './layout.ts';

@@ -9,8 +9,8 @@ import {
   explainCounterexample,
   type Found,
   formatStep,
-} from '#simulator';
-import { bold, green, red, yellow } from '#support/colours';
+} from '../../../../sim/src/index.ts';
+import { bold, green, red, yellow } from '../../../support/src/index.ts';
 import { brokenRule, checkJson } from '../rules.ts';
 import { number } from './layout.ts';
 

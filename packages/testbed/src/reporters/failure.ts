@@ -3,10 +3,8 @@
  * adds the rule's own message, its definition and the events before it.
  */
 
-import type { Diagnosis, Divergence, OperationOutcomes } from '#simulator';
-import { bold, red } from '#support/colours';
-import { sanitizeBlock, sanitizeLine } from '#support/escape';
-import { shellWord } from '#support/shell';
+import type { Diagnosis, Divergence, OperationOutcomes } from '../../../../sim/src/index.ts';
+import { bold, red, sanitizeBlock, sanitizeLine, shellWord } from '../../../support/src/index.ts';
 import { isFinding } from '../campaign/unit.ts';
 import { brokenRule } from '../rules.ts';
 import { lastEvent } from './last-event.ts';

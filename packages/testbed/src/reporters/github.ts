@@ -4,9 +4,7 @@
  * escaped, so that it can neither end a command nor begin one.
  */
 
-import { sanitize } from '#support/escape';
-import { EXIT } from '#support/exit-codes';
-import { masked } from '#support/secrets/masked';
+import { EXIT, masked, sanitize } from '../../../support/src/index.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import { byFinding } from '../campaign/unit.ts';
 import { ruleDefinition } from '../rules.ts';

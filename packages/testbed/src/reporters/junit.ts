@@ -6,8 +6,8 @@
  */
 
 import { stripVTControlCharacters } from 'node:util';
-import { identityText } from '#simulator';
-import { EXIT } from '#support/exit-codes';
+import { identityText } from '../../../../sim/src/index.ts';
+import { EXIT } from '../../../support/src/index.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import type { ScenarioCounts } from '../campaign/tally.ts';
 import { isFinding, kindOf } from '../campaign/unit.ts';

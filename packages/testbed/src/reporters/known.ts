@@ -1,9 +1,8 @@
 /** Output about known findings: how to list a finding as known, and which have occurred. */
 
-import type { FindingIdentity, KnownFinding, RunResult } from '#simulator';
-import { entryFor, identityText, knownEntryOf } from '#simulator';
-import { bold, yellow } from '#support/colours';
-import { sanitizeLine } from '#support/escape';
+import type { FindingIdentity, KnownFinding, RunResult } from '../../../../sim/src/index.ts';
+import { entryFor, identityText, knownEntryOf } from '../../../../sim/src/index.ts';
+import { bold, sanitizeLine, yellow } from '../../../support/src/index.ts';
 import { type Tolerated, withKnown } from '../campaign/tolerated.ts';
 import { sourceOf } from '../machine/findings/source.ts';
 import type { CampaignReport } from './campaign-report.ts';

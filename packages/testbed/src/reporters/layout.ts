@@ -1,7 +1,6 @@
 /** Fits text to the width of the terminal. Output to a file or a pipe is not wrapped. */
 import { stripVTControlCharacters } from 'node:util';
-import { cyan } from '#support/colours';
-import { commandLine } from '#support/shell';
+import { commandLine, cyan } from '../../../support/src/index.ts';
 
 const MIN_WIDTH = 30;
 

@@ -1,9 +1,8 @@
 /** How the operations of programs ended, and what was not simulated. */
 
-import type { OperationOutcomes, RunResult } from '#simulator';
-import { CLASS_COUNTS } from '#simulator/results';
-import { yellow } from '#support/colours';
-import { sanitizeLine } from '#support/escape';
+import type { OperationOutcomes, RunResult } from '../../../../sim/src/index.ts';
+import { CLASS_COUNTS } from '../../../../sim/src/index.ts';
+import { sanitizeLine, yellow } from '../../../support/src/index.ts';
 import { haveMostlyFailed } from '../campaign/untested.ts';
 import { number, plural } from './layout.ts';
 

@@ -1,6 +1,5 @@
 /** Formats the summary of what a passing campaign has tested. */
-import { bold } from '#support/colours';
-import { sanitizeLine } from '#support/escape';
+import { bold, sanitizeLine } from '../../../support/src/index.ts';
 import type { CampaignTally } from '../campaign/tally.ts';
 import { mostFrequent, plural } from './layout.ts';
 

@@ -2,7 +2,7 @@
  * Reports a search for races as JUnit XML: a failed test for each finding, and one for the rest.
  */
 import { stripVTControlCharacters } from 'node:util';
-import type { RunResult } from '#simulator';
+import type { RunResult } from '../../../../sim/src/index.ts';
 import type { Untested } from '../campaign/untested.ts';
 import type { SavedRace } from '../programs/saved-races.ts';
 import { raceText } from './races.ts';

@@ -1,8 +1,12 @@
 /** Describes the findings of a search for races, and what it has tried. */
 
-import type { RaceFinding, RaceKind, RaceReport, RaceStatement } from '#simulator';
-import { bold, dim, red } from '#support/colours';
-import { sanitizeLine } from '#support/escape';
+import type {
+  RaceFinding,
+  RaceKind,
+  RaceReport,
+  RaceStatement,
+} from '../../../../sim/src/index.ts';
+import { bold, dim, red, sanitizeLine } from '../../../support/src/index.ts';
 import { plural, terminalWidth, widthOf, wrap } from './layout.ts';
 
 /** Files and pipes get this width. */

@@ -9,7 +9,7 @@ import {
   type RunResult,
   run,
   type WorldView,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
 
 const MAX_LINES = 14;
 

@@ -1,10 +1,8 @@
 /** The output of `run` and `replay`. */
 
-import type { Plan, RunResult } from '#simulator';
-import { seriesSeed } from '#simulator';
-import { green, red } from '#support/colours';
-import { sanitizeBlock, sanitizeLine } from '#support/escape';
-import { shellWord } from '#support/shell';
+import type { Plan, RunResult } from '../../../../sim/src/index.ts';
+import { seriesSeed } from '../../../../sim/src/index.ts';
+import { green, red, sanitizeBlock, sanitizeLine, shellWord } from '../../../support/src/index.ts';
 import type { JudgedResult } from '../campaign/untested.ts';
 import { failing } from '../campaign/waivers.ts';
 import { checkJson } from '../rules.ts';

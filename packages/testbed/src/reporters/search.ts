@@ -1,8 +1,7 @@
 /** What is printed about the search without a cluster: its depth, and the test of a finding. */
 import path from 'node:path';
-import type { Diagnosis, HandlerCount } from '#simulator';
-import { yellow } from '#support/colours';
-import { sanitizeLine } from '#support/escape';
+import type { Diagnosis, HandlerCount } from '../../../../sim/src/index.ts';
+import { sanitizeLine, yellow } from '../../../support/src/index.ts';
 import type { Exercised } from '../campaign/untested.ts';
 import { quoted } from '../machine/findings/source.ts';
 import { number, plural } from './layout.ts';

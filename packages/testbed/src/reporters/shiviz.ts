@@ -5,7 +5,7 @@
  * own entry counts its lines from 1, and that each clock is the maximum of the clocks on which it
  * depends.
  */
-import type { RecordedEvent } from '#simulator';
+import type { RecordedEvent } from '../../../../sim/src/index.ts';
 
 export const SHIVIZ_LINE = '(?<host>\\S+) (?<time>\\S+) (?<clock>\\{[^}]*\\}) (?<event>.*)';
 

@@ -3,9 +3,13 @@
  * that replay and explain the result.
  */
 
-import { bold, yellow } from '#support/colours';
-import { sanitizeBlock, sanitizeLine } from '#support/escape';
-import { shellWord } from '#support/shell';
+import {
+  bold,
+  sanitizeBlock,
+  sanitizeLine,
+  shellWord,
+  yellow,
+} from '../../../support/src/index.ts';
 import { brokenRule, checkJson } from '../rules.ts';
 import { savedTestName } from '../run-folder/write.ts';
 import { weaknessOf } from '../shrink/regression-test.ts';

@@ -1,5 +1,5 @@
 /** Aligned columns for terminal output. */
-import { bold } from '#support/colours';
+import { bold } from '../../../support/src/index.ts';
 import { terminalWidth, widthOf, wrap } from './layout.ts';
 
 type Row = readonly string[];

@@ -1,7 +1,7 @@
 /** Chooses the test runner for which a printed test is written. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { foldersUp } from '#support/package-manager';
+import { foldersUp } from '../../../support/src/index.ts';
 
 /** The test files that `seedraft init` writes. They imply vitest even before it is installed. */
 const VITEST_USERS = ['seedraft.test.ts', 'seedraft.test.mts'];

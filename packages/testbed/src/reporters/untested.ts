@@ -1,8 +1,7 @@
 /** What a verdict says about the parts that were not tested, and about those that were. */
 
-import { formatDuration } from '#simulator';
-import { yellow } from '#support/colours';
-import { sanitizeLine } from '#support/escape';
+import { formatDuration } from '../../../../sim/src/index.ts';
+import { sanitizeLine, yellow } from '../../../support/src/index.ts';
 import type { Exercised, Untested } from '../campaign/untested.ts';
 import { failing } from '../campaign/waivers.ts';
 import { mostFrequent, number, plural, unwrapped } from './layout.ts';

@@ -1,7 +1,7 @@
 /** Writes XML that is well-formed and has no secrets, whatever text it is given. */
 
 import XmlBuilder from 'fast-xml-builder';
-import { masked } from '#support/secrets/masked';
+import { masked } from '../../../support/src/index.ts';
 
 type Attributes = Readonly<Record<string, string | number | null | undefined>>;
 

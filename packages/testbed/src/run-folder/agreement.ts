@@ -1,7 +1,7 @@
 /** Compares a replay with its run folder. */
-import type { Protocol, RunOptions, RunResult } from '#simulator';
-import { describeEvent } from '#simulator';
-import { sanitizeLine } from '#support/escape';
+import type { Protocol, RunOptions, RunResult } from '../../../../sim/src/index.ts';
+import { describeEvent } from '../../../../sim/src/index.ts';
+import { sanitizeLine } from '../../../support/src/index.ts';
 import type { RunFolder } from './read.ts';
 import { CHOICE_BYTES, choiceBytes } from './record.ts';
 

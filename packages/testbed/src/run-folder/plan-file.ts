@@ -5,8 +5,14 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { messageOf } from '#codec';
-import { formatPath, type Plan, planToScenario, readScenario, scenarioToPlan } from '#simulator';
+import {
+  formatPath,
+  type Plan,
+  planToScenario,
+  readScenario,
+  scenarioToPlan,
+} from '../../../../sim/src/index.ts';
+import { messageOf } from '../../../codec/src/index.ts';
 
 export type PlanFile =
   { readonly ok: true; readonly plan: Plan } | { readonly ok: false; readonly problem: string };

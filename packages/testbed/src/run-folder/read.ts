@@ -5,14 +5,19 @@
 
 import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { isFields } from '#codec';
-import { isUsersSystem, type Plan, type RunResult } from '#simulator';
-import { buildIdentity } from '#support/build-identity';
-import type { Bundle } from '#support/bundle';
-import { UsageError } from '#support/exit-codes';
-import { readInput } from '#support/read-input';
-import { withCredentials } from '#support/secrets/placeholders';
-import { commandLine, shellWord, shownPath, withSlashes } from '#support/shell';
+import { isUsersSystem, type Plan, type RunResult } from '../../../../sim/src/index.ts';
+import { isFields } from '../../../codec/src/index.ts';
+import type { Bundle } from '../../../support/src/index.ts';
+import {
+  buildIdentity,
+  commandLine,
+  readInput,
+  shellWord,
+  shownPath,
+  UsageError,
+  withCredentials,
+  withSlashes,
+} from '../../../support/src/index.ts';
 import { readPlan } from './plan-file.ts';
 import {
   CHOICE_BYTES,

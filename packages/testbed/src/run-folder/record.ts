@@ -6,8 +6,8 @@
  * files do not match it, is incomplete, and is refused.
  */
 import { createHash } from 'node:crypto';
-import type { FindingIdentity, RunResult } from '#simulator';
-import type { BuildIdentity } from '#support/build-identity';
+import type { FindingIdentity, RunResult } from '../../../../sim/src/index.ts';
+import type { BuildIdentity } from '../../../support/src/index.ts';
 
 export const RUN_FOLDER_FORMAT = 1;
 

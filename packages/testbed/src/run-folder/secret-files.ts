@@ -7,11 +7,14 @@ import { createCipheriv, createDecipheriv, createHmac, scryptSync } from 'node:c
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { contentsOf, type SecretFiles } from '#support/secrets/learn';
-import { Masks } from '#support/secrets/masks';
-import { credentialsOfEnvironment } from '#support/secrets/sources';
-import { spellingsOf } from '#support/secrets/spellings';
-import { withSlashes } from '#support/shell';
+import {
+  contentsOf,
+  credentialsOfEnvironment,
+  Masks,
+  type SecretFiles,
+  spellingsOf,
+  withSlashes,
+} from '../../../support/src/index.ts';
 import { projectRoot } from '../config/project.ts';
 import { RECORD_FILE } from './record.ts';
 

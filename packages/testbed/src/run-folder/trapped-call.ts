@@ -3,8 +3,8 @@
  * and random numbers before it loads a config, but a test has loaded its imports before it calls
  * seedraft. So a library that stores such a function when it loads escapes the traps in a test.
  */
-import type { RunResult } from '#simulator';
-import { sanitizeLine } from '#support/escape';
+import type { RunResult } from '../../../../sim/src/index.ts';
+import { sanitizeLine } from '../../../support/src/index.ts';
 
 /** Returns null unless the run of the config in `file` ended at a trapped function. */
 export function trappedCallText(file: string, { sentence, identity }: RunResult): string | null {

@@ -1,8 +1,7 @@
 /** Checks whether run folders can be written, before the work that would fill them. */
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { UsageError } from '#support/exit-codes';
-import { writeProblem } from '#support/write-problem';
+import { UsageError, writeProblem } from '../../../support/src/index.ts';
 
 /**
  * Checks before a long campaign whether folders can be created below `--out`. Creates nothing.

@@ -2,16 +2,18 @@
 
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { printHistory } from '#check';
-import { isUsersSystem, type Plan, type RunResult, withFound } from '#simulator';
-import { buildIdentity } from '#support/build-identity';
-import type { Bundle } from '#support/bundle';
-import { UsageError } from '#support/exit-codes';
-import { holdsCredential } from '#support/secrets/learn';
-import { masked } from '#support/secrets/masked';
-import { withPlaceholders } from '#support/secrets/placeholders';
-import { safeName } from '#support/shell';
-import { writeProblem } from '#support/write-problem';
+import { isUsersSystem, type Plan, type RunResult, withFound } from '../../../../sim/src/index.ts';
+import { printHistory } from '../../../check/src/index.ts';
+import type { Bundle } from '../../../support/src/index.ts';
+import {
+  buildIdentity,
+  holdsCredential,
+  masked,
+  safeName,
+  UsageError,
+  withPlaceholders,
+  writeProblem,
+} from '../../../support/src/index.ts';
 import { secretFilesReadBy } from '../config/secret-reads.ts';
 import { historyEvents } from '../history-file.ts';
 import type { ShrunkRun } from '../shrink/shrink-run.ts';

@@ -4,6 +4,7 @@
  * event.
  */
 
+import { loadYaml } from '#yaml';
 import {
   type Plan,
   type RunOptions,
@@ -11,11 +12,8 @@ import {
   run,
   type Scenario,
   scenarioToPlan,
-} from '#simulator';
-import { masked } from '#support/secrets/masked';
-import { withPlaceholders } from '#support/secrets/placeholders';
-import { safeName } from '#support/shell';
-import { loadYaml } from '#yaml';
+} from '../../../../sim/src/index.ts';
+import { masked, safeName, withPlaceholders } from '../../../support/src/index.ts';
 import { recordFailure } from '../report/record-run.ts';
 import { testFile as unitTestFile } from '../reporters/search.ts';
 import { CONFIG_FILE } from '../run-folder/record.ts';

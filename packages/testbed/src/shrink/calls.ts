@@ -17,7 +17,7 @@ import {
   scenarioToPlan,
   type UserSystem,
   type WrittenCall,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
 import { sentFromJson } from '../machine/view.ts';
 import { EMPTY_READ } from '../machine/workload.ts';
 

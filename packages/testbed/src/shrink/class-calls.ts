@@ -5,7 +5,6 @@
  * cluster.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { checkClaimedOrder, type Operation } from '#check';
 import {
   asHandler,
   ddmin,
@@ -25,7 +24,8 @@ import {
   type WrittenCall,
   withHandlerLogs,
   withoutAmbient,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
+import { checkClaimedOrder, type Operation } from '../../../check/src/index.ts';
 import { runAlone, type SoloStep } from '../machine/replayed/run-alone.ts';
 import { inLogOrder, operationsOf } from './calls.ts';
 import { type RecordedDraw, recording, repeating } from './recorded-draw.ts';

@@ -2,7 +2,7 @@
  * Records the random values that a workload draws for one operation. Shrinking replays these values
  * after it has removed earlier operations, which may have changed the client's state.
  */
-import type { UserDraw } from '#simulator';
+import type { UserDraw } from '../../../../sim/src/index.ts';
 
 export interface RecordedDraw extends Pick<UserDraw, 'id' | 'client'> {
   readonly integers: number[];

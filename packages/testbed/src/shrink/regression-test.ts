@@ -7,8 +7,8 @@ import {
   type Plan,
   type RunResult,
   type ScenarioInput,
-} from '#simulator';
-import { masked } from '#support/secrets/masked';
+} from '../../../../sim/src/index.ts';
+import { masked } from '../../../support/src/index.ts';
 import { type SeedSample, seedsFor, WANTED_FAILURES } from './seeds.ts';
 
 export interface ShrunkFailure {

@@ -9,7 +9,7 @@ import {
   type RunOptions,
   type ScenarioInput,
   withNames,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
 
 /** Returns the plan's options. A plan for the built-in system ignores the current config. */
 export function planOptionsFor({ workload }: Plan, own: RunOptions['own']): PlanOptions {

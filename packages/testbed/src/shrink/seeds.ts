@@ -17,7 +17,7 @@ import {
   type ScenarioInput,
   scenarioToPlan,
   startOf,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
 import { membersOf, planOptionsFor, scenarioOf } from './scenario.ts';
 
 /** A scenario, and how many of its seeds from 1 to `tried` reproduced the failure. */

@@ -4,8 +4,13 @@
  * terminated wherever it is when the search has to end.
  */
 import { Worker } from 'node:worker_threads';
-import { timerDelay } from '#basics';
-import { failureOf, type RunResult, type ShrinkProgress, startOf } from '#simulator';
+import {
+  failureOf,
+  type RunResult,
+  type ShrinkProgress,
+  startOf,
+} from '../../../../sim/src/index.ts';
+import { timerDelay } from '../../../basics/src/index.ts';
 import type { Smallest } from './shrink-run.ts';
 import type { ShrinkMessage, ShrinkWork } from './work.ts';
 

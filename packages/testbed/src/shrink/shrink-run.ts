@@ -27,7 +27,7 @@ import {
   withEveryCheck,
   withFound,
   withoutClusterFor,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
 import { runWithStory } from '../reporters/recent-events.ts';
 import { type Artifacts, artifactsOf, type Origin } from './artifacts.ts';
 import {

@@ -1,6 +1,6 @@
 /** Messages to and from the thread that shrinks. */
-import type { Failure, Plan, ShrinkProgress } from '#simulator';
-import type { Bundle } from '#support/bundle';
+import type { Failure, Plan, ShrinkProgress } from '../../../../sim/src/index.ts';
+import type { Bundle } from '../../../support/src/index.ts';
 import type { Smallest } from './shrink-run.ts';
 
 export interface ShrinkWork {

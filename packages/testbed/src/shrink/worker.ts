@@ -3,7 +3,7 @@
  * shrink-run.ts.
  */
 import { parentPort, workerData } from 'node:worker_threads';
-import type { ShrinkProgress } from '#simulator';
+import type { ShrinkProgress } from '../../../../sim/src/index.ts';
 import { systemOf } from '../config/define.ts';
 import { globalState, loadsOtherModules } from '../config/global-state.ts';
 import { runBundle } from '../config/load.ts';

@@ -1,8 +1,7 @@
 /** `fuzz --learn`: a learner for each scenario, and the file that they keep up to date. */
 import { existsSync, statSync } from 'node:fs';
-import type { PlanOptions } from '#simulator';
-import { UsageError } from '#support/exit-codes';
-import { writeProblem } from '#support/write-problem';
+import type { PlanOptions } from '../../../../sim/src/index.ts';
+import { UsageError, writeProblem } from '../../../support/src/index.ts';
 import type { Guide } from '../campaign/campaign.ts';
 import type { Coverage } from '../campaign/coverage.ts';
 import type { CampaignWork } from '../campaign/task.ts';

@@ -2,8 +2,14 @@
  * Generates the seeds that run after the learned ones: variations of the best learned seeds
  * alternate with plain seeds.
  */
-import { hash64 } from '#codec';
-import { type PlanOptions, type Scenario, scenarioToPlan, variedSeed } from '#simulator';
+
+import {
+  type PlanOptions,
+  type Scenario,
+  scenarioToPlan,
+  variedSeed,
+} from '../../../../sim/src/index.ts';
+import { hash64 } from '../../../codec/src/index.ts';
 
 /** Only this many of the best seeds are varied. The others mostly cover the same code. */
 const MAX_PARENTS = 64;

@@ -1,10 +1,7 @@
 /** The file of learned seeds (packages/store/FORMAT.md). */
 import { appendFileSync, realpathSync } from 'node:fs';
 import { z } from 'zod';
-import { sanitizeLine } from '#support/escape';
-import { UsageError } from '#support/exit-codes';
-import { readText } from '#support/read-text';
-import { replaceFile } from '#support/replace-file';
+import { readText, replaceFile, sanitizeLine, UsageError } from '../../../support/src/index.ts';
 
 const FORMAT = 1;
 const MAX_MEBIBYTES = 16;

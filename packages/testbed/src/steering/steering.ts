@@ -3,8 +3,8 @@
  * the file and the unit's number.
  */
 import { existsSync } from 'node:fs';
-import type { PlanOptions } from '#simulator';
-import { UsageError } from '#support/exit-codes';
+import type { PlanOptions } from '../../../../sim/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import type { Guide } from '../campaign/campaign.ts';
 import type { CampaignWork } from '../campaign/task.ts';
 import { seedOf, splitUnit } from '../campaign/unit-numbers.ts';

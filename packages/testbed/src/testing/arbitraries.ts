@@ -12,8 +12,8 @@ import {
   type ScenarioInput,
   sizesOf,
   validateProtocol,
-} from '#simulator';
-import { UsageError } from '#support/exit-codes';
+} from '../../../../sim/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import { type Config, configOf } from '../config/define.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 

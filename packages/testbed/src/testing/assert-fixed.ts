@@ -11,8 +11,8 @@ import {
   type ScenarioInput,
   scenarioToPlan,
   UNSENT,
-} from '#simulator';
-import { sanitizeLine } from '#support/escape';
+} from '../../../../sim/src/index.ts';
+import { sanitizeLine } from '../../../support/src/index.ts';
 import { isFinding } from '../campaign/unit.ts';
 import {
   type Config,

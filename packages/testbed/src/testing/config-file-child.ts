@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { json } from 'node:stream/consumers';
 import { build, type Plugin } from 'esbuild';
-import { whose } from '#frames';
+import { whose } from '../../../basics/src/index.ts';
 import type { SearchResult, Wanted } from './config-file.ts';
 
 const ANSWER = 3;
@@ -50,7 +50,7 @@ async function tryFile(file: string, wanted: Wanted): Promise<SearchResult | nul
     return null;
   // Import the simulator lazily. If the test defines its config inline, often no file gets past the
   // check above.
-  const { run } = await import('#simulator');
+  const { run } = await import('../../../../sim/src/index.ts');
   const { systemOf } = await import('../config/define.ts');
   const { findConfig } = await import('../config/load.ts');
   const { secretFilesReadBy } = await import('../config/secret-reads.ts');

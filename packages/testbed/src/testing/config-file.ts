@@ -4,8 +4,8 @@
  */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import type { Plan, RunResult } from '#simulator';
-import { userFilesOf } from '#support/import-bundle';
+import type { Plan, RunResult } from '../../../../sim/src/index.ts';
+import { userFilesOf } from '../../../support/src/index.ts';
 import type { SavedBundle } from '../run-folder/write.ts';
 
 export interface ConfigFile {

@@ -2,9 +2,8 @@
 
 import { rmSync } from 'node:fs';
 import path from 'node:path';
-import { isUsersSystem, type Plan, type RunResult } from '#simulator';
-import { sanitizeLine } from '#support/escape';
-import { commandLine, shellWord, shownPath } from '#support/shell';
+import { isUsersSystem, type Plan, type RunResult } from '../../../../sim/src/index.ts';
+import { commandLine, sanitizeLine, shellWord, shownPath } from '../../../support/src/index.ts';
 import { DETAILED_FAILURES } from '../campaign/failure-detail.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
 import type { Config } from '../config/define.ts';

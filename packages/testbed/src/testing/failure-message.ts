@@ -5,10 +5,9 @@
  */
 
 import { stripVTControlCharacters } from 'node:util';
-import { explain, type Model, type Verdict } from '#check';
-import type { Diagnosis, RunResult } from '#simulator';
-import { sanitizeBlock, sanitizeLine } from '#support/escape';
-import { masked } from '#support/secrets/masked';
+import type { Diagnosis, RunResult } from '../../../../sim/src/index.ts';
+import { explain, type Model, type Verdict } from '../../../check/src/index.ts';
+import { masked, sanitizeBlock, sanitizeLine } from '../../../support/src/index.ts';
 import { lastEvent } from '../reporters/last-event.ts';
 import { linesOfOutcome } from '../reporters/outcomes.ts';
 import { raceText } from '../reporters/races.ts';

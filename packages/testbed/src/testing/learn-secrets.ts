@@ -1,6 +1,6 @@
 /** A test runner imports the config itself, so the secrets are looked for around the test file. */
 import path from 'node:path';
-import { learnAround } from '#support/secrets/learn';
+import { learnAround } from '../../../support/src/index.ts';
 import { callingFiles } from './config-file.ts';
 
 let learnedIn: string | null = null;

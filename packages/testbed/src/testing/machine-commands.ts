@@ -4,10 +4,15 @@
  */
 
 import * as fc from 'fast-check';
-import { checkLinearizability, explain, type Operation } from '#check';
-import type { UserDraw, UserSystem } from '#simulator';
-import { knownEntryOf, MachineFailure, RunFindings, withHandlerLogs } from '#simulator';
-import { masked } from '#support/secrets/masked';
+import type { UserDraw, UserSystem } from '../../../../sim/src/index.ts';
+import {
+  knownEntryOf,
+  MachineFailure,
+  RunFindings,
+  withHandlerLogs,
+} from '../../../../sim/src/index.ts';
+import { checkLinearizability, explain, type Operation } from '../../../check/src/index.ts';
+import { masked } from '../../../support/src/index.ts';
 import { configOf, type MachineConfig, machineSystemOf } from '../config/define.ts';
 import { withTestLimit } from '../endless/in-test.ts';
 import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';

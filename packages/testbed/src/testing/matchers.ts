@@ -3,9 +3,14 @@
  * `.not`.
  */
 
-import { checkLinearizability, explain, type Model, type Operation } from '#check';
-import type { RunResult } from '#simulator';
-import { masked } from '#support/secrets/masked';
+import type { RunResult } from '../../../../sim/src/index.ts';
+import {
+  checkLinearizability,
+  explain,
+  type Model,
+  type Operation,
+} from '../../../check/src/index.ts';
+import { masked } from '../../../support/src/index.ts';
 import { describeAndSave } from './failure-message.ts';
 import { runningTest } from './vitest-state.ts';
 

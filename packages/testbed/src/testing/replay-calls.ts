@@ -1,5 +1,5 @@
 /** Replays the calls of a generated regression test, against code that may have changed since. */
-import { RejectedError, type Spec } from '#machine';
+import { RejectedError, type Spec } from '../../../machine/src/index.ts';
 import { withTestLimit } from '../endless/in-test.ts';
 import { member, quoted, sourceOf } from '../machine/findings/source.ts';
 import { goneText, refusalOfKept } from '../machine/written-calls.ts';

@@ -17,10 +17,8 @@ import {
   scenarioToPlan,
   searchPlan,
   withFound,
-} from '#simulator';
-import { sanitizeLine } from '#support/escape';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { masked } from '#support/secrets/masked';
+} from '../../../../sim/src/index.ts';
+import { EXIT, masked, sanitizeLine, UsageError } from '../../../support/src/index.ts';
 import { exercisedBy } from '../campaign/exercised.ts';
 import { unitResultOf } from '../campaign/runner.ts';
 import { parseSeeds, type SeedRange, seedsIn, seedText } from '../campaign/seeds.ts';

@@ -7,8 +7,8 @@ import {
   type ScenarioInput,
   scenarioToPlan,
   withFound,
-} from '#simulator';
-import { masked } from '#support/secrets/masked';
+} from '../../../../sim/src/index.ts';
+import { masked } from '../../../support/src/index.ts';
 import { withUntested } from '../campaign/exercised.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
 import type { JudgedResult } from '../campaign/untested.ts';

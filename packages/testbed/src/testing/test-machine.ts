@@ -1,6 +1,8 @@
 /** Unit tests of a definition with tables, on the runner of the search. */
 
-import { isError } from '#codec';
+import { MachineFailure, RunFindings, withoutAmbient } from '../../../../sim/src/index.ts';
+import { assertOptions } from '../../../basics/src/index.ts';
+import { isError } from '../../../codec/src/index.ts';
 import {
   assertMayCall,
   type Group,
@@ -9,10 +11,8 @@ import {
   publicNames,
   type Result,
   resultOf,
-} from '#machine';
-import { assertOptions } from '#nearest';
-import { MachineFailure, RunFindings, withoutAmbient } from '#simulator';
-import { UsageError } from '#support/exit-codes';
+} from '../../../machine/src/index.ts';
+import { UsageError } from '../../../support/src/index.ts';
 import { configOf, hasDefinition } from '../config/define.ts';
 import type { AnyCaller, AnyDefinition, DefinitionConfig } from '../machine/config.ts';
 import { isTransactional } from '../machine/model.ts';

@@ -4,9 +4,8 @@
  */
 
 import { afterAll, describe, type TestContext, test } from 'vitest';
-import { isUndecidedHistory, type ScenarioInput } from '#simulator';
-import { packageManager } from '#support/package-manager';
-import { shellWord, shownPath } from '#support/shell';
+import { isUndecidedHistory, type ScenarioInput } from '../../../../sim/src/index.ts';
+import { packageManager, shellWord, shownPath } from '../../../support/src/index.ts';
 import { assertPass } from './failure-message.ts';
 import {
   NOTHING_UNTESTED,

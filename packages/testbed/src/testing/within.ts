@@ -1,6 +1,11 @@
 /** Limits the running time of user code when there is no watchdog thread. */
-import { withAmbient, withHandlerLogs, withoutAmbient, withSubstitutes } from '#simulator';
-import { timeLimit } from '#support/time-limit';
+import {
+  withAmbient,
+  withHandlerLogs,
+  withoutAmbient,
+  withSubstitutes,
+} from '../../../../sim/src/index.ts';
+import { timeLimit } from '../../../support/src/index.ts';
 
 /** The longest timeout to pass to Node's `vm`. */
 const MAX_TIMEOUT = 2 ** 31 - 1;

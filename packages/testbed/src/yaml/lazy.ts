@@ -1,7 +1,7 @@
 /** `yaml` has 72 files, which would take a tenth of the time of `import 'seedraft'`. */
 import { createRequire } from 'node:module';
 import type * as yaml from 'yaml';
-import { withAmbient } from '#simulator';
+import { withAmbient } from '../../../../sim/src/index.ts';
 
 let loaded: typeof yaml | undefined;
 

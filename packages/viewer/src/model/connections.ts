@@ -1,5 +1,5 @@
 /** Connections to databases. Each has a lane beside its server's, with its transactions as bars. */
-import type { EventNumber, RecordedMessage } from '#simulator';
+import type { EventNumber, RecordedMessage } from '../../../../sim/src/index.ts';
 
 export interface TransactionSpan {
   readonly lane: string;

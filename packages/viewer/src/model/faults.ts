@@ -1,5 +1,5 @@
 /** Places faults as bars beside the lanes, in columns where they overlap. */
-import type { EventNumber, FaultBar, Recording } from '#simulator';
+import type { EventNumber, FaultBar, Recording } from '../../../../sim/src/index.ts';
 import { outsiderText } from './liveness.ts';
 
 export interface PlacedFault {

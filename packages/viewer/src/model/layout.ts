@@ -3,7 +3,7 @@
  * sent it to the row that received it. Rows are not to scale in time, or a run would be short
  * bursts between long gaps. An index finds the messages that cross a range of rows.
  */
-import type { RecordedMessage } from '#simulator';
+import type { RecordedMessage } from '../../../../sim/src/index.ts';
 import { endsOf } from './connections.ts';
 import { countWhile } from './count-while.ts';
 import type { Lane, Position, RunModel } from './run-model.ts';

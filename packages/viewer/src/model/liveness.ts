@@ -1,5 +1,5 @@
 /** Describes the liveness phase, which heals a majority and fails the other members on purpose. */
-import type { EventNumber, Outsider, RecordingHeader } from '#simulator';
+import type { EventNumber, Outsider, RecordingHeader } from '../../../../sim/src/index.ts';
 
 const FAILURES: Readonly<Record<Outsider['failure'], string>> = {
   down: 'stays down',

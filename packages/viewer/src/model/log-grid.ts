@@ -2,7 +2,7 @@
  * The members' logs at the selected event: a row for each member and a column for each index, so
  * that conflicts line up.
  */
-import type { LogRun, MemberState } from '#simulator';
+import type { LogRun, MemberState } from '../../../../sim/src/index.ts';
 import type { States } from './state-timeline.ts';
 
 export interface GridCell {

@@ -1,5 +1,5 @@
 /** The milestones of a run: one line for each fault, restart and election. */
-import type { Action, EventNumber, RecordedEvent, Recording } from '#simulator';
+import type { Action, EventNumber, RecordedEvent, Recording } from '../../../../sim/src/index.ts';
 import { livenessLines } from './liveness.ts';
 
 export interface Milestone {

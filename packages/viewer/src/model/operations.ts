@@ -1,5 +1,5 @@
 /** Client operations as bars in the clients' lanes, from invocation to completion. */
-import type { EventNumber, RecordedOperation, Recording } from '#simulator';
+import type { EventNumber, RecordedOperation, Recording } from '../../../../sim/src/index.ts';
 
 export interface PlacedOperation {
   readonly operation: RecordedOperation;

@@ -9,7 +9,7 @@ import {
   type MemberState,
   type RecordedEvent,
   type RecordedMessage,
-} from '#simulator';
+} from '../../../../sim/src/index.ts';
 import type { ReportedRun } from '../report.ts';
 import { type Connections, connectionsOf } from './connections.ts';
 import { countWhile } from './count-while.ts';

@@ -2,7 +2,12 @@
  * The members' states at any event. Snapshots at regular intervals keep this fast while the
  * scrubber is dragged.
  */
-import { type EventNumber, type MemberState, type Recording, stateAt } from '#simulator';
+import {
+  type EventNumber,
+  type MemberState,
+  type Recording,
+  stateAt,
+} from '../../../../sim/src/index.ts';
 import { countWhile } from './count-while.ts';
 
 export type States = ReadonlyMap<string, MemberState>;

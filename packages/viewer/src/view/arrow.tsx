@@ -2,7 +2,7 @@
  * A message as an arrow between lanes. A lost one stops halfway and is crossed out; a reply is
  * dashed.
  */
-import { linkWaitText } from '#simulator';
+import { linkWaitText } from '../../../../sim/src/index.ts';
 import { endsOf } from '../model/connections.ts';
 import type { PlacedArrow } from '../model/layout.ts';
 import { fateText, isReply, messageTitle } from './format.ts';

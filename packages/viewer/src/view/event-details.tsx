@@ -1,7 +1,7 @@
 /** The selected event: its input, actions, sent messages and causes. */
 
 import type { JSX } from 'preact';
-import { type EventNumber, linkWaitText, type RecordedMessage } from '#simulator';
+import { type EventNumber, linkWaitText, type RecordedMessage } from '../../../../sim/src/index.ts';
 import { livenessAt } from '../model/liveness.ts';
 import { outline } from '../model/outline.ts';
 import { EventLink } from './event-link.tsx';

@@ -1,5 +1,10 @@
 /** Formats times, messages and members. */
-import type { MemberState, RecordedEvent, RecordedMessage, RecordingHeader } from '#simulator';
+import type {
+  MemberState,
+  RecordedEvent,
+  RecordedMessage,
+  RecordingHeader,
+} from '../../../../sim/src/index.ts';
 
 /** Formats a CSS length, since styles do not accept plain numbers. */
 export const px = (pixels: number): string => `${pixels}px`;

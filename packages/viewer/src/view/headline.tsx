@@ -1,5 +1,5 @@
 /** The headline: verdict, violation, likely cause and rule, with tabs if there are several runs. */
-import type { RecordingHeader } from '#simulator';
+import type { RecordingHeader } from '../../../../sim/src/index.ts';
 import type { Report } from '../report.ts';
 import { Prose } from './prose.tsx';
 

@@ -1,7 +1,7 @@
 /** Keys and legend. */
 
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import type { RecordingHeader } from '#simulator';
+import type { RecordingHeader } from '../../../../sim/src/index.ts';
 import { hasTerms, termHue, userHue } from './format.ts';
 import { KEYS } from './keys.ts';
 

@@ -2,7 +2,7 @@
  * An impossible history: a bar for each operation, from its invocation to its answer. Only their
  * order is to scale, since nothing else decides what is linearizable.
  */
-import type { HistoryBar } from '#simulator';
+import type { HistoryBar } from '../../../../sim/src/index.ts';
 import type { PanelProps } from './panel.tsx';
 
 export function History({ model, onSelect }: Omit<PanelProps, 'position'>) {

@@ -1,5 +1,5 @@
 /** The members' states at the selected event, with this event's changes highlighted. */
-import type { MemberState } from '#simulator';
+import type { MemberState } from '../../../../sim/src/index.ts';
 import { lastIndex } from '../model/log-grid.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { States } from '../model/state-timeline.ts';

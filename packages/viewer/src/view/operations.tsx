@@ -1,5 +1,5 @@
 /** The clients' operations in the panel: the path of one operation, and a list of the latest. */
-import type { RecordedMessage } from '#simulator';
+import type { RecordedMessage } from '../../../../sim/src/index.ts';
 import { invocationText, type PlacedOperation, resultText } from '../model/operations.ts';
 import type { Position, RunModel } from '../model/run-model.ts';
 import { EventLink } from './event-link.tsx';

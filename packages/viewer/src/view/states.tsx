@@ -1,5 +1,5 @@
 /** The user's state before and after the failing step, or on two members, with the differences. */
-import type { StateComparison } from '#simulator';
+import type { StateComparison } from '../../../../sim/src/index.ts';
 import { breakable, Prose } from './prose.tsx';
 
 export function States({ comparisons }: { readonly comparisons: readonly StateComparison[] }) {

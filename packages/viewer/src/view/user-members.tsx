@@ -2,7 +2,7 @@
  * The members of a user's protocol at the selected event: state and durable records, with this
  * event's changes highlighted.
  */
-import type { MemberState, Texts } from '#simulator';
+import type { MemberState, Texts } from '../../../../sim/src/index.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { States } from '../model/state-timeline.ts';
 import { statusLabel } from './format.ts';

@@ -3,10 +3,16 @@
  * needless work (S25), and it finds a member that answers (L2).
  */
 
-import { type Ask, type Batching, type Call, type Outcome, verdictOn } from '#client/engine';
-import { encode } from '#codec';
-import type { ClientReply } from '#replica';
-import type { RequestFrame } from '#wire';
+import {
+  type Ask,
+  type Batching,
+  type Call,
+  type Outcome,
+  verdictOn,
+} from '../../../../packages/client/src/engine/index.ts';
+import { encode } from '../../../../packages/codec/src/index.ts';
+import type { ClientReply } from '../../../../packages/replica/src/index.ts';
+import type { RequestFrame } from '../../../../packages/wire/src/index.ts';
 import type { ClientOperation } from '../../plan/observer.ts';
 import { seconds } from '../../properties/rule.ts';
 import type { Micros } from '../../time/clock.ts';

@@ -4,9 +4,9 @@
  * clock.
  */
 
-import type { Backoff, Call, Outcome } from '#client/engine';
-import { type MemberId, MIN_BANDWIDTH } from '#core';
-import type { ClientFrame } from '#wire';
+import type { Backoff, Call, Outcome } from '../../../../packages/client/src/engine/index.ts';
+import { type MemberId, MIN_BANDWIDTH } from '../../../../packages/core/src/index.ts';
+import type { ClientFrame } from '../../../../packages/wire/src/index.ts';
 import { memberAt } from '../../plan/addresses.ts';
 import type { ClientOperation } from '../../plan/observer.ts';
 import type { Text } from '../../violations/text.ts';

@@ -5,10 +5,10 @@
  * index a watch should have received changes, and only a client what has arrived.
  */
 
-import type { Ask, Outcome } from '#client/engine';
-import type { Index } from '#core';
-import { type KvChange, type KvWatch, MAX_KEY_LENGTH } from '#kv';
-import type { ClientReply } from '#replica';
+import type { Ask, Outcome } from '../../../../packages/client/src/engine/index.ts';
+import type { Index } from '../../../../packages/core/src/index.ts';
+import { type KvChange, type KvWatch, MAX_KEY_LENGTH } from '../../../../packages/kv/src/index.ts';
+import type { ClientReply } from '../../../../packages/replica/src/index.ts';
 import { anyWatch, type ChangesByIndex, describeMismatch } from '../../properties/watch-oracle.ts';
 import type { Stream } from '../../time/random.ts';
 import type { Text } from '../../violations/text.ts';

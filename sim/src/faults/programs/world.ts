@@ -1,7 +1,7 @@
 /**
  * The actions that only machines with programs have: a kernel, a wall clock, connections and DNS.
  */
-import type { MemberId } from '#core';
+import type { MemberId } from '../../../../packages/core/src/index.ts';
 import type { Fault, FaultWorld } from '../../engine/fault.ts';
 import { UserMistake } from '../../engine/stop-reason.ts';
 import type { MemberView } from '../../plan/observer.ts';

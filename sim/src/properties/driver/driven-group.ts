@@ -2,8 +2,16 @@
  * One Raft group whose cores a user's program drives. This checks the driver's duties, and then
  * passes each start and step on to the same rulebook that checks our own members.
  */
-import type { Effects, Entry, MemberId, Message, Raft, RaftOptions, Recovered } from '#core';
-import type { RecoveredMember } from '#replica';
+import type {
+  Effects,
+  Entry,
+  MemberId,
+  Message,
+  Raft,
+  RaftOptions,
+  Recovered,
+} from '../../../../packages/core/src/index.ts';
+import type { RecoveredMember } from '../../../../packages/replica/src/index.ts';
 import type { WorldView } from '../../plan/observer.ts';
 import { hasSameBytes } from '../../values/equality.ts';
 import { msg, ref } from '../../violations/text.ts';

@@ -1,5 +1,12 @@
 /** A core that a user's program drives, as the rules see it. The object outlasts its restarts. */
-import type { Effects, MemberId, Message, Persist, Raft, RaftOptions } from '#core';
+import type {
+  Effects,
+  MemberId,
+  Message,
+  Persist,
+  Raft,
+  RaftOptions,
+} from '../../../../packages/core/src/index.ts';
 import type { MemberView, StoreStep } from '../../plan/observer.ts';
 import { msg } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';

@@ -2,7 +2,7 @@
  * Once the faults are over, a group must get a leader, and all its members must apply that leader's
  * log. If they do not, this finds the duty that a driver has left undone.
  */
-import type { Index } from '#core';
+import type { Index } from '../../../../packages/core/src/index.ts';
 import type { CheckId } from '../../violations/checks.ts';
 import { msg, ref, type Text } from '../../violations/text.ts';
 import type { DrivenMember } from './driven-member.ts';

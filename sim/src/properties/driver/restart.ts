@@ -4,7 +4,7 @@
  *
  * Any first part of an unanswered write may have survived, since no message has relied on it.
  */
-import type { Index, Persist, Raft, Recovered, Term } from '#core';
+import type { Index, Persist, Raft, Recovered, Term } from '../../../../packages/core/src/index.ts';
 import { msg, ref, type Text } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
 import type { Ledger } from '../ledger.ts';

@@ -1,6 +1,6 @@
 /** Checks that each message which a driver delivers is one that a core has sent. */
-import { crc32c } from '#codec';
-import type { InstallSnapshot, PeerMessage } from '#core';
+import { crc32c } from '../../../../packages/codec/src/index.ts';
+import type { InstallSnapshot, PeerMessage } from '../../../../packages/core/src/index.ts';
 import { hasSameBytes } from '../../values/equality.ts';
 import { msg, ref } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';

@@ -1,6 +1,6 @@
 /** Guesses at the order in which the operations of one partition took effect. */
 
-import { canonical, type Model, type Operation } from '#check';
+import { canonical, type Model, type Operation } from '../../../../packages/check/src/index.ts';
 import type { Guide } from './likely-order.ts';
 import { type Observations, observationsIn } from './observations.ts';
 

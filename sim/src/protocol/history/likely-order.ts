@@ -5,7 +5,7 @@
  * it finds is a proof. If it finds none, that says nothing.
  */
 
-import type { Model, Operation } from '#check';
+import type { Model, Operation } from '../../../../packages/check/src/index.ts';
 import { EventQueue } from '../../time/queue.ts';
 
 export interface Guide {

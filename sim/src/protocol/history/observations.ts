@@ -3,7 +3,7 @@
  * by a word that no other write has in its input. The guesses only guide a search.
  */
 
-import type { Model, Operation } from '#check';
+import type { Model, Operation } from '../../../../packages/check/src/index.ts';
 
 /** The first output that shows a write's value, and the value's position in it. */
 export interface Observation {

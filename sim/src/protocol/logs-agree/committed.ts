@@ -1,7 +1,7 @@
 /**
  * The first entry that any member has committed at each index, to which all others must be equal.
  */
-import { isDate, isMap, isRecord, isSet } from '#codec';
+import { isDate, isMap, isRecord, isSet } from '../../../../packages/codec/src/index.ts';
 import { isSame } from '../../values/compare.ts';
 import { copyOf, sorted } from '../../values/copy.ts';
 import { shown } from '../../values/show.ts';

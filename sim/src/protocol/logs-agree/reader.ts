@@ -3,7 +3,7 @@
  * it looks for entries that are new or replaced, which needs no comparison by value. Now and then,
  * and before the log is lost, it compares every entry, since one may have been changed in place.
  */
-import { isMap, isRecord } from '#codec';
+import { isMap, isRecord } from '../../../../packages/codec/src/index.ts';
 import { UserMistake } from '../../engine/stop-reason.ts';
 import { shown } from '../../values/show.ts';
 import type { Committed } from './committed.ts';

@@ -1,6 +1,6 @@
 /** Chooses the requests of a search from the protocol's workload. */
 
-import { isRecord } from '#codec';
+import { isRecord } from '../../../../packages/codec/src/index.ts';
 import type { Stream } from '../../time/random.ts';
 import { StreamDraw } from '../../workloads/user-workload.ts';
 import type { WorkloadClient } from '../clients.ts';

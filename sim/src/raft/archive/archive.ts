@@ -3,8 +3,19 @@
  * complete and restorable (rule S34). Members run the production archiver and backup scheduler
  * against a simulated store.
  */
-import type { Effects, Entry, Index, MemberId, Message } from '#core';
-import { type ArchiveOptions, type History, logFolder, type RecoveredMember } from '#replica';
+import type {
+  Effects,
+  Entry,
+  Index,
+  MemberId,
+  Message,
+} from '../../../../packages/core/src/index.ts';
+import {
+  type ArchiveOptions,
+  type History,
+  logFolder,
+  type RecoveredMember,
+} from '../../../../packages/replica/src/index.ts';
 import type { Phase } from '../../engine/system.ts';
 import type { Digest, MemberView, Observer } from '../../plan/observer.ts';
 import type { ArchivePlan } from '../../plan/plan.ts';

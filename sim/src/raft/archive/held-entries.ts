@@ -2,8 +2,8 @@
  * The entries that one member must upload if the archive lacks them: those that it has applied, and
  * has lost neither to an overflow nor with its log.
  */
-import { type Entry, entrySize, type Index } from '#core';
-import type { RecoveredMember } from '#replica';
+import { type Entry, entrySize, type Index } from '../../../../packages/core/src/index.ts';
+import type { RecoveredMember } from '../../../../packages/replica/src/index.ts';
 import type { MemberView } from '../../plan/observer.ts';
 import type { Ledger } from '../../properties/ledger.ts';
 

@@ -2,7 +2,7 @@
  * Checks that a point-in-time restore stops at the right log entry: it must include no command that
  * was appended after the requested time (the check S34.time).
  */
-import type { Index } from '#core';
+import type { Index } from '../../../../packages/core/src/index.ts';
 import {
   ArchiveCatalog,
   type ArchivedEntry,
@@ -11,7 +11,7 @@ import {
   type ListedSegment,
   MomentSearch,
   type Segment,
-} from '#replica';
+} from '../../../../packages/replica/src/index.ts';
 import { largestDrift } from '../../plan/settings.ts';
 import { FIRST_DATE } from '../../plan/wall-clocks.ts';
 import type { Ledger } from '../../properties/ledger.ts';

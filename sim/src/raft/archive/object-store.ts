@@ -3,7 +3,7 @@
  * one kind. It has its own clock, and a lifecycle rule may remove any old object. A write that has
  * failed may take effect, also long after its writer has crashed.
  */
-import type { ArchiveAnswer, ArchiveStore } from '#replica';
+import type { ArchiveAnswer, ArchiveStore } from '../../../../packages/replica/src/index.ts';
 import type { ArchivePlan } from '../../plan/plan.ts';
 import { EventKind } from '../../time/choices.ts';
 import type { Micros } from '../../time/clock.ts';

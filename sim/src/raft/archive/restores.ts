@@ -3,7 +3,7 @@
  * state that the members had there (S34.state), and that none succeeds with entries written by a
  * fork or a clone of the cluster (S34.history).
  */
-import type { Index } from '#core';
+import type { Index } from '../../../../packages/core/src/index.ts';
 import {
   type ArchivedEntry,
   ArchiveReplay,
@@ -11,7 +11,7 @@ import {
   fingerprintOf,
   type Segment,
   type StateMachine,
-} from '#replica';
+} from '../../../../packages/replica/src/index.ts';
 import type { HostedMachine, MachineHost } from '../../machine/application.ts';
 import type { Digest } from '../../plan/observer.ts';
 import type { Ledger } from '../../properties/ledger.ts';

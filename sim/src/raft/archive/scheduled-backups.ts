@@ -10,7 +10,7 @@ import {
   isUpToDate,
   type Replica,
   type Task,
-} from '#replica';
+} from '../../../../packages/replica/src/index.ts';
 import type { ArchivePlan } from '../../plan/plan.ts';
 import { EventKind } from '../../time/choices.ts';
 import type { Micros } from '../../time/clock.ts';

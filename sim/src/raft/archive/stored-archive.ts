@@ -7,7 +7,7 @@ import {
   parseSegmentName,
   type Segment,
   type SegmentName,
-} from '#replica';
+} from '../../../../packages/replica/src/index.ts';
 import type { Micros } from '../../time/clock.ts';
 import type { CopiedState } from '../backup.ts';
 

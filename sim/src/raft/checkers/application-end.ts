@@ -3,7 +3,7 @@
  * ends all faults on a majority of the members. The healed majority must finish all pending effects
  * (S30.end), and every live query must receive its latest result (S32.latest).
  */
-import type { MemberId } from '#core';
+import type { MemberId } from '../../../../packages/core/src/index.ts';
 import type { Clients } from '../../clients/clients.ts';
 import type { Phase } from '../../engine/system.ts';
 import type { Application, Backlog } from '../../machine/application.ts';

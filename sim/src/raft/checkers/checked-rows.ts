@@ -5,7 +5,7 @@
  * space until they are released (S22).
  */
 
-import type { MemberStopped, RowBatch, RowStore } from '#replica';
+import type { MemberStopped, RowBatch, RowStore } from '../../../../packages/replica/src/index.ts';
 import type { CheckId } from '../../violations/checks.ts';
 import { BOUNDS } from '../../violations/checks.ts';
 import type { Part } from '../../violations/text.ts';

@@ -5,8 +5,13 @@
  * entries that it has let the disk delete (S8).
  */
 
-import type { Configuration, Index, Persist, SnapshotMetadata } from '#core';
-import type { Replica, Store } from '#replica';
+import type {
+  Configuration,
+  Index,
+  Persist,
+  SnapshotMetadata,
+} from '../../../../packages/core/src/index.ts';
+import type { Replica, Store } from '../../../../packages/replica/src/index.ts';
 import type { Plan } from '../../plan/plan.ts';
 
 import type { Micros } from '../../time/clock.ts';

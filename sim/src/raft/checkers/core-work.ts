@@ -1,7 +1,14 @@
 /** Follows the requests that wait in a core, and finds work that it could do without more input. */
 
-import type { Effects, Index, MemberId, Message, Raft, Term } from '#core';
-import { decodeProposal, TICK } from '#replica';
+import type {
+  Effects,
+  Index,
+  MemberId,
+  Message,
+  Raft,
+  Term,
+} from '../../../../packages/core/src/index.ts';
+import { decodeProposal, TICK } from '../../../../packages/replica/src/index.ts';
 import { allVoters, isQuorum } from '../../properties/quorum.ts';
 
 interface OpenProposal {

@@ -3,8 +3,8 @@
  * none; in runs with bytes each member instead checks at boot that its own frames can be decoded.
  */
 
-import type { MemberId } from '#core';
-import { type About, HIGHEST_LEVEL } from '#replica';
+import type { MemberId } from '../../../../packages/core/src/index.ts';
+import { type About, HIGHEST_LEVEL } from '../../../../packages/replica/src/index.ts';
 import {
   encodeAddressUpdate,
   encodeHandshake,
@@ -21,7 +21,7 @@ import {
   readPeerFrame,
   readProofFrame,
   readRefusalFrame,
-} from '#wire';
+} from '../../../../packages/wire/src/index.ts';
 import { roundTrip } from '../../engine/frames.ts';
 import { isSame } from '../../values/equality.ts';
 import { msg } from '../../violations/text.ts';

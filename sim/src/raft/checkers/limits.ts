@@ -3,8 +3,14 @@
  * if that is reached (S27).
  */
 
-import type { Entry, ForwardProposal } from '#core';
-import { type AskedRequest, BATCH, type ClientReply, COMMAND, decodeEnvelope } from '#replica';
+import type { Entry, ForwardProposal } from '../../../../packages/core/src/index.ts';
+import {
+  type AskedRequest,
+  BATCH,
+  type ClientReply,
+  COMMAND,
+  decodeEnvelope,
+} from '../../../../packages/replica/src/index.ts';
 import type { Submission } from '../../clients/connection.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { memberLimits } from '../../plan/settings.ts';

@@ -3,8 +3,12 @@
  * reports its inputs and outputs here, and this class tells each checker what concerns it.
  */
 
-import type { ChangeMembership, Effects, Message } from '#core';
-import type { AskedRequest, ClientReply, MemberMessage } from '#replica';
+import type { ChangeMembership, Effects, Message } from '../../../../packages/core/src/index.ts';
+import type {
+  AskedRequest,
+  ClientReply,
+  MemberMessage,
+} from '../../../../packages/replica/src/index.ts';
 import type { MemberConnections, Submission } from '../../clients/connection.ts';
 import type { ChangesByIndex } from '../../properties/watch-oracle.ts';
 import { EventKind } from '../../time/choices.ts';

@@ -4,7 +4,7 @@
  * L10 bounds the wait on a healthy one.
  */
 
-import type { Replica } from '#replica';
+import type { Replica } from '../../../../packages/replica/src/index.ts';
 import type { Submission } from '../../clients/connection.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { msg } from '../../violations/text.ts';

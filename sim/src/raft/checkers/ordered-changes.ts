@@ -4,8 +4,12 @@
  * checked in properties/membership-changes.ts.
  */
 
-import { type ChangeMembership, type MemberChange, memberOf } from '#core';
-import type { ClientRequest, Replica } from '#replica';
+import {
+  type ChangeMembership,
+  type MemberChange,
+  memberOf,
+} from '../../../../packages/core/src/index.ts';
+import type { ClientRequest, Replica } from '../../../../packages/replica/src/index.ts';
 import { isSame } from '../../values/equality.ts';
 import { msg } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';

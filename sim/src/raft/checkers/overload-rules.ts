@@ -3,7 +3,13 @@
  * the links' rate (S25.link-queue), and must back off after handing over leadership (S26.overload).
  */
 
-import { type Effects, entrySize, type MemberId, type Message, memberOf } from '#core';
+import {
+  type Effects,
+  entrySize,
+  type MemberId,
+  type Message,
+  memberOf,
+} from '../../../../packages/core/src/index.ts';
 import type { MemberView, Observer } from '../../plan/observer.ts';
 import { BOUNDS } from '../../violations/checks.ts';
 import { msg } from '../../violations/text.ts';

@@ -4,7 +4,7 @@
  * S22.read-time, and tells other rules when a read may be deferred.
  */
 
-import type { ClientReply } from '#replica';
+import type { ClientReply } from '../../../../packages/replica/src/index.ts';
 import type { Submission } from '../../clients/connection.ts';
 import { sizeOf } from '../../clients/flows.ts';
 import { BOUNDS } from '../../violations/checks.ts';

@@ -1,5 +1,5 @@
 /** A member holds a write back while the writes before it could together fill its memory. */
-import { type AskedRequest, SPARE_BYTES } from '#replica';
+import { type AskedRequest, SPARE_BYTES } from '../../../../packages/replica/src/index.ts';
 import type { SimMember } from '../member.ts';
 
 type Request = AskedRequest['request'];

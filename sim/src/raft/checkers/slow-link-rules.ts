@@ -6,8 +6,8 @@
  * discarded.
  */
 
-import { tryEncode } from '#codec';
-import type { Effects, Message } from '#core';
+import { tryEncode } from '../../../../packages/codec/src/index.ts';
+import type { Effects, Message } from '../../../../packages/core/src/index.ts';
 import { CLIENT_BASE, endpointRef, type Link } from '../../engine/link.ts';
 import { transmissionTime } from '../../engine/transmitter.ts';
 import type { ClientOperation, MemberView, Observer } from '../../plan/observer.ts';

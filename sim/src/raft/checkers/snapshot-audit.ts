@@ -10,7 +10,7 @@ import type {
   PeerMessage,
   SnapshotMetadata,
   Status,
-} from '#core';
+} from '../../../../packages/core/src/index.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { longestTimeout } from '../../plan/settings.ts';
 import { BOUNDS } from '../../violations/checks.ts';

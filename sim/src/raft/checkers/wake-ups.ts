@@ -6,8 +6,8 @@
  * consulted, since the bug may be that something is missing from them.
  */
 
-import type { Effects, Index, Message, Reply } from '#core';
-import type { AskedRequest, ReadMode, Replica } from '#replica';
+import type { Effects, Index, Message, Reply } from '../../../../packages/core/src/index.ts';
+import type { AskedRequest, ReadMode, Replica } from '../../../../packages/replica/src/index.ts';
 import type { Submission } from '../../clients/connection.ts';
 import type { HostedMachine } from '../../machine/application.ts';
 import { BOUNDS } from '../../violations/checks.ts';

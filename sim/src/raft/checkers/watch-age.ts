@@ -3,7 +3,7 @@
  * is stale, but has neither a gap nor a wrong event, so no other rule would notice.
  */
 
-import type { AppendEntries, Index, Message, Term } from '#core';
+import type { AppendEntries, Index, Message, Term } from '../../../../packages/core/src/index.ts';
 import type { MemberConnections } from '../../clients/connection.ts';
 import { BOUNDS } from '../../violations/checks.ts';
 import { msg, ref } from '../../violations/text.ts';

@@ -4,8 +4,17 @@
  * sound member never stops serving. The digests that the member hears pass through here, since a
  * fault or an upgrade may change them.
  */
-import { type Effects, type Index, isVoterIn, type Message } from '#core';
-import type { AskedRequest, ClientReply, MemberMessage } from '#replica';
+import {
+  type Effects,
+  type Index,
+  isVoterIn,
+  type Message,
+} from '../../../../packages/core/src/index.ts';
+import type {
+  AskedRequest,
+  ClientReply,
+  MemberMessage,
+} from '../../../../packages/replica/src/index.ts';
 import { BOUNDS, type CheckId } from '../../violations/checks.ts';
 import { msg, type Text } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';

@@ -3,7 +3,7 @@
  * send or load than the leader takes to make the next one.
  */
 
-import type { Raft } from '#core';
+import type { Raft } from '../../../../packages/core/src/index.ts';
 import type { Phase } from '../../engine/system.ts';
 import type { Micros } from '../../time/clock.ts';
 import { msg } from '../../violations/text.ts';

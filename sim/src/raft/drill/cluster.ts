@@ -1,6 +1,6 @@
 /** The healthy cluster of a drill: its members and timing, and demands with a time limit. */
 
-import type { MemberId } from '#core';
+import type { MemberId } from '../../../../packages/core/src/index.ts';
 import type { Phase } from '../../engine/system.ts';
 import { establishedLeader } from '../../faults/operator.ts';
 import { everySetting, longestTimeout } from '../../plan/settings.ts';

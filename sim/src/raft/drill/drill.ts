@@ -5,8 +5,12 @@
  * memory, since a restart would hide it.
  */
 
-import { memberOf as entryOf, type Member, type MemberChange } from '#core';
-import type { Capture } from '#replica';
+import {
+  memberOf as entryOf,
+  type Member,
+  type MemberChange,
+} from '../../../../packages/core/src/index.ts';
+import type { Capture } from '../../../../packages/replica/src/index.ts';
 import type { Clients } from '../../clients/clients.ts';
 import { typeNumber } from '../../engine/link.ts';
 import type { Phase } from '../../engine/system.ts';

@@ -4,7 +4,7 @@
  * uncommitted, so that work which waits for a quiet moment never ends.
  */
 
-import type { ClientRequest } from '#replica';
+import type { ClientRequest } from '../../../../packages/replica/src/index.ts';
 import type { Clients, PacedCaller } from '../../clients/clients.ts';
 import type { Phase } from '../../engine/system.ts';
 import type { Plan } from '../../plan/plan.ts';

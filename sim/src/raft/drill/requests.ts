@@ -4,8 +4,8 @@
  * broken feature may still succeed by chance if it is tried often enough.
  */
 
-import { type MemberChange, memberOf } from '#core';
-import type { ClientRefusalCode, ClientReply } from '#replica';
+import { type MemberChange, memberOf } from '../../../../packages/core/src/index.ts';
+import type { ClientRefusalCode, ClientReply } from '../../../../packages/replica/src/index.ts';
 import type { Phase } from '../../engine/system.ts';
 import { msg, type Part } from '../../violations/text.ts';
 import type { Order, SimMember } from '../member.ts';

@@ -3,8 +3,13 @@
  * network, so a leader has little reason to send anything twice, and each snapshot needs a cause.
  */
 
-import { type Effects, type Entry, entrySize, type Message } from '#core';
-import type { AskedRequest } from '#replica';
+import {
+  type Effects,
+  type Entry,
+  entrySize,
+  type Message,
+} from '../../../../packages/core/src/index.ts';
+import type { AskedRequest } from '../../../../packages/replica/src/index.ts';
 import type { MemberView, Observer } from '../../plan/observer.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { BOUNDS } from '../../violations/checks.ts';

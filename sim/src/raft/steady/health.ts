@@ -3,7 +3,7 @@
  * or a link may be several times slower than the others, as long as it is far from a timeout.
  */
 
-import type { MemberId } from '#core';
+import type { MemberId } from '../../../../packages/core/src/index.ts';
 import type { DiskFault, MemberView, Observer } from '../../plan/observer.ts';
 import { isQuorum } from '../../properties/quorum.ts';
 import type { Micros } from '../../time/clock.ts';

@@ -3,9 +3,9 @@
  * never pauses, so work that waits for a quiet moment never ends.
  */
 
-import type { MemberId } from '#core';
-import * as kv from '#kv';
-import type { ClientReply, ClientRequest } from '#replica';
+import type { MemberId } from '../../../../packages/core/src/index.ts';
+import * as kv from '../../../../packages/kv/src/index.ts';
+import type { ClientReply, ClientRequest } from '../../../../packages/replica/src/index.ts';
 import type { Clients } from '../../clients/clients.ts';
 import { EventKind } from '../../time/choices.ts';
 import type { Micros } from '../../time/clock.ts';

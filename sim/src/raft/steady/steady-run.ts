@@ -4,8 +4,8 @@
  * their disks and answers, and not at what they report. The phase ends once nothing is pending.
  */
 
-import { memberOf, type Raft } from '#core';
-import type { HeldState } from '#replica';
+import { memberOf, type Raft } from '../../../../packages/core/src/index.ts';
+import type { HeldState } from '../../../../packages/replica/src/index.ts';
 import type { Clients } from '../../clients/clients.ts';
 import type { Phase, Wait } from '../../engine/system.ts';
 import type { Observer } from '../../plan/observer.ts';

@@ -1,4 +1,4 @@
-import type { StateMachine } from '#replica';
+import type { StateMachine } from '../../../../packages/replica/src/index.ts';
 import type { RunResult } from '../../engine/result.ts';
 import type { Observer } from '../../plan/observer.ts';
 import type { ChoiceLog } from '../../time/choices.ts';

@@ -1,6 +1,12 @@
 /** Shows the operations of a system as its author wrote them, and reads the state of a machine. */
-import type { Entry } from '#core';
-import { BATCH, COMMAND, decodeEnvelope, type StateMachine, unwrapped } from '#replica';
+import type { Entry } from '../../../../packages/core/src/index.ts';
+import {
+  BATCH,
+  COMMAND,
+  decodeEnvelope,
+  type StateMachine,
+  unwrapped,
+} from '../../../../packages/replica/src/index.ts';
 import { type MachineView, snapshotOf } from '../../machine/system.ts';
 import { markEntries } from '../../values/compare.ts';
 import { copyOf } from '../../values/copy.ts';

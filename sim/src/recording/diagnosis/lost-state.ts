@@ -1,6 +1,6 @@
 /** Compares what members answered with a replay of the log, which finds state that a class lost. */
-import type { Entry, Index, SnapshotMetadata } from '#core';
-import type { StateMachine } from '#replica';
+import type { Entry, Index, SnapshotMetadata } from '../../../../packages/core/src/index.ts';
+import type { StateMachine } from '../../../../packages/replica/src/index.ts';
 import { Replay } from '../../machine/replay.ts';
 import { acceptedInput } from '../../machine/system.ts';
 import type { Digest, MemberView, Observer } from '../../plan/observer.ts';

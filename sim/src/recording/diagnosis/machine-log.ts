@@ -2,7 +2,7 @@
  * What the machines of a run applied, and the latest entry that two members applied with different
  * outcomes, or one member before and after a restart.
  */
-import type { Entry, Index, SnapshotMetadata } from '#core';
+import type { Entry, Index, SnapshotMetadata } from '../../../../packages/core/src/index.ts';
 import type { Digest, MemberView, Observer } from '../../plan/observer.ts';
 import { isEqual } from '../../values/equality.ts';
 import type { EventNumber } from '../format/recording.ts';

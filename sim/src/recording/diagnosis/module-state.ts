@@ -1,5 +1,5 @@
 /** Finds out whether the instances of a class share a variable, by running two side by side. */
-import type { StateMachine } from '#replica';
+import type { StateMachine } from '../../../../packages/replica/src/index.ts';
 import { Replay } from '../../machine/replay.ts';
 import { acceptedInput } from '../../machine/system.ts';
 import { withoutAmbient } from '../../time/ambient.ts';

@@ -1,5 +1,5 @@
 /** Where the operations of clients took effect, and what their clients learned. */
-import type { Index } from '#core';
+import type { Index } from '../../../../packages/core/src/index.ts';
 import type { Diagnosis, EventNumber, RecordedOperation } from '../format/recording.ts';
 import type { Evidence } from './evidence.ts';
 import { commandsOf } from './inspector.ts';

@@ -2,7 +2,7 @@
  * How the state of one member's machine came about. Copying it after every entry is too slow for
  * every recording, so the plan is run again for each question.
  */
-import type { Index } from '#core';
+import type { Index } from '../../../../packages/core/src/index.ts';
 import type { MemberView, Observer } from '../../plan/observer.ts';
 import { differencesOf, isSame } from '../../values/compare.ts';
 import type { EventNumber, StateComparison } from '../format/recording.ts';

@@ -1,5 +1,5 @@
 /** Formats operations, values and changes for a diagnosis. */
-import type { Entry } from '#core';
+import type { Entry } from '../../../../packages/core/src/index.ts';
 import type { RanStep } from '../../machine/system.ts';
 import { compare, type Part, pathText } from '../../values/compare.ts';
 import { shown } from '../../values/show.ts';

@@ -1,5 +1,5 @@
 /** Why an event in a Raft cluster is relevant to the violation. */
-import type { Index, Term } from '#core';
+import type { Index, Term } from '../../../../packages/core/src/index.ts';
 import { covers } from '../format/log-runs.ts';
 import type {
   Action,

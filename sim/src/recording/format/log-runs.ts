@@ -2,7 +2,7 @@
  * Run-length encoding of a log by term. Runs are ascending and without gaps, and neighbours differ
  * in term, so equal logs have equal runs.
  */
-import type { Entry, Index, LogView, Term } from '#core';
+import type { Entry, Index, LogView, Term } from '../../../../packages/core/src/index.ts';
 import type { LogPatch, LogRun } from './recording.ts';
 
 /** Encodes entries, which must ascend by index. */

@@ -9,7 +9,7 @@
  * events.
  */
 
-import type { Index, Role, Term } from '#core';
+import type { Index, Role, Term } from '../../../../packages/core/src/index.ts';
 import type { Loss } from '../../engine/link.ts';
 import type { EventKind } from '../../time/choices.ts';
 import type { Micros } from '../../time/clock.ts';

@@ -4,7 +4,7 @@
  * its link and key.
  */
 
-import type { MemberMessage } from '#replica';
+import type { MemberMessage } from '../../../../packages/replica/src/index.ts';
 import type { Mutable } from '../../clients/client.ts';
 import { endpointName, type Flight, type Loss, typeNumber } from '../../engine/link.ts';
 import type { Mail, NetworkTrace } from '../../engine/network.ts';

@@ -2,7 +2,7 @@
  * Records how the liveness phase fails the members outside the healed majority. It blocks their
  * links without reporting a fault, so the recorder reads the links.
  */
-import type { MemberId } from '#core';
+import type { MemberId } from '../../../../packages/core/src/index.ts';
 import type { Mutable } from '../../clients/client.ts';
 import type { Link } from '../../engine/link.ts';
 import type { MemberView } from '../../plan/observer.ts';

@@ -1,6 +1,6 @@
 /** Describes the messages of a user's protocol. */
 
-import { crc32c, encode } from '#codec';
+import { crc32c, encode } from '../../../../packages/codec/src/index.ts';
 import { wireOf } from '../../protocol/contract.ts';
 import { reasonOf } from '../../protocol/describe-event.ts';
 import type { Answered, Submission } from '../../protocol/member.ts';

@@ -3,7 +3,7 @@
  * keeps a pending write, drops it, or leaves a part of it, so the disk is checked after each crash.
  */
 
-import { encode } from '#codec';
+import { encode } from '../../../../packages/codec/src/index.ts';
 import type { Mutable } from '../../clients/client.ts';
 import { logLine } from '../../engine/log-lines.ts';
 import type { MemberView } from '../../plan/observer.ts';

@@ -1,6 +1,6 @@
 /** Describes the messages of a Raft cluster. */
 
-import type { MemberMessage } from '#replica';
+import type { MemberMessage } from '../../../../packages/replica/src/index.ts';
 import type { Submission, Submitted } from '../../clients/connection.ts';
 import { LINK_TYPES } from '../../engine/link.ts';
 import { formatContent } from '../../raft/trace.ts';

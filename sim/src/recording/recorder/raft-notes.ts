@@ -3,8 +3,15 @@
  * boots and crashes.
  */
 
-import type { Effects, Entry, MemberId, Message, Persist, SnapshotMetadata } from '#core';
-import type { ReadMode, RecoveredMember } from '#replica';
+import type {
+  Effects,
+  Entry,
+  MemberId,
+  Message,
+  Persist,
+  SnapshotMetadata,
+} from '../../../../packages/core/src/index.ts';
+import type { ReadMode, RecoveredMember } from '../../../../packages/replica/src/index.ts';
 import type { Link } from '../../engine/link.ts';
 import type { ClientOperation, MemberView, WorldView } from '../../plan/observer.ts';
 import {

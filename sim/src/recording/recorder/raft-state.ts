@@ -1,5 +1,5 @@
 /** Changes in the visible state of a member of a Raft cluster. */
-import type { MemberId, Persist, Raft } from '#core';
+import type { MemberId, Persist, Raft } from '../../../../packages/core/src/index.ts';
 import type { MemberView } from '../../plan/observer.ts';
 import { lastIn, runsFrom } from '../format/log-runs.ts';
 import type { LogPatch, MemberState } from '../format/recording.ts';

@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { connect } from 'seedraft/client';
 import { expect, test } from 'vitest';
-import { encodeBackup, readBackup } from '#store/level';
+import { encodeBackup, readBackup } from '../../../../packages/store/src/level/index.ts';
 import { freePorts } from '../../../node/free-ports.ts';
 import { startStore, terminal, terminalWithMember } from './terminal.ts';
 

@@ -1,6 +1,6 @@
 /** The register of Attiya, Bar-Noy and Dolev (1995), with several writers. */
 import { register } from 'seedraft/check';
-import { defineProtocol } from '#simulator';
+import { defineProtocol } from '../../../../sim/src/index.ts';
 import { exchange, memberOf, steps } from './member.ts';
 
 /** Written values are unique, so they break ties between versions. */

@@ -1,6 +1,6 @@
 /** Fast Paxos (Lamport, 2006) for one value. Ballot 0 is fast, and all later ones are classic. */
 import { logsAgree } from 'seedraft';
-import { defineProtocol } from '#simulator';
+import { defineProtocol } from '../../../../sim/src/index.ts';
 import { exchange, memberOf, steps } from './member.ts';
 
 /** The most frequent value among the votes of the highest ballot. */

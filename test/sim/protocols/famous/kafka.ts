@@ -1,6 +1,6 @@
 /** Kafka's replication of one partition, with in-sync replicas. Brokers flush every write. */
 import { logsAgree } from 'seedraft';
-import { defineProtocol } from '#simulator';
+import { defineProtocol } from '../../../../sim/src/index.ts';
 import {
   appends,
   committed,

@@ -1,6 +1,6 @@
 /** Raft (Ongaro and Ousterhout, 2014), optionally with single-server membership changes. */
 import { logsAgree } from 'seedraft';
-import { defineProtocol } from '#simulator';
+import { defineProtocol } from '../../../../sim/src/index.ts';
 import {
   appends,
   committed,

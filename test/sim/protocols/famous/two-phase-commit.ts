@@ -1,6 +1,6 @@
 /** Two-phase commit that is correct only on links that neither repeat nor reorder messages. */
 import assert from 'node:assert';
-import { defineProtocol } from '#simulator';
+import { defineProtocol } from '../../../../sim/src/index.ts';
 import { memberOf } from './member.ts';
 
 function coordinator({ roles, records }, { sendWhenDurable, write, wakeIn }) {

@@ -3,7 +3,7 @@
  * history leads.
  */
 import { logsAgree } from 'seedraft';
-import { defineProtocol } from '#simulator';
+import { defineProtocol } from '../../../../sim/src/index.ts';
 import {
   appends,
   committed,

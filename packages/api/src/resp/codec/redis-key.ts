@@ -4,7 +4,7 @@
  * private plane, U+10FF80 to U+10FFFF, one for each byte from 0x80. The conversion is reversible,
  * so bytes that encode such a character are treated as four single bytes.
  */
-import { MAX_KEY_LENGTH } from '#kv';
+import { MAX_KEY_LENGTH } from '../../../../kv/src/index.ts';
 import { Failure } from './reply.ts';
 
 const BASE = 0x10_ff00;

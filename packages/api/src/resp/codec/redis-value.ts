@@ -2,7 +2,7 @@
  * Converts stored values to bytes for Redis clients: strings and bytes unchanged, numbers in
  * decimal, all other values as JSON.
  */
-import type { KvItem, KvValue } from '#kv';
+import type { KvItem, KvValue } from '../../../../kv/src/index.ts';
 import { jsonOf } from '../../json-out.ts';
 
 export function bytesOfValue(value: KvValue): Uint8Array {

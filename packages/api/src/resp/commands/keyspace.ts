@@ -13,7 +13,7 @@ import {
   persist,
   remove,
   removeMany,
-} from '#kv';
+} from '../../../../kv/src/index.ts';
 import { excerpt, failure, SYNTAX, upperCase } from '../codec/arguments.ts';
 import { type ExpiryUnit, timeLeft } from '../codec/expiry.ts';
 import { keyOf } from '../codec/redis-key.ts';

@@ -1,5 +1,5 @@
 /** The subcommands of OBJECT that have a meaning here. */
-import { describe, getMany } from '#kv';
+import { describe, getMany } from '../../../../kv/src/index.ts';
 import { arityFailure, excerpt, failure, upperCase } from '../codec/arguments.ts';
 import { keyOf } from '../codec/redis-key.ts';
 import { bytesOfItem } from '../codec/redis-value.ts';

@@ -7,7 +7,7 @@ import {
   keys as keysFrom,
   MAX_KEY_LENGTH,
   MAX_SCAN_LIMIT,
-} from '#kv';
+} from '../../../../kv/src/index.ts';
 import { failure, integerOf, optionsOf, SYNTAX, upperCase } from '../codec/arguments.ts';
 import { matches } from '../codec/glob.ts';
 import { bytesOf } from '../codec/redis-key.ts';

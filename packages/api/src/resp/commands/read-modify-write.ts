@@ -2,7 +2,7 @@
  * Plans commands that read a key before they change it, where the state machine has no single
  * command for both. They run as optimistic transactions.
  */
-import type { KvResult } from '#kv';
+import type { KvResult } from '../../../../kv/src/index.ts';
 import type { Reply } from '../codec/reply.ts';
 import type { TransactionCommand } from '../kv/results.ts';
 import type { Work } from '../optimistic/work.ts';

@@ -2,7 +2,7 @@
  * Commands about the member: INFO, COMMAND, CONFIG GET, TIME. They contain the fields that clients
  * look for, under Redis's names.
  */
-import { count } from '#kv';
+import { count } from '../../../../kv/src/index.ts';
 import type { ProtocolContext } from '../../protocol.ts';
 import { arityFailure, excerpt, failure, upperCase } from '../codec/arguments.ts';
 import { matches } from '../codec/glob.ts';

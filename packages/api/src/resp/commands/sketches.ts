@@ -14,7 +14,7 @@ import {
   type KvQuery,
   type KvResult,
   MAX_BLOOM_CAPACITY,
-} from '#kv';
+} from '../../../../kv/src/index.ts';
 import { failure, numberOf, optionsOf, upperCase } from '../codec/arguments.ts';
 import { keyOf } from '../codec/redis-key.ts';
 import { OK, type Reply } from '../codec/reply.ts';

@@ -11,7 +11,7 @@ import {
   put,
   remove,
   textLength,
-} from '#kv';
+} from '../../../../kv/src/index.ts';
 import { arityFailure, failure, integerOf, optionsOf, SYNTAX } from '../codec/arguments.ts';
 import { EXPIRY_UNITS, type ExpiryUnit, optionTime } from '../codec/expiry.ts';
 import { keyOf } from '../codec/redis-key.ts';

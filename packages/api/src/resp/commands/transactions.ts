@@ -2,7 +2,13 @@
  * MULTI and EXEC, as one log entry. Queued commands are planned at EXEC, and executed with guards
  * on the watched keys. WATCH records the revision of a key, or the log index at which it was absent.
  */
-import { describe, type KvGuard, type KvResult, MAX_LIST_LENGTH, transact } from '#kv';
+import {
+  describe,
+  type KvGuard,
+  type KvResult,
+  MAX_LIST_LENGTH,
+  transact,
+} from '../../../../kv/src/index.ts';
 import { failure } from '../codec/arguments.ts';
 import { keyOf } from '../codec/redis-key.ts';
 import { bytesOfReply, NULL_ARRAY, OK, type Reply } from '../codec/reply.ts';

@@ -1,6 +1,6 @@
 /** Sends one request to the state machine, and throws a Failure if it fails. */
-import type { KvResult } from '#kv';
-import { type ClientReply, ISOLATION_LEVEL } from '#replica';
+import type { KvResult } from '../../../../kv/src/index.ts';
+import { type ClientReply, ISOLATION_LEVEL } from '../../../../replica/src/index.ts';
 import type { Gateway, GatewayRequest } from '../../gateway.ts';
 import { Failure } from '../codec/reply.ts';
 import { failureOf } from './gateway-failure.ts';

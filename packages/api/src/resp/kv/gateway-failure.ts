@@ -1,6 +1,6 @@
 /** Converts failures of the cluster to errors that Redis clients know. */
-import type { ClientRefusalCode, ClientReply } from '#replica';
-import type { MemberStatus } from '#wire';
+import type { ClientRefusalCode, ClientReply } from '../../../../replica/src/index.ts';
+import type { MemberStatus } from '../../../../wire/src/index.ts';
 import { reasonOf } from '../../reason.ts';
 import { Failure } from '../codec/reply.ts';
 

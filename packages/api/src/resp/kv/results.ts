@@ -1,5 +1,5 @@
 /** Reads results of the state machine, and turns its refusals into Redis errors. */
-import type { KvCommand, KvRefusalCode, KvResult, KvTransact } from '#kv';
+import type { KvCommand, KvRefusalCode, KvResult, KvTransact } from '../../../../kv/src/index.ts';
 import { Failure } from '../codec/reply.ts';
 
 /** Commands that a transaction can contain. */

@@ -8,7 +8,14 @@
  * lock `ALL_KEYS`, for which every other write of the Redis ports waits, as it would in Redis.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import { type KvChange, type KvResult, type KvTransact, put, removeMany, transact } from '#kv';
+import {
+  type KvChange,
+  type KvResult,
+  type KvTransact,
+  put,
+  removeMany,
+  transact,
+} from '../../../../kv/src/index.ts';
 import type { Gateway } from '../../gateway.ts';
 import { DIRECTORY_NAMESPACE } from '../../namespace.ts';
 

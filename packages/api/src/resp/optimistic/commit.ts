@@ -3,7 +3,7 @@
  * own, and has seen the writes of those before it. Its steps stay apart from theirs, so watchers see
  * each change.
  */
-import { type KvGuard, MAX_LIST_LENGTH } from '#kv';
+import { type KvGuard, MAX_LIST_LENGTH } from '../../../../kv/src/index.ts';
 import { bytesOfReply, type Reply } from '../codec/reply.ts';
 import type { TransactionCommand } from '../kv/results.ts';
 import type { MemberReads } from './member-reads.ts';

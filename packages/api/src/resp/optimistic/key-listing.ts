@@ -3,7 +3,13 @@
  * which is read again with more keys whenever the script reaches its end. So up to `MAX_SCAN_LIMIT`
  * keys are of one state, and a long loop takes few runs.
  */
-import { type KvKeys, type KvKeysPage, keys as keysFrom, MAX_SCAN_LIMIT, splitPage } from '#kv';
+import {
+  type KvKeys,
+  type KvKeysPage,
+  keys as keysFrom,
+  MAX_SCAN_LIMIT,
+  splitPage,
+} from '../../../../kv/src/index.ts';
 
 /** How much larger each reading is than the one before. */
 const GROWTH = 8;

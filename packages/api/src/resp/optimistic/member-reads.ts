@@ -1,5 +1,12 @@
 /** Reads the data of a transaction from the local state, and caches it for the next run. */
-import { count, describe, exists, getMany, type KvQuery, type KvResult } from '#kv';
+import {
+  count,
+  describe,
+  exists,
+  getMany,
+  type KvQuery,
+  type KvResult,
+} from '../../../../kv/src/index.ts';
 import type { Gateway } from '../../gateway.ts';
 import { ask, resultOf } from '../kv/ask.ts';
 import { expectResult } from '../kv/results.ts';

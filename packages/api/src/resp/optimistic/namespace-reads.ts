@@ -3,7 +3,13 @@
  * that into guards. A guard names only the keys that the pattern's prefix selects, so a script is
  * not rerun when other keys come and go.
  */
-import { type KvGuard, type KvQuery, type KvResult, keysGuard, MAX_SCAN_LIMIT } from '#kv';
+import {
+  type KvGuard,
+  type KvQuery,
+  type KvResult,
+  keysGuard,
+  MAX_SCAN_LIMIT,
+} from '../../../../kv/src/index.ts';
 
 /** Pages of keys that follow each other. */
 interface Pages {

@@ -27,7 +27,7 @@ import {
   put,
   removeMany,
   ringSize,
-} from '#kv';
+} from '../../../../kv/src/index.ts';
 import type { Reply } from '../codec/reply.ts';
 import { expectResult, type TransactionCommand } from '../kv/results.ts';
 import { NamespaceReads } from './namespace-reads.ts';

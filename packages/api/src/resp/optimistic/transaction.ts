@@ -9,8 +9,15 @@
  * after it, and has had no effect. So only the first work of a commit can fail alone or wait for a
  * lock, and it does so within its own time limit.
  */
-import { count, type KvGuard, type KvTransact, MAX_LIST_LENGTH, meets, transact } from '#kv';
-import type { ReadMode } from '#replica';
+import {
+  count,
+  type KvGuard,
+  type KvTransact,
+  MAX_LIST_LENGTH,
+  meets,
+  transact,
+} from '../../../../kv/src/index.ts';
+import type { ReadMode } from '../../../../replica/src/index.ts';
 import type { Gateway } from '../../gateway.ts';
 import { Failure, NULL_ARRAY, type Reply } from '../codec/reply.ts';
 import { ask, isIsolated } from '../kv/ask.ts';

@@ -1,5 +1,5 @@
 /** What an optimistic transaction runs: a script, or commands that read before they write. */
-import type { KvGuard } from '#kv';
+import type { KvGuard } from '../../../../kv/src/index.ts';
 import type { Reply } from '../codec/reply.ts';
 import type { KeyRef, TransactionState } from './state.ts';
 

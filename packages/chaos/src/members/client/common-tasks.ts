@@ -1,7 +1,7 @@
 /** The tasks that run on all three client libraries (targets.ts). */
 import { setTimeout as wait } from 'node:timers/promises';
 import { expose } from 'seedraft/programs';
-import { openBackup } from '#client';
+import { openBackup } from '../../../../client/src/index.ts';
 import { around, pick, sizeAmong } from './draw.ts';
 import { CALL_TIMEOUT, CREDITS, endpointsAt, isClientError } from './targets.ts';
 import { atOnce, check, type DrawTask, type Task, textOf } from './task.ts';

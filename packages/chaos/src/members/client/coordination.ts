@@ -4,7 +4,7 @@
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { expose, operation } from 'seedraft/programs';
-import { type Client, type Kv, type Lock, SeedraftError } from '#client';
+import { type Client, type Kv, type Lock, SeedraftError } from '../../../../client/src/index.ts';
 import { tryConnect } from '../../clients/native.ts';
 import type { Attempt, FencedWrite, Hold, LockRequest, TtlRequest } from '../coordination-rules.ts';
 import { askRedis } from '../guarantees.ts';

@@ -2,7 +2,7 @@
  * Chooses the speed of the network links for a run without faults. It also computes how long a
  * round (a set of concurrent tasks, see round.ts) may take on those links.
  */
-import { defaultConfig } from '#core';
+import { defaultConfig } from '../../../../core/src/index.ts';
 import { control } from '../inspect.ts';
 import { MEMBERS } from '../ports.ts';
 import { pick } from './draw.ts';

@@ -4,7 +4,12 @@
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { expose } from 'seedraft/programs';
-import { type Client, type ConnectOptions, connect, type SeedraftError } from '#client';
+import {
+  type Client,
+  type ConnectOptions,
+  connect,
+  type SeedraftError,
+} from '../../../../client/src/index.ts';
 import { control, within } from '../inspect.ts';
 import { MEMBERS, SPARE_CLIENT_PORT, SPARE_PEER_PORTS } from '../ports.ts';
 import type { SpareCluster } from '../spare-members.ts';

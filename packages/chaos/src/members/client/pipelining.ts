@@ -6,7 +6,7 @@
 import type { Socket } from 'node:net';
 import { setTimeout as wait } from 'node:timers/promises';
 import { expose } from 'seedraft/programs';
-import type { ClientReply, ReadMode } from '#replica';
+import type { ClientReply, ReadMode } from '../../../../replica/src/index.ts';
 import {
   encodeClient,
   FrameDecoder,
@@ -14,7 +14,7 @@ import {
   type RequestFrame,
   readClientFrame,
   WIRE_VERSION,
-} from '#wire';
+} from '../../../../wire/src/index.ts';
 import { dial, withTimeout } from '../../clients/dial.ts';
 import { OperationError } from '../../store.ts';
 import { MEMBERS, PORTS } from '../ports.ts';

@@ -1,7 +1,7 @@
 /** The three public clients behind one interface, so that a task can run on any of them. */
 import { connect as connectBrowser, RejectedError, RequestError } from 'seedraft/browser';
-import { type Client, connect, type Kv, SeedraftError } from '#client';
-import { defaultConfig } from '#core';
+import { type Client, connect, type Kv, SeedraftError } from '../../../../client/src/index.ts';
+import { defaultConfig } from '../../../../core/src/index.ts';
 import { jobs } from '../jobs.ts';
 import { JOBS_CLIENT_PORT, JOBS_HTTP_PORT, MEMBERS, PORTS } from '../ports.ts';
 import type { ClusterName } from '../preload.ts';

@@ -3,8 +3,8 @@
  * until its outcome is committed. Keys are random, since a counter would repeat the keys of writes
  * that a restore has lost.
  */
-import { hash64 } from '#codec';
-import type { BuiltInStatus, EffectsStatus } from '#replica';
+import { hash64 } from '../../../../codec/src/index.ts';
+import type { BuiltInStatus, EffectsStatus } from '../../../../replica/src/index.ts';
 import type { AbandonReason } from '../../effect-spec.ts';
 import { formatCount } from '../../format-limit.ts';
 import { reject } from '../../rejection.ts';

@@ -1,5 +1,5 @@
 /** Stores the answers to commands that had an idempotency key. The manual states the limits. */
-import { Hash64 } from '#codec';
+import { Hash64 } from '../../../../codec/src/index.ts';
 import { type Answer, encodeAnswer } from '../../protocol.ts';
 import { reject } from '../../rejection.ts';
 import type { Call } from '../operations.ts';

@@ -3,7 +3,7 @@
  * the waiting effects, those of the timers that are due until the effects are resumed, and all that
  * their result commands emit.
  */
-import { EFFECT_OWNERS_LEVEL } from '#replica';
+import { EFFECT_OWNERS_LEVEL } from '../../../../replica/src/index.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import { countOf, rowOfCount, setCount } from './tables.ts';
 

@@ -1,5 +1,5 @@
 /** The status of the built-in tables, for operators. */
-import type { BuiltInStatus } from '#replica';
+import type { BuiltInStatus } from '../../../../replica/src/index.ts';
 import type { AppliedRows } from '../rows/applied-rows.ts';
 import { statusOfBacklogs } from './effects.ts';
 import { keysIn } from './idempotency-keys.ts';

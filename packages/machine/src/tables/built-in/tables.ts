@@ -1,6 +1,6 @@
 /** The tables that every definition has besides its own. Handlers cannot reach them. */
 
-import { HIGHEST_LEVEL } from '#replica';
+import { HIGHEST_LEVEL } from '../../../../replica/src/index.ts';
 import type { AppliedRows } from '../rows/applied-rows.ts';
 import { encodeKey, type Key } from '../rows/keys.ts';
 import { layoutOf, type RowView } from '../rows/layout.ts';

@@ -1,7 +1,7 @@
 /** Calls the handlers of effects, in real time. */
 
-import { parseInput } from '#codec';
-import type { Supervisor, UserCode } from '#replica';
+import { parseInput } from '../../../../codec/src/index.ts';
+import type { Supervisor, UserCode } from '../../../../replica/src/index.ts';
 import type { Spec } from '../../spec.ts';
 import { ownCopy } from '../../values/own-copy.ts';
 import { inputOfRun } from '../evaluation/effect-input.ts';

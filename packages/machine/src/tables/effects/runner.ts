@@ -7,7 +7,7 @@
  * An effect that can be abandoned takes one more step: the log must grant each attempt before it
  * starts (built-in/abandonment.ts).
  */
-import type { Supervisor } from '#replica';
+import type { Supervisor } from '../../../../replica/src/index.ts';
 import { decodeAnswer, retryDelayOf } from '../../protocol.ts';
 import type { Spec } from '../../spec.ts';
 import { decodeWritten } from '../../values/cbor.ts';

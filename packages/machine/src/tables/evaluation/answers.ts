@@ -1,6 +1,6 @@
 /** Turns the outcome of a transaction into the answer for its caller. */
-import { isError } from '#codec';
-import { refusalMessage } from '#replica';
+import { isError } from '../../../../codec/src/index.ts';
+import { refusalMessage } from '../../../../replica/src/index.ts';
 import { type Answer, encodeAnswer, tryAgain } from '../../protocol.ts';
 import { Rejection, reject } from '../../rejection.ts';
 import type { Outcome } from './executor.ts';

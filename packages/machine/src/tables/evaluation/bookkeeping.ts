@@ -1,6 +1,6 @@
 /** The transactions on the built-in tables. They run none of the user's code. */
-import { cutText } from '#codec';
-import { EFFECT_OWNERS_LEVEL } from '#replica';
+import { cutText } from '../../../../codec/src/index.ts';
+import { EFFECT_OWNERS_LEVEL } from '../../../../replica/src/index.ts';
 import { reject } from '../../rejection.ts';
 import type { Spec } from '../../spec.ts';
 import type { HandlerContext } from '../../types.ts';

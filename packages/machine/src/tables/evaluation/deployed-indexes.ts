@@ -1,5 +1,5 @@
 /** Compares the indexes and fields of this member's code with those of the applied rows. */
-import type { Evaluation } from '#replica';
+import type { Evaluation } from '../../../../replica/src/index.ts';
 import type { AppliedRows } from '../rows/applied-rows.ts';
 import type { Catalog } from '../transactions/catalog.ts';
 import { nameOfIndex } from '../transactions/declarations.ts';

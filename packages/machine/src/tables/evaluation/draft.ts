@@ -8,7 +8,7 @@
  * runs and receives its outcome in a single assignment.
  */
 
-import type { EvaluatedEntry, Switch } from '#replica';
+import type { EvaluatedEntry, Switch } from '../../../../replica/src/index.ts';
 import { isRequest, tryAgain } from '../../protocol.ts';
 import { Rejection } from '../../rejection.ts';
 import { ROW_STAYS_DUE, STAYS_DUE } from '../../stays-due.ts';

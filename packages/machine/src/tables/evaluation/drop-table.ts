@@ -2,7 +2,7 @@
  * Deletes a table or field that the definition no longer declares. Each command deletes one batch
  * of rows.
  */
-import { decodeOrThrow, encode } from '#codec';
+import { decodeOrThrow, encode } from '../../../../codec/src/index.ts';
 import { type Rejection, reject } from '../../rejection.ts';
 import { AFTER } from '../rows/keys.ts';
 import { CATALOG, layoutOf } from '../rows/layout.ts';

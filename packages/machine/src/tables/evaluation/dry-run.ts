@@ -3,7 +3,7 @@
  * version cannot be undone, so the leader waits until this dry run has passed. The dry run also
  * finds the indexes whose entries change.
  */
-import type { DryRunStatus } from '#replica';
+import type { DryRunStatus } from '../../../../replica/src/index.ts';
 import type { Head } from '../rows/applied-rows.ts';
 import { AFTER } from '../rows/keys.ts';
 import { FIELDS, type RowView } from '../rows/layout.ts';

@@ -9,7 +9,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { isRecord, parseInput, prototypeOf, type Schema } from '#codec';
+import { isRecord, parseInput, prototypeOf, type Schema } from '../../../../codec/src/index.ts';
 import type { Spec } from '../../spec.ts';
 import { decodeWritten, encodeRow, encodeValue } from '../../values/cbor.ts';
 import { MAX_DEPTH } from '../../values/kinds.ts';

@@ -1,7 +1,7 @@
 /** Implements `emit` and `cancel` for one run of a command or timer. */
 
-import { parseInput } from '#codec';
-import { EFFECT_OWNERS_LEVEL } from '#replica';
+import { parseInput } from '../../../../codec/src/index.ts';
+import { EFFECT_OWNERS_LEVEL } from '../../../../replica/src/index.ts';
 import type { EffectSpec } from '../../effect-spec.ts';
 import { formatBytes } from '../../format-limit.ts';
 import type { Spec } from '../../spec.ts';

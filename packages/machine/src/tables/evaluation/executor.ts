@@ -2,8 +2,12 @@
  * Runs one function of a definition as a transaction over given rows. It keeps no state of its own.
  */
 
-import { isPromise } from '#codec';
-import { HIGHEST_LEVEL, MemberStopped, type TransactionKind } from '#replica';
+import { isPromise } from '../../../../codec/src/index.ts';
+import {
+  HIGHEST_LEVEL,
+  MemberStopped,
+  type TransactionKind,
+} from '../../../../replica/src/index.ts';
 import { markOwnError } from '../../hidden-errors.ts';
 import { type Answer, encodeAnswer } from '../../protocol.ts';
 import { Rejection } from '../../rejection.ts';

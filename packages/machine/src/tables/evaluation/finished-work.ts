@@ -2,7 +2,7 @@
  * A small table is migrated within a single entry, so no applied catalog ever shows that migration
  * in progress. It can be detected only by comparing catalogs.
  */
-import type { FinishedWork } from '#replica';
+import type { FinishedWork } from '../../../../replica/src/index.ts';
 import { type Catalog, recordOf } from '../transactions/catalog.ts';
 import type { Declarations } from '../transactions/declarations.ts';
 

@@ -4,7 +4,7 @@
  * discarded.
  */
 
-import type { EvaluatedEntry, EvaluationContext } from '#replica';
+import type { EvaluatedEntry, EvaluationContext } from '../../../../replica/src/index.ts';
 import type { AppliedRows } from '../rows/applied-rows.ts';
 import { assertInvariant } from '../rows/invariant.ts';
 import type { Write } from '../rows/layout.ts';

@@ -1,8 +1,8 @@
 /**
  * Runs the user's code under the member's timeout, and tells the member how each task has ended.
  */
-import { isError } from '#codec';
-import type { Supervisor, TransactionReport } from '#replica';
+import { isError } from '../../../../codec/src/index.ts';
+import type { Supervisor, TransactionReport } from '../../../../replica/src/index.ts';
 import { Rejection } from '../../rejection.ts';
 import { decodeKey } from '../rows/keys.ts';
 import { describeThrown } from './answers.ts';

@@ -3,7 +3,7 @@
  * of each entry, and of the row that had it last. An entry that appears in a second row is only a
  * suspect, since the first row may have changed. A further pass over the table decides.
  */
-import { hash64 } from '#codec';
+import { hash64 } from '../../../../codec/src/index.ts';
 
 const SLOTS_PER_KEY = 1.5;
 

@@ -5,8 +5,8 @@
  * Subscribers with the same request share one run, until that run reads `caller`. From then on the
  * query belongs to that caller, and the other callers get queries of their own.
  */
-import { Hash64 } from '#codec';
-import type { LiveQueries as Port } from '#replica';
+import { Hash64 } from '../../../../codec/src/index.ts';
+import type { LiveQueries as Port } from '../../../../replica/src/index.ts';
 import { refusalOfCall } from '../../access.ts';
 import { formatBytes, formatCount } from '../../format-limit.ts';
 import { type Answer, encodeAnswer } from '../../protocol.ts';

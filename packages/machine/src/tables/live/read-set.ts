@@ -1,7 +1,7 @@
 /**
  * Records the rows and ranges that a query reads, so that only a write to them reruns the query.
  */
-import { firstFrom } from '#basics';
+import { firstFrom } from '../../../../basics/src/index.ts';
 import { type Counted, countStep, ownerOf, type RowView } from '../rows/layout.ts';
 
 /** The names from the first (included) to the second (excluded). */

@@ -1,7 +1,7 @@
 /** The committed rows of one member, on disk or in memory. No code of the user's runs here. */
 
-import { type Digest, decodeOrThrow, encode, Hash64 } from '#codec';
-import { MemberStopped, type Rows } from '#replica';
+import { type Digest, decodeOrThrow, encode, Hash64 } from '../../../../codec/src/index.ts';
+import { MemberStopped, type Rows } from '../../../../replica/src/index.ts';
 import { assertInvariant } from './invariant.ts';
 import {
   type Counted,

@@ -3,7 +3,7 @@
  * prefix of their names, and the suffix of each name.
  */
 
-import { allocateOffHeap } from '#codec';
+import { allocateOffHeap } from '../../../../codec/src/index.ts';
 import { assertInvariant } from './invariant.ts';
 import { AFTER } from './keys.ts';
 import type { Leaf } from './leaf.ts';

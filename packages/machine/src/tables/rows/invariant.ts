@@ -1,4 +1,4 @@
-import { MemberStopped } from '#replica';
+import { MemberStopped } from '../../../../replica/src/index.ts';
 
 /** A broken invariant stops the member. Any other error would count as a failure of the handler. */
 export function assertInvariant(holds: boolean, invariant: string): asserts holds {

@@ -7,7 +7,7 @@
  * value.
  */
 
-import { asciiDecode, copyBytes, copyInto, unitAt } from '#codec';
+import { asciiDecode, copyBytes, copyInto, unitAt } from '../../../../codec/src/index.ts';
 import { type Counted, EMPTY } from './layout.ts';
 import type { Tuning } from './tuning.ts';
 

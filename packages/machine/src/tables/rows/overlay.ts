@@ -3,7 +3,7 @@
  * entries, or those of one transaction.
  */
 
-import { firstFrom } from '#basics';
+import { firstFrom } from '../../../../basics/src/index.ts';
 import { assertInvariant } from './invariant.ts';
 import { type Counted, countStep, type RowView, type Write } from './layout.ts';
 import { TUNING, type Tuning } from './tuning.ts';

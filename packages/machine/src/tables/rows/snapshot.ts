@@ -3,7 +3,7 @@
  * version, 0, index, date, hi, lo]`, and each of the others `[name, value, name, value, ...]` for
  * replicated rows in their order. `hi` and `lo` are the sum of their hashes.
  */
-import type { Digester, MachineOnDisk, Row } from '#replica';
+import type { Digester, MachineOnDisk, Row } from '../../../../replica/src/index.ts';
 import { assertOwnSnapshot, MARK, SnapshotError, TABLES_FORMAT } from '../../snapshot.ts';
 import {
   AppliedRows,

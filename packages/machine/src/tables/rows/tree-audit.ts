@@ -1,5 +1,5 @@
 /** The invariants of the tree that take a walk over all pages. Only the simulator asserts them. */
-import { crc32c } from '#codec';
+import { crc32c } from '../../../../codec/src/index.ts';
 import { Branch } from './branch.ts';
 import { assertInvariant } from './invariant.ts';
 import { END, nameOfPage } from './layout.ts';

@@ -6,8 +6,8 @@
  * inside the page could not.
  */
 
-import { crc32c } from '#codec';
-import type { Rows } from '#replica';
+import { crc32c } from '../../../../codec/src/index.ts';
+import type { Rows } from '../../../../replica/src/index.ts';
 import { Branch, type Page } from './branch.ts';
 import { assertInvariant } from './invariant.ts';
 import { type Counted, FIRST_LEAF, nameOfPage } from './layout.ts';

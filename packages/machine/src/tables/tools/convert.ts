@@ -3,7 +3,7 @@
  * is acceptable because members have always held the old state in memory.
  */
 
-import { isMap, isRecord, isSet } from '#codec';
+import { isMap, isRecord, isSet } from '../../../../codec/src/index.ts';
 import { readWritten } from '../../replayed/snapshot.ts';
 import { SnapshotError, writerOf } from '../../snapshot.ts';
 import type { MigrationContext } from '../../types.ts';

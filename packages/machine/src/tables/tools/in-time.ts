@@ -1,5 +1,5 @@
 /** Applies a member's time limit to the user code that the offline tools run. */
-import type { Supervisor } from '#replica';
+import type { Supervisor } from '../../../../replica/src/index.ts';
 import { SnapshotError } from '../../snapshot.ts';
 
 export type TimeLimit = Pick<Supervisor, 'timeout' | 'inTime' | 'now' | 'cpuTime'>;

@@ -2,7 +2,7 @@
  * Finds the traces of a misspelled property in a migrated row: undefined, NaN, an invalid date, or
  * a string that contains "undefined" or "NaN".
  */
-import { isDate, isMap, isSet } from '#codec';
+import { isDate, isMap, isSet } from '../../../../codec/src/index.ts';
 import { propertyStep } from '../../values/kinds.ts';
 
 /** Returns the findings that are new in `after`, such as `.contacts[].value is undefined`. */

@@ -2,7 +2,7 @@
  * A view of a snapshot that may not fit in memory. Only one chunk is held at a time, so the view
  * suits forward scans: going back to an earlier chunk rereads the snapshot from the start.
  */
-import { firstFrom } from '#basics';
+import { firstFrom } from '../../../../basics/src/index.ts';
 import type { Head } from '../rows/applied-rows.ts';
 import { ownerOf, type RowView } from '../rows/layout.ts';
 import { headIn, rowsInChunk } from '../rows/snapshot.ts';

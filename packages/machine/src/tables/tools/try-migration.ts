@@ -1,5 +1,5 @@
 /** Performs the dry run of a migration on a snapshot, with the same code as a member. */
-import type { Supervisor } from '#replica';
+import type { Supervisor } from '../../../../replica/src/index.ts';
 import { type CommittedRows, DryRun } from '../evaluation/dry-run.ts';
 import type { Executor } from '../evaluation/executor.ts';
 import { Supervised } from '../evaluation/supervised.ts';

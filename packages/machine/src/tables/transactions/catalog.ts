@@ -1,5 +1,5 @@
 /** The replicated record of which version the rows have, and which tables and indexes exist. */
-import { decodeOrThrow, encode } from '#codec';
+import { decodeOrThrow, encode } from '../../../../codec/src/index.ts';
 
 export interface IndexRecord {
   readonly name: string;

@@ -1,5 +1,5 @@
 /** Translates a user's range of keys into a range of row names. */
-import { isDate } from '#codec';
+import { isDate } from '../../../../codec/src/index.ts';
 import { AFTER, encodeKey, encodePrefix, isKey, type Key, type KeyPart } from '../rows/keys.ts';
 
 /** A key, or the first parts of a tuple, which stand for all tuples that begin with them. */

@@ -2,7 +2,7 @@
  * A row of a table as it is stored: `[version, value, ...entries]`. It lists its own index entries,
  * so they can be removed after the function that computed them has changed.
  */
-import { decodeOrThrow, encode } from '#codec';
+import { decodeOrThrow, encode } from '../../../../codec/src/index.ts';
 
 export interface StoredRow {
   /** The version of the definition that wrote it. */

@@ -1,7 +1,7 @@
 /**
  * One table as one transaction sees it: the rows that it has read or set, and their index entries.
  */
-import { decodeOrThrow, encode, isSet } from '#codec';
+import { decodeOrThrow, encode, isSet } from '../../../../codec/src/index.ts';
 import { Rejection } from '../../rejection.ts';
 import { decodeWritten } from '../../values/cbor.ts';
 import { propertyStep } from '../../values/kinds.ts';

@@ -3,8 +3,14 @@
  * cached until an fsync, and names until journal.ts commits them. Modes and times are durable at
  * once.
  */
-import type { CrashFate, DiskKnobs } from '#simulator';
-import { type Fate, FileBytes, resolveCrash, SECTOR_BYTES, TransientFault } from '#simulator';
+import type { CrashFate, DiskKnobs } from '../../../../../sim/src/index.ts';
+import {
+  type Fate,
+  FileBytes,
+  resolveCrash,
+  SECTOR_BYTES,
+  TransientFault,
+} from '../../../../../sim/src/index.ts';
 import type { FileActivity } from '../activity.ts';
 import { Exit } from '../context.ts';
 import { fileError } from './errors.ts';

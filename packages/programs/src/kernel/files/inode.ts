@@ -1,5 +1,5 @@
 /** A file, folder, symbolic link, device or socket of a simulated machine. */
-import type { FileBytes } from '#simulator';
+import type { FileBytes } from '../../../../../sim/src/index.ts';
 import type { Image } from '../image.ts';
 
 export type Kind = 'file' | 'folder' | 'link' | 'device' | 'socket';

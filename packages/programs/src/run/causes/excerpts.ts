@@ -1,6 +1,6 @@
 /** Shortens logs and HTTP responses to the part that names an error. */
 import { stripVTControlCharacters } from 'node:util';
-import { type Frame, framesIn, whose } from '#frames';
+import { type Frame, framesIn, whose } from '../../../../basics/src/index.ts';
 import { PROJECT } from '../../loader/paths.ts';
 import { withProjectPaths } from '../../loader/stack-traces.ts';
 

@@ -1,5 +1,5 @@
 /** Describes a failed trial in the user's terms. */
-import type { RaceFinding, RacePlan, RaceStatement } from '#simulator';
+import type { RaceFinding, RacePlan, RaceStatement } from '../../../../../sim/src/index.ts';
 import { shortened } from '../../servers/sessions/session.ts';
 import { shortSql } from '../recording/sql-text.ts';
 import { isCall } from './calls.ts';

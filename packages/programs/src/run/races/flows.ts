@@ -1,5 +1,5 @@
 /** Runs the user's client function up to one of its steps, and keeps that step from being sent. */
-import { type Phase, Randomness, UserMistake } from '#simulator';
+import { type Phase, Randomness, UserMistake } from '../../../../../sim/src/index.ts';
 import type { ClientIteration } from '../../define.ts';
 import type { ClientModule } from '../client-iterations.ts';
 import type { Host } from '../host.ts';

@@ -1,5 +1,5 @@
 /** Learns what the services send while no client is active, to tell their polls from their jobs. */
-import type { Phase } from '#simulator';
+import type { Phase } from '../../../../../sim/src/index.ts';
 import { patternOf } from '../../servers/changes/changes.ts';
 import type { Answer, Statement } from '../../servers/sessions/session.ts';
 import type { ProgramWorld } from '../world.ts';

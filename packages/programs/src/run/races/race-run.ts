@@ -2,7 +2,7 @@
  * A search for races as a run. It takes the place of the clients' loops, the faults and the user's
  * rules, and restarts programs itself.
  */
-import type { Plan } from '#simulator';
+import type { Plan } from '../../../../../sim/src/index.ts';
 import type { Activity } from '../activity.ts';
 import { RACE, type RaceSearch } from './search.ts';
 

@@ -1,5 +1,5 @@
 /** Tries one race: sequentially, to learn what may happen, and then in each concurrent schedule. */
-import type { Phase } from '#simulator';
+import type { Phase } from '../../../../../sim/src/index.ts';
 import { isCall } from './calls.ts';
 import { concurrentProblems } from './concurrent-problems.ts';
 import { allowedBy } from './exemptions.ts';

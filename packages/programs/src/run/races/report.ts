@@ -1,5 +1,5 @@
 /** Collects the findings of a search, and what it has and has not covered. */
-import type { RaceFinding, RaceKind, RacePlan, RaceReport } from '#simulator';
+import type { RaceFinding, RaceKind, RacePlan, RaceReport } from '../../../../../sim/src/index.ts';
 import { allowedBy, CAUSES } from './exemptions.ts';
 import { describeFinding } from './findings.ts';
 import { severityRank } from './judge.ts';

@@ -13,7 +13,7 @@ import {
   type RunOutcome,
   UserMistake,
   Violation,
-} from '#simulator';
+} from '../../../../../sim/src/index.ts';
 import type { RacesOptions, Seen } from '../../define.ts';
 import type { Machine } from '../machines.ts';
 import type { Startup } from '../startup.ts';

@@ -1,5 +1,5 @@
 /** Sends the requests of one trial as its schedule says. */
-import type { Phase } from '#simulator';
+import type { Phase } from '../../../../../sim/src/index.ts';
 import type { RowChange } from '../../servers/changes/changes.ts';
 import type { ProgramWorld } from '../world.ts';
 import type { Exchange } from './exchange.ts';

@@ -1,5 +1,5 @@
 /** Reads, restores and restarts the services and their databases between two trials. */
-import { EventKind, type Phase, UserMistake, Violation } from '#simulator';
+import { EventKind, type Phase, UserMistake, Violation } from '../../../../../sim/src/index.ts';
 import type { ChangeReader, Reading, RowChange } from '../../servers/changes/changes.ts';
 import { PostgresChanges } from '../../servers/changes/postgres.ts';
 import { RedisChanges } from '../../servers/changes/redis.ts';

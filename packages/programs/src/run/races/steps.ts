@@ -1,6 +1,6 @@
 /** Learns the steps of the user's client from a few of its iterations. */
-import type { RacePlan } from '#simulator';
-import { type Phase, UserMistake } from '#simulator';
+import type { RacePlan } from '../../../../../sim/src/index.ts';
+import { type Phase, UserMistake } from '../../../../../sim/src/index.ts';
 import { type Flow, type Performed, stepKey } from './flows.ts';
 import { raceName } from './trial.ts';
 import type { Trials } from './trials.ts';

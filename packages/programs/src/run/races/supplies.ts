@@ -1,5 +1,5 @@
 /** Notices when the users of the search have used something up, such as the stock of an item. */
-import type { Phase } from '#simulator';
+import type { Phase } from '../../../../../sim/src/index.ts';
 import { type Flow, stepKey } from './flows.ts';
 import type { KnownStep } from './steps.ts';
 import { type ClientStep, type Race, Untestable } from './trial.ts';

@@ -1,5 +1,5 @@
 /** Decodes the connections of all programs from their start, also between trials. */
-import type { Phase } from '#simulator';
+import type { Phase } from '../../../../../sim/src/index.ts';
 import type { TcpActivity } from '../../kernel/activity.ts';
 import type { Connection } from '../../kernel/tcp.ts';
 import { otherEnd } from '../../kernel/tcp-segment.ts';

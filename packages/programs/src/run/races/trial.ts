@@ -1,5 +1,5 @@
 /** Defines a race, the schedules in which its requests are sent, and the record of one trial. */
-import type { RaceKind } from '#simulator';
+import type { RaceKind } from '../../../../../sim/src/index.ts';
 import type { RowChange } from '../../servers/changes/changes.ts';
 import type { Statement } from '../../servers/sessions/session.ts';
 import type { Facts, Period } from './facts.ts';

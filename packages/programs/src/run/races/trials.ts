@@ -2,7 +2,7 @@
  * Runs trials. A user gets to the step of a race once, and the rows and keys are restored before
  * each further trial, so that all trials share their values and cost only two requests.
  */
-import type { Phase } from '#simulator';
+import type { Phase } from '../../../../../sim/src/index.ts';
 import type { Host } from '../host.ts';
 import type { ProgramWorld } from '../world.ts';
 import { callsAsRows } from './calls.ts';

@@ -1,8 +1,9 @@
 /**
  * Records the terms and logs of the cores that programs drive, and their steps that explain most.
  */
-import type { Effects, Message, Raft } from '#core';
-import { changeOf, type StateLog, wholeState } from '#simulator';
+
+import { changeOf, type StateLog, wholeState } from '../../../../../sim/src/index.ts';
+import type { Effects, Message, Raft } from '../../../../core/src/index.ts';
 import type { DriversObserver } from '../drivers.ts';
 import type { Host } from '../host.ts';
 import type { Journal } from './journal.ts';

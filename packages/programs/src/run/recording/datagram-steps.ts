@@ -2,7 +2,7 @@
  * Selects the UDP datagrams that the explanation of a failure shows. They are treated as one-way
  * messages, since UDP does not link a reply to its request.
  */
-import { linkWaitText, seconds } from '#simulator';
+import { linkWaitText, seconds } from '../../../../../sim/src/index.ts';
 import type { DatagramFacts, Entry, Journal, Message } from './journal.ts';
 
 const MAX_OF_OPERATION = 4;

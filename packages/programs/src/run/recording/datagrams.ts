@@ -2,7 +2,7 @@
  * Records UDP datagrams in the journal as one-way messages, noting whether each was read or lost. A
  * broadcast or multicast becomes one message for each listening host.
  */
-import type { Flight } from '#simulator';
+import type { Flight } from '../../../../../sim/src/index.ts';
 import type { UdpActivity } from '../../kernel/activity.ts';
 import { isBroadcast, isMulticast } from '../../kernel/ports.ts';
 import type { Datagram } from '../../kernel/udp-socket.ts';

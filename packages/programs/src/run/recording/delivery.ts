@@ -2,7 +2,7 @@
  * Traces a value through one-way messages (replication, pub/sub) towards the host that a failed
  * rule names. The value is found only in messages that contain it as text.
  */
-import { mentions, seconds } from '#simulator';
+import { mentions, seconds } from '../../../../../sim/src/index.ts';
 import { fateOf } from './datagram-steps.ts';
 import type { Journal, Message } from './journal.ts';
 

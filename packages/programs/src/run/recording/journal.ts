@@ -2,8 +2,8 @@
  * What the programs of a run did, as they would see it: connections with their messages and closes,
  * file operations, printed lines. Segments, acknowledgements and probes do not occur.
  */
-import type { RecordedMessage } from '#simulator';
-import { type Moment, seconds } from '#simulator';
+import type { RecordedMessage } from '../../../../../sim/src/index.ts';
+import { type Moment, seconds } from '../../../../../sim/src/index.ts';
 import type { FileActivity, TcpActivity } from '../../kernel/activity.ts';
 import type { Connection } from '../../kernel/tcp.ts';
 import type { Session, Statement } from '../../servers/sessions/session.ts';

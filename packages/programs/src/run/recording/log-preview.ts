@@ -1,5 +1,5 @@
 /** Shortens a log line so that its message remains, whatever a logger has put before that. */
-import { isRecord } from '#codec';
+import { isRecord } from '../../../../codec/src/index.ts';
 import { shortened } from '../../servers/sessions/session.ts';
 
 /** A line of this length is shown as it is. */

@@ -3,8 +3,8 @@
  * is unknown, so elections and failovers are recognised by log lines and messages that are rare in
  * the run.
  */
-import type { RecordedOperation, Recording, RunResult } from '#simulator';
-import { fieldsIn, fieldValue, mentions } from '#simulator';
+import type { RecordedOperation, Recording, RunResult } from '../../../../../sim/src/index.ts';
+import { fieldsIn, fieldValue, mentions } from '../../../../../sim/src/index.ts';
 import type { Entry, Journal, Message } from './journal.ts';
 
 export interface LostWrite {

@@ -1,5 +1,5 @@
 /** A race for explanations and reports: the statements of both requests, as they were answered. */
-import type { Diagnosis, RaceFinding } from '#simulator';
+import type { Diagnosis, RaceFinding } from '../../../../../sim/src/index.ts';
 
 export function raceDiagnosis(finding: RaceFinding, event: number): Diagnosis {
   const { headline, differences, requests, statements, name } = finding;

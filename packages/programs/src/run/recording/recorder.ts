@@ -13,7 +13,7 @@ import type {
   RecordedOperation,
   Recording,
   RunResult,
-} from '#simulator';
+} from '../../../../../sim/src/index.ts';
 import {
   EventNotes,
   eventRecorder,
@@ -29,7 +29,7 @@ import {
   userPatch,
   waitingOperations,
   withSubject,
-} from '#simulator';
+} from '../../../../../sim/src/index.ts';
 import type { SeenOperation } from '../../define.ts';
 import { type Packet, PROGRAM_WIRE } from '../../kernel/wire.ts';
 import { RACE } from '../races/search.ts';

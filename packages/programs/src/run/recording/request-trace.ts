@@ -3,8 +3,8 @@
  * to host, the connections and files that failed them, and the faults.
  * Programs do not say which request they work on, so it is inferred from values and times.
  */
-import type { Diagnosis, FaultBar } from '#simulator';
-import { linkWaitText, mentions, seconds } from '#simulator';
+import type { Diagnosis, FaultBar } from '../../../../../sim/src/index.ts';
+import { linkWaitText, mentions, seconds } from '../../../../../sim/src/index.ts';
 import { shortened } from '../../servers/sessions/session.ts';
 import { datagramLine, datagramsDuring, mishapsOf } from './datagram-steps.ts';
 import { type Delivery, isOneWay, whyUnread } from './delivery.ts';

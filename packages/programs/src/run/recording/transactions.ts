@@ -1,5 +1,5 @@
 /** What databases did: which transaction read what, waited for whom, and committed when. */
-import { wordsOf } from '#simulator';
+import { wordsOf } from '../../../../../sim/src/index.ts';
 import { shortened } from '../../servers/sessions/session.ts';
 import { readSql } from '../../servers/sessions/sql.ts';
 import type { Instant, LoggedConnection, Message } from './journal.ts';

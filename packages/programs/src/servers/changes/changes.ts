@@ -1,5 +1,5 @@
 /** Describes what has changed in a real server between two moments. */
-import type { Wait } from '#simulator';
+import type { Wait } from '../../../../../sim/src/index.ts';
 
 export type Row = Readonly<Record<string, unknown>>;
 

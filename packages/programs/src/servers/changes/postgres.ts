@@ -3,7 +3,7 @@
  * earlier moment, and only rows that a transaction has touched since are read. So the cost hardly
  * depends on the size of the tables, and triggers and cascades count.
  */
-import { UserMistake } from '#simulator';
+import { UserMistake } from '../../../../../sim/src/index.ts';
 import type { Console } from '../console.ts';
 import { SUPERUSER } from '../kinds/postgres.ts';
 import type { ChangeReader, Reading, Row, RowChange } from './changes.ts';

@@ -1,6 +1,6 @@
 /** Reads changes from all databases of a Redis server, by comparing all keys. */
 import { isDeepStrictEqual } from 'node:util';
-import { UserMistake } from '#simulator';
+import { UserMistake } from '../../../../../sim/src/index.ts';
 import type { Console } from '../console.ts';
 import { isBullKey, jobChanges } from './bull.ts';
 import { type ChangeReader, patternOf, type Reading, type Row, type RowChange } from './changes.ts';

@@ -4,7 +4,7 @@ import { closeSync, constants, openSync, readSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
-import { freeBytesOf } from '#store/level';
+import { freeBytesOf } from '../../../../store/src/level/index.ts';
 import { type Frame, framesOf, ServerError, type ServerLink } from '../frames.ts';
 import type { Native } from './native.ts';
 

@@ -3,8 +3,8 @@
  * keys, and LevelDB's handling of errors. Nothing here takes time; handle.ts decides when it runs.
  */
 
-import type { SimulatedLevel } from '#simulator';
-import type { Batch } from '#store';
+import type { SimulatedLevel } from '../../../../../sim/src/index.ts';
+import type { Batch } from '../../../../store/src/index.ts';
 import { Exit } from '../../kernel/context.ts';
 import { type Directory, isCompression, type OpenOptions } from './directory.ts';
 

@@ -3,8 +3,15 @@
  * errors. The messages are those of LevelDB 1.20.
  */
 import { posix } from 'node:path';
-import { type LevelFiles, SimulatedLevel } from '#simulator';
-import { CURRENT_FILE, readLog, readTable, readWhole, tableName, Version } from '#store';
+import { type LevelFiles, SimulatedLevel } from '../../../../../sim/src/index.ts';
+import {
+  CURRENT_FILE,
+  readLog,
+  readTable,
+  readWhole,
+  tableName,
+  Version,
+} from '../../../../store/src/index.ts';
 import type { SimulatedFileSystem } from '../../kernel/file-system.ts';
 import { type Code, codeOf, fileError } from '../../kernel/files/errors.ts';
 import { refusal } from '../../loader/refusal.ts';

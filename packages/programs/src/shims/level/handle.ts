@@ -1,7 +1,7 @@
 /**
  * One thread's handle on a database. It decides when each call takes effect and when it returns.
  */
-import type { Batch } from '#store';
+import type { Batch } from '../../../../store/src/index.ts';
 import type { Wait } from '../../kernel/files/disk.ts';
 import { afterDisk } from '../fs/steps.ts';
 import type { ProcessState, ThreadHost } from '../thread-host.ts';

@@ -1,7 +1,7 @@
 /** What `getProperty` returns, in LevelDB's formats. Unknown names give an empty string. */
 
-import type { SimulatedLevel } from '#simulator';
-import type { TableFile } from '#store';
+import type { SimulatedLevel } from '../../../../../sim/src/index.ts';
+import type { TableFile } from '../../../../store/src/index.ts';
 import { BINARY_KEYS } from './values.ts';
 
 const LEVELS = [0, 1, 2, 3, 4, 5, 6];

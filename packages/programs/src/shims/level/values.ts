@@ -3,7 +3,7 @@
  * a string with one character for each byte, so that strings compare as LevelDB's keys do.
  */
 import { Buffer } from 'node:buffer';
-import type { KeyCoding } from '#simulator';
+import type { KeyCoding } from '../../../../../sim/src/index.ts';
 
 /** A key or a value, as abstract-level has encoded it. */
 export type Encoded = string | Uint8Array;

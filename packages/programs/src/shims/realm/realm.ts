@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import { createHistogram } from 'node:perf_hooks';
 import process from 'node:process';
 import { getDefaultHighWaterMark, setDefaultHighWaterMark } from 'node:stream';
-import { setTraps } from '#simulator';
+import { setTraps } from '../../../../../sim/src/index.ts';
 import { assertInteger } from '../../kernel/errors.ts';
 import { installStackTraces } from '../../loader/stack-traces.ts';
 import { GLOBALS, namesIn } from '../builtin-names.ts';

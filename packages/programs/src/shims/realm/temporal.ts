@@ -1,5 +1,5 @@
 /** `Temporal`, whose `Now` has the wall clock and the time zone of a machine. */
-import { TEMPORAL_CLOCKS } from '#simulator';
+import { TEMPORAL_CLOCKS } from '../../../../../sim/src/index.ts';
 import type { ThreadHost } from '../thread-host.ts';
 import { timeZoneOf } from './locale.ts';
 

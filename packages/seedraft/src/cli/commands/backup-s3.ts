@@ -3,19 +3,19 @@
  * reads it back before it reports success.
  */
 
-import { ArchiveError } from '#replica';
+import { ArchiveError } from '../../../../replica/src/index.ts';
 import {
   checkArchive,
   checkWithDigest,
   type DigestVerdict,
   type Flaw,
+  isInvalidBackup,
+  lineageOf,
+  S3Failure,
   type StoredHistory,
-} from '#server/exports/backups';
-import { isInvalidBackup, lineageOf } from '#server/exports/s3';
-import { S3Failure } from '#server/s3/failure';
-import type { BackupAbout, CheckedBackup } from '#store';
-import { UsageError } from '#support/exit-codes';
-import { commandLine } from '#support/shell';
+} from '../../../../server/src/index.ts';
+import type { BackupAbout, CheckedBackup } from '../../../../store/src/index.ts';
+import { commandLine, UsageError } from '../../../../support/src/index.ts';
 import { note } from '../output.ts';
 import { describeFlaws, nearestRestore } from '../shared/archive-messages.ts';
 import {

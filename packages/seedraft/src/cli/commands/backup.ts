@@ -3,26 +3,31 @@
  * such a backup.
  */
 
-import { type Backup, openBackup, SeedraftError } from '#client';
-import { describeMachine } from '#node';
+import { type Backup, openBackup, SeedraftError } from '../../../../client/src/index.ts';
+import { describeMachine } from '../../../../node/src/index.ts';
 import {
   askStatus,
   BackupDigest,
   checkDigest,
   type DigestVerdict,
   describeWrongDigest,
+  isS3,
   machineOfBackup,
+  readAhead,
+  S3Failure,
+  STATUS_TIMEOUT_MS,
   type StoredHistory,
   whyUnrestorable,
-} from '#server/exports/backups';
-import { isS3 } from '#server/exports/s3';
-import { STATUS_TIMEOUT_MS } from '#server/exports/status';
-import { S3Failure } from '#server/s3/failure';
-import { readAhead } from '#server/s3/read-ahead';
-import { type BackupFile, encodeBackup, type Refused, readBackup, writeBackup } from '#store/level';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { commandLine } from '#support/shell';
-import { facts } from '#testbed/exports/terminal';
+} from '../../../../server/src/index.ts';
+import {
+  type BackupFile,
+  encodeBackup,
+  type Refused,
+  readBackup,
+  writeBackup,
+} from '../../../../store/src/level/index.ts';
+import { commandLine, EXIT, UsageError } from '../../../../support/src/index.ts';
+import { facts } from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { note, out } from '../output.ts';

@@ -1,6 +1,7 @@
 /** `seedraft call`: calls an operation of a user's state machine with JSON. */
 import { Option } from 'commander';
-import type { Client } from '#client';
+import { didYouMean } from '../../../../basics/src/index.ts';
+import type { Client } from '../../../../client/src/index.ts';
 import {
   culpritIn,
   encodeCheck,
@@ -12,13 +13,18 @@ import {
   sendUntilRun,
   toJson,
   UnstorableError,
-} from '#machine';
-import { didYouMean } from '#nearest';
-import type { MachineInfo, ReadMode } from '#replica';
-import { machineLabel } from '#server/exports/status';
-import { sanitize, sanitizeJson, sanitizeLine } from '#support/escape';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { commandLine, shellWord } from '#support/shell';
+} from '../../../../machine/src/index.ts';
+import type { MachineInfo, ReadMode } from '../../../../replica/src/index.ts';
+import { machineLabel } from '../../../../server/src/index.ts';
+import {
+  commandLine,
+  EXIT,
+  sanitize,
+  sanitizeJson,
+  sanitizeLine,
+  shellWord,
+  UsageError,
+} from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { remark } from '../output.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';

@@ -2,10 +2,10 @@
 
 import { isUtf8 } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
-import { isRecord } from '#codec';
-import { toJson } from '#machine';
-import type { Change } from '#server/exports/backups';
-import { sanitizeJson } from '#support/escape';
+import { isRecord } from '../../../../codec/src/index.ts';
+import { toJson } from '../../../../machine/src/index.ts';
+import type { Change } from '../../../../server/src/index.ts';
+import { sanitizeJson } from '../../../../support/src/index.ts';
 import { showDate } from '../shared/moment.ts';
 
 const MAX_SHOWN = 120;

@@ -1,18 +1,17 @@
 /** `seedraft changes`: lists what has changed between two moments, by a replay of the archive. */
 import { once } from 'node:events';
 import path from 'node:path';
-import { isBuiltInName } from '#machine';
-import { didYouMean } from '#nearest';
-import { ArchiveError, MomentSearch, type Segment } from '#replica';
+import { didYouMean } from '../../../../basics/src/index.ts';
+import { isBuiltInName } from '../../../../machine/src/index.ts';
+import { ArchiveError, MomentSearch, type Segment } from '../../../../replica/src/index.ts';
 import {
   type Change,
   observeChanges,
   replayBackup,
   type StoredHistory,
   unchangedUntil,
-} from '#server/exports/backups';
-import { sanitizeLine } from '#support/escape';
-import { EXIT, UsageError } from '#support/exit-codes';
+} from '../../../../server/src/index.ts';
+import { EXIT, sanitizeLine, UsageError } from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { note, out, outputClosed } from '../output.ts';
 import { noteFlaws, withRemedy } from '../shared/archive-messages.ts';

@@ -6,39 +6,52 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
-import { CHAOS_APIS, type ChaosApi } from '#chaos/apis';
+import type { NetworkKnobs, Plan, Scenario } from '../../../../../sim/src/index.ts';
+import { UserMistake } from '../../../../../sim/src/index.ts';
+import { didYouMean } from '../../../../basics/src/index.ts';
 import {
+  CHAOS_APIS,
   CHAOS_CLASS_NAMES,
   CHAOS_CLASSES,
+  type ChaosApi,
   type ChaosClassName,
+  ChaosFolder,
+  type ChaosMachine,
+  type ChaosReport,
+  type ChaosResult,
+  chaosJson,
+  chaosMachineOf,
+  chaosPlan,
+  chaosProgress,
+  chaosText,
   drawSchedule,
-} from '#chaos/classes';
-import { ChaosFolder } from '#chaos/folder';
-import { type ChaosMachine, chaosMachineOf } from '#chaos/machine';
-import { type ChaosReport, chaosJson, chaosProgress, chaosText } from '#chaos/report';
-import { type ChaosResult, runChaos } from '#chaos/run';
-import { chaosPlan, flagScenario, refusalsOf, whyNoPause } from '#chaos/scenario';
-import { SLOW_CLASS, SLOW_SUMMARY } from '#chaos/slow-callers';
-import { didYouMean } from '#nearest';
-import type { LoadedMachine } from '#server/load-machine';
-import type { NetworkKnobs, Plan, Scenario } from '#simulator';
-import { UserMistake } from '#simulator';
-import { dim } from '#support/colours';
-import { sanitizeLine } from '#support/escape';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { learnWhileLoading } from '#support/secrets/learn';
-import { shownPath } from '#support/shell';
-import { wholeNumber } from '#support/whole-number';
+  flagScenario,
+  refusalsOf,
+  runChaos,
+  SLOW_CLASS,
+  SLOW_SUMMARY,
+  whyNoPause,
+} from '../../../../chaos/src/index.ts';
+import type { LoadedMachine } from '../../../../server/src/index.ts';
 import {
+  dim,
+  EXIT,
+  learnWhileLoading,
+  sanitizeLine,
+  shownPath,
+  UsageError,
+  wholeNumber,
+} from '../../../../support/src/index.ts';
+import {
+  assertWritable,
   type Config,
+  columns,
   configOf,
   findScenarios,
   loadScenario,
   NO_CONFIG,
-} from '#testbed/exports/config';
-import { assertWritable } from '#testbed/exports/runs';
-import { columns } from '#testbed/exports/terminal';
-import { statusLine } from '#testbed/reporters/status-line';
+  statusLine,
+} from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { note, out, outObject } from '../output.ts';

@@ -1,10 +1,8 @@
 /** `seedraft check`: checks a history file of any system against a model. */
 
 import { Option } from 'commander';
-import { explain, plain, readEdn, type Verdict } from '#check';
-import { green, red, yellow } from '#support/colours';
-import { sanitize } from '#support/escape';
-import { EXIT, UsageError } from '#support/exit-codes';
+import { explain, plain, readEdn, type Verdict } from '../../../../check/src/index.ts';
+import { EXIT, green, red, sanitize, UsageError, yellow } from '../../../../support/src/index.ts';
 import {
   type Assumptions,
   checkHistory,
@@ -12,7 +10,7 @@ import {
   findHistory,
   MODEL_CHOICES,
   readHistory,
-} from '#testbed/exports/histories';
+} from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { out, outObject } from '../output.ts';
 

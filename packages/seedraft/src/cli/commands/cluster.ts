@@ -4,34 +4,47 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Option } from 'commander';
-import { quorumSize } from '#core';
-import { parseAddress } from '#node';
-import { whySchemasRefused } from '#replica';
-import { assertOpens, needsDisk, restoredClusterId, restoreMember } from '#server/exports/backups';
+import { quorumSize } from '../../../../core/src/index.ts';
+import { parseAddress } from '../../../../node/src/index.ts';
+import { whySchemasRefused } from '../../../../replica/src/index.ts';
+import type { LoadedMachine } from '../../../../server/src/index.ts';
 import {
+  API_NAMES,
+  type ApiSetting,
+  assertOpens,
+  CLUSTER_FILE,
+  claimDirectory,
   type Exit,
   LocalCluster,
   type LocalMember,
+  needsDisk,
+  parseApi,
   probePort,
   readSavedCluster,
-  writeSavedCluster,
-} from '#server/exports/local-cluster';
-import type { LoadedMachine } from '#server/load-machine';
-import {
-  CLUSTER_FILE,
-  claimDirectory,
   removeClusterFile,
+  restoredClusterId,
+  restoreMember,
+  unfitApi,
+  withPaused,
   writeClusterFile,
-} from '#server/local-cluster/cluster-file';
-import { withPaused } from '#server/pause-backup';
-import { API_NAMES, unfitApi } from '#server/serve/api-names';
-import { type ApiSetting, parseApi } from '#server/serve/setting-kinds';
-import type { BackupFile } from '#store/level';
-import { blue, bold, cyan, green, magenta, red, yellow } from '#support/colours';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { commandLine, shownPath } from '#support/shell';
-import { wholeNumber } from '#support/whole-number';
-import { writeProblem } from '#support/write-problem';
+  writeSavedCluster,
+} from '../../../../server/src/index.ts';
+import type { BackupFile } from '../../../../store/src/level/index.ts';
+import {
+  blue,
+  bold,
+  commandLine,
+  cyan,
+  EXIT,
+  green,
+  magenta,
+  red,
+  shownPath,
+  UsageError,
+  wholeNumber,
+  writeProblem,
+  yellow,
+} from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { STOP_SIGNALS } from '../interrupt.ts';
 import { note, out } from '../output.ts';

@@ -12,7 +12,7 @@ import {
   raftnodeLaunch,
   type UringFlags,
   uringLaunch,
-} from '#server/exports/compat';
+} from '../../../../server/src/index.ts';
 import type { CliCommand } from '../command.ts';
 
 export function addCompat(program: CliCommand): void {

@@ -1,6 +1,6 @@
 /** `seedraft completion`: generates a shell completion script from the registered commands. */
 import { Argument, type Command } from 'commander';
-import { EXIT } from '#support/exit-codes';
+import { EXIT } from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { out } from '../output.ts';
 

@@ -1,29 +1,35 @@
 /** `seedraft corpus`: combines the results of several hosts into one campaign. */
 import { writeFileSync } from 'node:fs';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { readText } from '#support/read-text';
-import { commandLine } from '#support/shell';
-import { writeProblem } from '#support/write-problem';
-import { formatSeeds, parseSeeds, type SeedRange } from '#testbed/exports/campaigns';
-import { findConfig, NO_CONFIG } from '#testbed/exports/config';
+import {
+  commandLine,
+  EXIT,
+  readText,
+  UsageError,
+  writeProblem,
+} from '../../../../support/src/index.ts';
 import {
   type CampaignLine,
   type CampaignReport,
   type CampaignVerdict,
   campaignVerdict,
   checkVacuity,
+  findConfig,
+  formatSeeds,
   isTorn,
   listFailure,
   type Merged,
   merge,
   missingFrom,
+  NO_CONFIG,
   type PublishFlags,
   parseLine,
+  parseSeeds,
   publicationOf,
+  type SeedRange,
   type SeedsLine,
   strictnessOf,
   unusedWaiverNotes,
-} from '#testbed/exports/fuzzing';
+} from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { note } from '../output.ts';
 import { prepareJunit, publish } from '../shared/publish.ts';

@@ -3,15 +3,13 @@
  * commands.
  */
 import { existsSync } from 'node:fs';
-import type { Client } from '#client';
-import type { Entry } from '#core';
-import { inputOf, isRequest, readChange, toJson } from '#machine';
-import { decodeEnvelope, describeCommand } from '#replica';
-import { readMachineMark } from '#store/level';
-import { sanitizeLine } from '#support/escape';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { wholeNumber } from '#support/whole-number';
-import { table } from '#testbed/exports/terminal';
+import type { Client } from '../../../../client/src/index.ts';
+import type { Entry } from '../../../../core/src/index.ts';
+import { inputOf, isRequest, readChange, toJson } from '../../../../machine/src/index.ts';
+import { decodeEnvelope, describeCommand } from '../../../../replica/src/index.ts';
+import { readMachineMark } from '../../../../store/src/level/index.ts';
+import { EXIT, sanitizeLine, UsageError, wholeNumber } from '../../../../support/src/index.ts';
+import { table } from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { jsonText, out } from '../output.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';

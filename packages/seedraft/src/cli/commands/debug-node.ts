@@ -2,10 +2,10 @@
  * `seedraft debug node`: shows the status of one running member, and of its followers if it leads.
  */
 
-import { problemsOf } from '#server/problems-of';
-import { withLocalCommands } from '#support/shell';
-import { facts, table } from '#testbed/exports/terminal';
-import type { MemberStatus } from '#wire';
+import { problemsOf } from '../../../../server/src/index.ts';
+import { withLocalCommands } from '../../../../support/src/index.ts';
+import { facts, table } from '../../../../testbed/src/index.ts';
+import type { MemberStatus } from '../../../../wire/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';
 import { describeMembers } from '../shared/describe-members.ts';

@@ -3,11 +3,10 @@
  * anything.
  */
 
-import { describeMachine } from '#node';
-import { latestConfiguration, readMachineMark } from '#store/level';
-import { EXIT } from '#support/exit-codes';
-import { withLocalCommands } from '#support/shell';
-import { facts } from '#testbed/exports/terminal';
+import { describeMachine } from '../../../../node/src/index.ts';
+import { latestConfiguration, readMachineMark } from '../../../../store/src/level/index.ts';
+import { EXIT, withLocalCommands } from '../../../../support/src/index.ts';
+import { facts } from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { out } from '../output.ts';
 import { describeMembers } from '../shared/describe-members.ts';

@@ -1,12 +1,16 @@
 /** `seedraft dev`: one member for development, which reloads and fuzzes each save. */
 import { existsSync } from 'node:fs';
 import { Option } from 'commander';
-import { claimDirectory } from '#server/local-cluster/cluster-file';
-import { bold } from '#support/colours';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { readText } from '#support/read-text';
-import { commandLine, shownPath } from '#support/shell';
-import { wholeNumber } from '#support/whole-number';
+import { claimDirectory } from '../../../../server/src/index.ts';
+import {
+  bold,
+  commandLine,
+  EXIT,
+  readText,
+  shownPath,
+  UsageError,
+  wholeNumber,
+} from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { out } from '../output.ts';
 

@@ -1,7 +1,7 @@
 /**
  * `seedraft effects`: the effects of a definition that have been emitted, and have no result yet.
  */
-import type { Client } from '#client';
+import type { Client } from '../../../../client/src/index.ts';
 import {
   type EffectsRequest,
   type ListedEffect,
@@ -9,9 +9,8 @@ import {
   resultOf,
   sendUntilRun,
   toJson,
-} from '#machine';
-import { sanitizeJson, sanitizeLine } from '#support/escape';
-import { EXIT, UsageError } from '#support/exit-codes';
+} from '../../../../machine/src/index.ts';
+import { EXIT, sanitizeJson, sanitizeLine, UsageError } from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { remark } from '../output.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';

@@ -1,10 +1,8 @@
 /** `seedraft explain`: explains how a run broke its rule, as text or as a log for other tools. */
 
-import { printHistory } from '#check';
-import { type RunResult, record } from '#simulator';
-import { sanitize } from '#support/escape';
-import { UsageError } from '#support/exit-codes';
-import { systemOf } from '#testbed/exports/config';
+import { type RunResult, record } from '../../../../../sim/src/index.ts';
+import { printHistory } from '../../../../check/src/index.ts';
+import { sanitize, UsageError } from '../../../../support/src/index.ts';
 import {
   type Explanation,
   explain,
@@ -13,8 +11,9 @@ import {
   explanationText,
   historyEvents,
   shivizLog,
+  systemOf,
   verdictExit,
-} from '#testbed/exports/reports';
+} from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { out, outObject } from '../output.ts';
 import { addScenarioFlags, addVerboseFlag } from '../shared/scenario-flags.ts';

@@ -9,16 +9,15 @@ import {
   EXPLORED_RULES,
   Exploration,
   validateBounds,
-} from '#simulator';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { wholeNumber } from '#support/whole-number';
+} from '../../../../../sim/src/index.ts';
+import { EXIT, UsageError, wholeNumber } from '../../../../support/src/index.ts';
 import {
   type Explored,
   exploreJson,
   exploreProgress,
   exploreText,
-} from '#testbed/reporters/explore';
-import { statusLine } from '#testbed/reporters/status-line';
+  statusLine,
+} from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { out, outObject } from '../output.ts';

@@ -3,11 +3,15 @@
  * Shows what may be lost, and asks for confirmation.
  */
 import { createInterface } from 'node:readline/promises';
-import { forcedClusterId } from '#server/exports/backups';
-import { describeRanges } from '#store';
-import { type Forceable, type Forced, forceConfiguration, readMachineMark } from '#store/level';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { commandLine, shownPath } from '#support/shell';
+import { forcedClusterId } from '../../../../server/src/index.ts';
+import { describeRanges } from '../../../../store/src/index.ts';
+import {
+  type Forceable,
+  type Forced,
+  forceConfiguration,
+  readMachineMark,
+} from '../../../../store/src/level/index.ts';
+import { commandLine, EXIT, shownPath, UsageError } from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { note, out } from '../output.ts';
 import { describeMembers } from '../shared/describe-members.ts';

@@ -2,7 +2,7 @@
  * `seedraft fuzz`: runs scenarios on worker threads until the seeds or the time run out. This file
  * declares the flags, and `../fuzz/fuzz.ts` does the work.
  */
-import { FULL_SEEDS, FULL_SEEDS_WITH_SEARCH, Threads } from '#testbed/exports/driving';
+import { FULL_SEEDS, FULL_SEEDS_WITH_SEARCH, Threads } from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { MAX_FAILURES } from '../fuzz/campaign.ts';
 import { fuzz } from '../fuzz/fuzz.ts';

@@ -16,11 +16,15 @@ import {
 } from 'node:fs';
 import path from 'node:path';
 import { Option } from 'commander';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { replaceFile } from '#support/replace-file';
-import { commandLine } from '#support/shell';
-import { writeProblem } from '#support/write-problem';
 import {
+  commandLine,
+  EXIT,
+  replaceFile,
+  UsageError,
+  writeProblem,
+} from '../../../../support/src/index.ts';
+import {
+  columns,
   detectLayout,
   type Layout,
   type Template,
@@ -28,8 +32,7 @@ import {
   webIgnoreFile,
   webManifest,
   webTemplates,
-} from '#testbed/exports/init';
-import { columns } from '#testbed/exports/terminal';
+} from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { out } from '../output.ts';
 

@@ -2,12 +2,10 @@
 
 import { isUtf8 } from 'node:buffer';
 import { Argument } from 'commander';
-import type { Client } from '#client';
-import type { KvItem, KvValue } from '#kv';
-import { parseJsonText } from '#parse-json';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { shellWord } from '#support/shell';
-import { wholeNumber } from '#support/whole-number';
+import type { Client } from '../../../../client/src/index.ts';
+import type { KvItem, KvValue } from '../../../../kv/src/index.ts';
+import { parseJsonText } from '../../../../machine/src/index.ts';
+import { EXIT, shellWord, UsageError, wholeNumber } from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { STOP_SIGNALS } from '../interrupt.ts';
 import { jsonText, note, out, outputClosed } from '../output.ts';

@@ -2,10 +2,10 @@
  * `seedraft lock` and `seedraft elect`: run a command on one host at a time, or only on the
  * elected one.
  */
-import { type Client, type Lock, SeedraftError } from '#client';
-import type { KvValue } from '#kv';
-import { holderOf } from '#kv/lock';
-import { EXIT, UsageError } from '#support/exit-codes';
+import { type Client, type Lock, SeedraftError } from '../../../../client/src/index.ts';
+import type { KvValue } from '../../../../kv/src/index.ts';
+import { holderOf } from '../../../../kv/src/lock.ts';
+import { EXIT, UsageError } from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { runLocked } from '../job/run-locked.ts';

@@ -3,10 +3,9 @@
  * all of them voters in one change.
  */
 
-import type { Client } from '#client';
-import { formatAddress, parseAddress } from '#node/address';
-import { UsageError } from '#support/exit-codes';
-import { commandLine } from '#support/shell';
+import type { Client } from '../../../../client/src/index.ts';
+import { formatAddress, parseAddress } from '../../../../node/src/net/address.ts';
+import { commandLine, UsageError } from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { type ConnectFlags, withClient } from '../shared/connect.ts';
 import { describeMembers } from '../shared/describe-members.ts';

@@ -8,10 +8,9 @@ import {
   type Preview,
   type TableMachine,
   toJson,
-} from '#machine';
-import { sanitizeLine } from '#support/escape';
-import { timeLimit } from '#support/time-limit';
-import { plural } from '#testbed/exports/terminal';
+} from '../../../../machine/src/index.ts';
+import { sanitizeLine, timeLimit } from '../../../../support/src/index.ts';
+import { plural } from '../../../../testbed/src/index.ts';
 import { warn } from '../output.ts';
 
 /** In ms. */

@@ -3,24 +3,35 @@
  * definition without them. Needs no running member.
  */
 
-import { defaultConfig } from '#core';
+import { defaultConfig } from '../../../../core/src/index.ts';
 import {
   type Conversion,
   previewMigration,
   SnapshotError,
   type TableMachine,
   tryMigration,
-} from '#machine';
-import { describeMachine, mayContinue } from '#node';
-import { machineChunksIn } from '#replica';
-import { convertBackup, machineOfBackup, partsOf, whyUnrestorable } from '#server/exports/backups';
-import { isS3 } from '#server/exports/s3';
-import { type BackupFile, writeBackup } from '#store/level';
-import { sanitize, sanitizeBlock } from '#support/escape';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { commandLine, shownPath } from '#support/shell';
-import { ROW_TIMEOUT, timeLimit } from '#support/time-limit';
-import { plural } from '#testbed/exports/terminal';
+} from '../../../../machine/src/index.ts';
+import { describeMachine, mayContinue } from '../../../../node/src/index.ts';
+import { machineChunksIn } from '../../../../replica/src/index.ts';
+import {
+  convertBackup,
+  isS3,
+  machineOfBackup,
+  partsOf,
+  whyUnrestorable,
+} from '../../../../server/src/index.ts';
+import { type BackupFile, writeBackup } from '../../../../store/src/level/index.ts';
+import {
+  commandLine,
+  EXIT,
+  ROW_TIMEOUT,
+  sanitize,
+  sanitizeBlock,
+  shownPath,
+  timeLimit,
+  UsageError,
+} from '../../../../support/src/index.ts';
+import { plural } from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { note, out, outObject, warn } from '../output.ts';
 import { holdBackup } from '../shared/local-backup.ts';

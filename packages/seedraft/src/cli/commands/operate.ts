@@ -1,9 +1,8 @@
 /** Commands for operators: `member`, `leader`, `snapshot`, `level`. */
 
-import type { Client } from '#client';
-import { UsageError } from '#support/exit-codes';
-import { commandLine } from '#support/shell';
-import { table } from '#testbed/exports/terminal';
+import type { Client } from '../../../../client/src/index.ts';
+import { commandLine, UsageError } from '../../../../support/src/index.ts';
+import { table } from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';
 import { assertValidAddresses, type MemberAddresses } from '../shared/member-addresses.ts';

@@ -1,8 +1,8 @@
 /** `seedraft pause` and `seedraft resume`: the switches for an incident. */
 import { Option } from 'commander';
-import type { Client } from '#client';
-import { resultOf, sendUntilRun } from '#machine';
-import type { SwitchRequest } from '#replica';
+import type { Client } from '../../../../client/src/index.ts';
+import { resultOf, sendUntilRun } from '../../../../machine/src/index.ts';
+import type { SwitchRequest } from '../../../../replica/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { remark } from '../output.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';

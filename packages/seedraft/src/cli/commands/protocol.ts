@@ -1,21 +1,28 @@
 /** `seedraft protocol`: runs a member of the user's own protocol, or calls one. */
 import { Option } from 'commander';
-import { SeedraftError } from '#client';
-import { toJson } from '#machine';
-import { type ConnectProtocolOptions, connectProtocol, serveProtocol } from '#protocol';
-import { NodeStartError } from '#server/exports/node';
+import type { Protocol } from '../../../../../sim/src/index.ts';
+import { SeedraftError } from '../../../../client/src/index.ts';
+import { toJson } from '../../../../machine/src/index.ts';
+import {
+  type ConnectProtocolOptions,
+  connectProtocol,
+  serveProtocol,
+} from '../../../../protocol/src/index.ts';
 import {
   createLogger,
   listenForStop,
+  NodeStartError,
   peerSecurity,
   type ServeSettings,
-} from '#server/exports/serve';
-import type { Protocol } from '#simulator';
-import { bundleToImport } from '#support/bundle';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { importDefault } from '#support/import-bundle';
-import { shellWord } from '#support/shell';
-import { findDefaultConfig } from '#testbed/exports/config';
+} from '../../../../server/src/index.ts';
+import {
+  bundleToImport,
+  EXIT,
+  importDefault,
+  shellWord,
+  UsageError,
+} from '../../../../support/src/index.ts';
+import { findDefaultConfig } from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { out, outObject } from '../output.ts';
 import { DEFAULT_TIMEOUT, reportClientError } from '../shared/connect.ts';

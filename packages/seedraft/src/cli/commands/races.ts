@@ -1,35 +1,46 @@
 /** `seedraft races`: finds races between the requests of the user's client. */
 
-import { type Plan, type RaceFinding, type RunResult, run, scenarioToPlan } from '#simulator';
-import { bold, green, red } from '#support/colours';
-import { sanitizeBlock, sanitizeLine } from '#support/escape';
-import { UsageError } from '#support/exit-codes';
-import { commandLine } from '#support/shell';
+import {
+  type Plan,
+  type RaceFinding,
+  type RunResult,
+  run,
+  scenarioToPlan,
+} from '../../../../../sim/src/index.ts';
+import {
+  bold,
+  commandLine,
+  green,
+  red,
+  sanitizeBlock,
+  sanitizeLine,
+  UsageError,
+} from '../../../../support/src/index.ts';
 import {
   type ActiveConfig,
-  CONFIG_FILE,
-  findConfig,
-  loadScenario,
-  planOptions,
-  RACES,
-  systemOf,
-} from '#testbed/exports/config';
-import { annotation } from '#testbed/exports/fuzzing';
-import {
   allowingLine,
   alsoInLines,
+  annotation,
+  assertWritable,
+  CONFIG_FILE,
   failing,
+  findConfig,
   type JudgedResult,
+  loadScenario,
+  planOptions,
+  plural,
+  RACES,
   raceText,
+  type SavedRace,
+  saveRaces,
   searchLines,
+  statusLine,
+  systemOf,
   untestedLines,
   verdictExit,
   withUntested,
-} from '#testbed/exports/reports';
-import { assertWritable } from '#testbed/exports/runs';
-import { plural, wrap } from '#testbed/exports/terminal';
-import { type SavedRace, saveRaces } from '#testbed/programs/saved-races';
-import { statusLine } from '#testbed/reporters/status-line';
+  wrap,
+} from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { exitWith, note, out, outObject, warn } from '../output.ts';
 import { prepareJunit, writeJunit } from '../shared/publish.ts';
@@ -110,7 +121,9 @@ async function findRaces(flags: RacesFlags): Promise<number> {
   }
 
   const { racesXml } =
-    flags.junit === undefined ? {} : await import('#testbed/reporters/races-junit');
+    flags.junit === undefined
+      ? {}
+      : await import('../../../../testbed/src/reporters/races-junit.ts');
   const problem =
     racesXml === undefined
       ? null

@@ -3,27 +3,31 @@
  * recording.
  */
 
-import { withEveryCheck } from '#simulator';
-import { green, red } from '#support/colours';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { commandLine, shownPath } from '#support/shell';
-import { wholeNumber } from '#support/whole-number';
-import { subjectOf, systemOf } from '#testbed/exports/config';
+import { withEveryCheck } from '../../../../../sim/src/index.ts';
+import {
+  commandLine,
+  EXIT,
+  green,
+  red,
+  shownPath,
+  UsageError,
+  wholeNumber,
+} from '../../../../support/src/index.ts';
 import {
   agreementOf,
-  recordFailure,
-  runJson,
-  runText,
-  verdictExit,
-} from '#testbed/exports/reports';
-import {
   CONFIG_FILE,
   configNeeded,
   lacksConfig,
   type RunFolder,
   readRunFolder,
-} from '#testbed/exports/runs';
-import { wrap } from '#testbed/exports/terminal';
+  recordFailure,
+  runJson,
+  runText,
+  subjectOf,
+  systemOf,
+  verdictExit,
+  wrap,
+} from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { out, outObject } from '../output.ts';
 import { awaitDebugger, isInDebugger } from '../shared/debugging.ts';

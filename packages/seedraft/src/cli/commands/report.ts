@@ -1,12 +1,19 @@
 /** `seedraft report`: draws a run as a page for a browser. */
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
-import { EXIT } from '#support/exit-codes';
-import { commandLine, shownPath } from '#support/shell';
-import { type ActiveConfig, systemOf } from '#testbed/exports/config';
-import { REPORT_FILE, recordRun, writeReport } from '#testbed/exports/reports';
-import { RECORD_FILE, readRecordedRun, runFolderName, SHRUNK } from '#testbed/exports/runs';
-import type { ReportedRun } from '#viewer';
+import { commandLine, EXIT, shownPath } from '../../../../support/src/index.ts';
+import {
+  type ActiveConfig,
+  RECORD_FILE,
+  REPORT_FILE,
+  readRecordedRun,
+  recordRun,
+  runFolderName,
+  SHRUNK,
+  systemOf,
+  writeReport,
+} from '../../../../testbed/src/index.ts';
+import type { ReportedRun } from '../../../../viewer/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { note, out, outObject } from '../output.ts';
 import { addScenarioFlags } from '../shared/scenario-flags.ts';

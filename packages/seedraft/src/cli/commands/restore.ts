@@ -4,20 +4,20 @@
  */
 
 import path from 'node:path';
-import { type FirstMember, parseAddress } from '#node';
+import { type FirstMember, parseAddress } from '../../../../node/src/index.ts';
+import type { LoadedMachine } from '../../../../server/src/index.ts';
 import {
   assertOpens,
   machineOfBackup,
   needsDisk,
+  parseFirstMember,
+  pausedIn,
   restoredClusterId,
   restoreMember,
-} from '#server/exports/backups';
-import type { LoadedMachine } from '#server/load-machine';
-import { pausedIn, withPaused } from '#server/pause-backup';
-import { parseFirstMember } from '#server/serve/setting-kinds';
-import { refuseOccupied } from '#store/level';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { commandLine, shownPath } from '#support/shell';
+  withPaused,
+} from '../../../../server/src/index.ts';
+import { refuseOccupied } from '../../../../store/src/level/index.ts';
+import { commandLine, EXIT, shownPath, UsageError } from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { out } from '../output.ts';
 import { addJumpOption, describeJump, type JumpFlag, parseJump } from '../shared/jump-flag.ts';

@@ -1,10 +1,15 @@
 /** `seedraft rows drop`: deletes a table or field that the definition no longer declares. */
-import type { Client } from '#client';
-import { type DroppedRows, dropRequest, RejectedError, resultOf, sendUntilRun } from '#machine';
-import { ask } from '#server/exports/status';
-import { sanitizeLine } from '#support/escape';
-import { EXIT, UsageError } from '#support/exit-codes';
-import type { MemberStatus } from '#wire';
+import type { Client } from '../../../../client/src/index.ts';
+import {
+  type DroppedRows,
+  dropRequest,
+  RejectedError,
+  resultOf,
+  sendUntilRun,
+} from '../../../../machine/src/index.ts';
+import { ask } from '../../../../server/src/index.ts';
+import { EXIT, sanitizeLine, UsageError } from '../../../../support/src/index.ts';
+import type { MemberStatus } from '../../../../wire/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { remark } from '../output.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';

@@ -1,13 +1,18 @@
 /** `seedraft rows export`: prints a table from the stream of a backup. */
 import { once } from 'node:events';
-import { openBackup, SeedraftError } from '#client';
-import { isFirstChunk } from '#kv';
-import { SnapshotError, TableReader, toJson } from '#machine';
-import { MACHINE, PieceReader } from '#replica';
-import { partsOf } from '#server/exports/backups';
-import { sanitizeJson, sanitizeLine } from '#support/escape';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { ROW_TIMEOUT, timeLimit } from '#support/time-limit';
+import { openBackup, SeedraftError } from '../../../../client/src/index.ts';
+import { isFirstChunk } from '../../../../kv/src/index.ts';
+import { SnapshotError, TableReader, toJson } from '../../../../machine/src/index.ts';
+import { MACHINE, PieceReader } from '../../../../replica/src/index.ts';
+import { partsOf } from '../../../../server/src/index.ts';
+import {
+  EXIT,
+  ROW_TIMEOUT,
+  sanitizeJson,
+  sanitizeLine,
+  timeLimit,
+  UsageError,
+} from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { note, out, outputClosed } from '../output.ts';
 import {

@@ -1,11 +1,14 @@
 /** Reads the JSON lines that `rows import` takes. */
-import { parseJson } from '#api';
-import { contentOf, type KvValue } from '#kv';
-import { assertStorable, encodeKey, fromJson, isKey, type Key } from '#machine';
-import { sanitizeLine } from '#support/escape';
-import { UsageError } from '#support/exit-codes';
-import { readLines } from '#support/read-lines';
-import { SeenTexts } from '#support/seen-texts';
+import { parseJson } from '../../../../api/src/index.ts';
+import { contentOf, type KvValue } from '../../../../kv/src/index.ts';
+import {
+  assertStorable,
+  encodeKey,
+  fromJson,
+  isKey,
+  type Key,
+} from '../../../../machine/src/index.ts';
+import { readLines, SeenTexts, sanitizeLine, UsageError } from '../../../../support/src/index.ts';
 
 export interface FileRow {
   readonly line: number;

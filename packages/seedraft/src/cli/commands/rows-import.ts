@@ -1,11 +1,15 @@
 /** `seedraft rows import`: sets the rows of a file in a table, a batch at a time. */
 import { statSync } from 'node:fs';
-import { type Client, SeedraftError } from '#client';
-import type { KvResult } from '#kv';
-import { encodeImport, RejectedError, resultOf, sendUntilRun } from '#machine';
-import { didYouMean } from '#nearest';
-import { sanitizeLine } from '#support/escape';
-import { EXIT, UsageError } from '#support/exit-codes';
+import { didYouMean } from '../../../../basics/src/index.ts';
+import { type Client, SeedraftError } from '../../../../client/src/index.ts';
+import type { KvResult } from '../../../../kv/src/index.ts';
+import {
+  encodeImport,
+  RejectedError,
+  resultOf,
+  sendUntilRun,
+} from '../../../../machine/src/index.ts';
+import { EXIT, sanitizeLine, UsageError } from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { note } from '../output.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';

@@ -1,7 +1,7 @@
 /** Reads one namespace of the key-value store from the chunks of a state, for `rows export`. */
-import { decodeOrThrow } from '#codec';
-import { keysInChunk } from '#kv';
-import { SnapshotError, toJson } from '#machine';
+import { decodeOrThrow } from '../../../../codec/src/index.ts';
+import { keysInChunk } from '../../../../kv/src/index.ts';
+import { SnapshotError, toJson } from '../../../../machine/src/index.ts';
 
 const MAX_NAMED = 20;
 

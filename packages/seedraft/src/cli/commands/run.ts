@@ -1,31 +1,40 @@
 /** `seedraft run`: runs one scenario with one seed. */
 
-import { type Plan, type RunResult, scenarioToPlan, withFound } from '#simulator';
-import { sanitizeBlock } from '#support/escape';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { commandLine, shownPath } from '#support/shell';
-import { withWatchdog } from '#testbed/endless/main-thread';
-import type { ScenarioSource } from '#testbed/exports/campaigns';
+import {
+  type Plan,
+  type RunResult,
+  scenarioToPlan,
+  withFound,
+} from '../../../../../sim/src/index.ts';
+import {
+  commandLine,
+  EXIT,
+  sanitizeBlock,
+  shownPath,
+  UsageError,
+} from '../../../../support/src/index.ts';
+import type { ScenarioSource } from '../../../../testbed/src/index.ts';
 import {
   type ActiveConfig,
+  assertWritable,
+  drawFailure,
   findConfig,
   findScenarios,
+  type KeptRun,
+  knownNotes,
   loadScenario,
   planOptions,
-  subjectOf,
-  systemOf,
-  warningsOf,
-} from '#testbed/exports/config';
-import {
-  drawFailure,
-  knownNotes,
   recordFailure,
   runJson,
   runText,
+  subjectOf,
+  systemOf,
   verdictExit,
+  warningsOf,
   withUntested,
-} from '#testbed/exports/reports';
-import { assertWritable, type KeptRun, writeRunFolder } from '#testbed/exports/runs';
+  withWatchdog,
+  writeRunFolder,
+} from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { exitWith, out, outObject, warn } from '../output.ts';

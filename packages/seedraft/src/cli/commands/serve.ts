@@ -3,7 +3,7 @@
  * store or a user's machine.
  */
 import { Option } from 'commander';
-import type { ReadyMessage } from '#server/exports/local-cluster';
+import type { ReadyMessage, TracedMachine } from '../../../../server/src/index.ts';
 import {
   BACKUP_SETTINGS,
   type BackupSchedule,
@@ -24,11 +24,8 @@ import {
   type StopRequest,
   startWithConvertedCluster,
   withConvertedPaths,
-} from '#server/exports/serve';
-import type { TracedMachine } from '#server/exports/user-code';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { readText } from '#support/read-text';
-import { setV8Flags } from '#support/v8-flags';
+} from '../../../../server/src/index.ts';
+import { EXIT, readText, setV8Flags, UsageError } from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 
 /** Error codes of `startNode` that mean wrong arguments. */
@@ -134,7 +131,7 @@ async function serve(command: CliCommand): Promise<number> {
 
 async function machineOf(settings: ServeSettings, logger: Logger): Promise<TracedMachine | null> {
   if (settings.machine === '') return null;
-  const { loadTraced } = await import('#server/serve/user-code/traced-machine');
+  const { loadTraced } = await import('../../../../server/src/serve/user-code/traced-machine.ts');
   return loadTraced(settings, logger);
 }
 
@@ -144,7 +141,7 @@ async function scheduleOf(
   logger: Logger,
 ): Promise<BackupSchedule | null> {
   if (!BACKUP_SETTINGS.some((name) => given.has(name))) return null;
-  const { openSchedule } = await import('#server/serve/open-schedule');
+  const { openSchedule } = await import('../../../../server/src/serve/open-schedule.ts');
   return openSchedule(settings, given, logger);
 }
 
@@ -224,6 +221,6 @@ async function configFile(command: CliCommand): Promise<SettingsFile | null> {
     (command.getOptionValue('config') as string | undefined) ?? process.env.SEEDRAFT_CONFIG;
   if (name === undefined) return null;
   const text = readText(name, { name: `--config ${name}` });
-  const { readSettingsFile } = await import('#server/serve/settings-file');
+  const { readSettingsFile } = await import('../../../../server/src/serve/settings-file.ts');
   return readSettingsFile(name, text);
 }

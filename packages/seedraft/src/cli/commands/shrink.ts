@@ -9,32 +9,37 @@ import {
   run,
   type ShrinkProgress,
   withFound,
-} from '#simulator';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { commandLine, shownPath } from '#support/shell';
-import { wholeNumber } from '#support/whole-number';
-import { type ActiveConfig, reload, systemOf } from '#testbed/exports/config';
+} from '../../../../../sim/src/index.ts';
 import {
+  commandLine,
+  EXIT,
+  shownPath,
+  UsageError,
+  wholeNumber,
+} from '../../../../support/src/index.ts';
+import {
+  type ActiveConfig,
+  assertWritable,
   drawFailure,
   importPath,
-  recordFailure,
-  type ShrunkReport,
-  shrunkJson,
-  shrunkText,
-  verdictExit,
-} from '#testbed/exports/reports';
-import {
-  assertWritable,
+  plural,
   readRunFolder,
+  recordFailure,
+  reload,
+  type ShrinkInWorkerOptions,
+  type ShrunkReport,
   type ShrunkRun,
+  shrinkInWorker,
+  shrunkJson,
   shrunkRunOf,
+  shrunkText,
+  statusLine,
+  systemOf,
   unwritable,
+  verdictExit,
   writeRunFolder,
   writeShrunkFolder,
-} from '#testbed/exports/runs';
-import { plural } from '#testbed/exports/terminal';
-import { statusLine } from '#testbed/reporters/status-line';
-import { type ShrinkInWorkerOptions, shrinkInWorker } from '#testbed/shrink/shrink-in-worker';
+} from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { out, outObject, warn } from '../output.ts';

@@ -3,8 +3,8 @@
  * advice for the operator. Unknown values are shown as `?`.
  */
 
-import type { Client } from '#client';
-import type { Member } from '#core';
+import type { Client } from '../../../../client/src/index.ts';
+import type { Member } from '../../../../core/src/index.ts';
 import {
   type Answer,
   advice,
@@ -19,17 +19,21 @@ import {
   machineLine,
   mostAnswering,
   nameOf,
+  readClusterFile,
   reportRows,
   STATUS_TIMEOUT_MS,
   title,
-} from '#server/exports/status';
-import { readClusterFile } from '#server/local-cluster/cluster-file';
-import { sanitize, sanitizeLine } from '#support/escape';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { commandLine } from '#support/shell';
-import { table, wrap } from '#testbed/exports/terminal';
-import type { MemberStatus } from '#wire';
-import { isSameCluster } from '#wire';
+} from '../../../../server/src/index.ts';
+import {
+  commandLine,
+  EXIT,
+  sanitize,
+  sanitizeLine,
+  UsageError,
+} from '../../../../support/src/index.ts';
+import { table, wrap } from '../../../../testbed/src/index.ts';
+import type { MemberStatus } from '../../../../wire/src/index.ts';
+import { isSameCluster } from '../../../../wire/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import {
   addConnectOptions,

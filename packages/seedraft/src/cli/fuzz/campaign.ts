@@ -1,6 +1,6 @@
 /** Runs the campaign of `seedraft fuzz` on worker threads, and shows its progress. */
-import { sanitizeLine } from '#support/escape';
-import type { CampaignOptions, CampaignResult, UnitResult } from '#testbed/exports/campaigns';
+import { sanitizeLine } from '../../../../support/src/index.ts';
+import type { CampaignOptions, CampaignResult, UnitResult } from '../../../../testbed/src/index.ts';
 import {
   brokenText,
   CampaignTally,
@@ -12,9 +12,9 @@ import {
   loadErrands,
   seedOf,
   seedsIn,
+  statusLine,
   type Threads,
-} from '#testbed/exports/driving';
-import { statusLine } from '#testbed/reporters/status-line';
+} from '../../../../testbed/src/index.ts';
 import { interruptible } from '../interrupt.ts';
 import { note, remark } from '../output.ts';
 import type { SeedFiles } from '../shared/seed-files.ts';

@@ -1,11 +1,11 @@
 /** Saves the failed runs of a campaign, and shrinks the shortest one. */
-import type { CampaignResult } from '#testbed/exports/campaigns';
+import type { CampaignResult } from '../../../../testbed/src/index.ts';
 import {
   type DetailedFailure,
   type FailureSaver,
   isFinding,
   withoutRepeatsOfSearch,
-} from '#testbed/exports/driving';
+} from '../../../../testbed/src/index.ts';
 import { note, warn } from '../output.ts';
 import type { Request } from './request.ts';
 

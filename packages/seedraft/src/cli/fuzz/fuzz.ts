@@ -3,9 +3,8 @@
  * the verdict. No file in this folder may import the simulator. Tasks that need the simulator go to
  * a worker.
  */
-import { SIMULATOR_FLAGS } from '#support/simulator-flags';
-import { setV8Flags } from '#support/v8-flags';
-import type { UnitResult } from '#testbed/exports/campaigns';
+import { SIMULATOR_FLAGS, setV8Flags } from '../../../../support/src/index.ts';
+import type { UnitResult } from '../../../../testbed/src/index.ts';
 import {
   CampaignTally,
   type DetailedFailure,
@@ -14,7 +13,7 @@ import {
   sourceOf,
   type Threads,
   Unreached,
-} from '#testbed/exports/driving';
+} from '../../../../testbed/src/index.ts';
 import { interruptible } from '../interrupt.ts';
 import { note } from '../output.ts';
 import { publish } from '../shared/publish.ts';

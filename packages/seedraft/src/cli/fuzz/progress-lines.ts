@@ -1,10 +1,13 @@
 /** The lines that `seedraft fuzz` prints while its campaign runs. */
-import { sanitizeLine } from '#support/escape';
-import { commandLine } from '#support/shell';
-import type { UnitResult } from '#testbed/exports/campaigns';
-import { subjectOf } from '#testbed/exports/config-file';
-import { formatSeeds, runCommand, sourceOf } from '#testbed/exports/driving';
-import { plural } from '#testbed/exports/terminal';
+import { commandLine, sanitizeLine } from '../../../../support/src/index.ts';
+import type { UnitResult } from '../../../../testbed/src/index.ts';
+import {
+  formatSeeds,
+  plural,
+  runCommand,
+  sourceOf,
+  subjectOf,
+} from '../../../../testbed/src/index.ts';
 import type { Request } from './request.ts';
 
 export function firstLine(request: Request): string {

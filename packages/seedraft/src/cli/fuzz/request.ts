@@ -2,16 +2,15 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { TOP } from '#support/installation';
-import { shownPath } from '#support/shell';
-import { locateConfig } from '#testbed/exports/config-file';
+import { shownPath, TOP } from '../../../../support/src/index.ts';
+import type { PublishFlags } from '../../../../testbed/src/index.ts';
 import {
   assertWritable,
   type FuzzRequest,
   fullSeedsOf,
+  locateConfig,
   type Threads,
-} from '#testbed/exports/driving';
-import type { PublishFlags } from '#testbed/exports/fuzzing';
+} from '../../../../testbed/src/index.ts';
 import { parseWorkers, seedRange } from '../shared/arguments.ts';
 import { prepareJunit } from '../shared/publish.ts';
 import type { ScenarioFlags, UntestedFlag } from '../shared/scenario-flags.ts';

@@ -6,7 +6,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { accessSync, constants, statSync } from 'node:fs';
 import path from 'node:path';
 import type { Writable } from 'node:stream';
-import { EXIT } from '#support/exit-codes';
+import { EXIT } from '../../../../support/src/index.ts';
 
 const SHELL = '/bin/sh';
 /** If this process dies first, the input ends and nothing runs. The trap is for a failed exec. */

@@ -1,6 +1,6 @@
 /** Runs a job while a lock is held, and stops it on a signal or when the lock is lost. */
-import type { Lock } from '#client';
-import { EXIT, UsageError } from '#support/exit-codes';
+import type { Lock } from '../../../../client/src/index.ts';
+import { EXIT, UsageError } from '../../../../support/src/index.ts';
 import { note } from '../output.ts';
 import { Job } from './job.ts';
 import type { StopSignals } from './stop-signals.ts';

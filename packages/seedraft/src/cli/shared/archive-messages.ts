@@ -1,12 +1,10 @@
 /**
  * Builds the messages that say what an archive can restore, and what to do when a restore fails.
  */
-import { ArchiveError, type RestorableRange } from '#replica';
-import type { Flaw, StoredHistory } from '#server/exports/backups';
-import type { ArchiveBackup } from '#server/exports/s3';
-import { S3Failure } from '#server/s3/failure';
-import { UsageError } from '#support/exit-codes';
-import { commandLine } from '#support/shell';
+import { ArchiveError, type RestorableRange } from '../../../../replica/src/index.ts';
+import type { ArchiveBackup, Flaw, StoredHistory } from '../../../../server/src/index.ts';
+import { S3Failure } from '../../../../server/src/index.ts';
+import { commandLine, UsageError } from '../../../../support/src/index.ts';
 import { note } from '../output.ts';
 import { showDate } from './moment.ts';
 

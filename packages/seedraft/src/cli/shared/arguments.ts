@@ -1,8 +1,7 @@
 /** Parses values of flags. Errors name the flag and the expected values. */
 
 import { availableParallelism } from 'node:os';
-import { UsageError } from '#support/exit-codes';
-import { wholeNumber } from '#support/whole-number';
+import { UsageError, wholeNumber } from '../../../../support/src/index.ts';
 import {
   formatSeeds,
   HIGHEST_SEED,
@@ -10,7 +9,7 @@ import {
   type SeedRange,
   seedsIn,
   shardOf,
-} from '#testbed/exports/driving';
+} from '../../../../testbed/src/index.ts';
 
 export function parseWorkers(text: string | undefined): number {
   return text === undefined ? availableParallelism() : wholeNumber('--workers', text, 1, 256);

@@ -1,9 +1,12 @@
 /** Connects commands to a running cluster, and explains failures. */
-import { type Client, type ConnectOptions, connect, SeedraftError } from '#client';
-import { CLUSTER_FILE, isAlive, readClusterFile } from '#server/local-cluster/cluster-file';
-import { EXIT, UsageError } from '#support/exit-codes';
-import { readText } from '#support/read-text';
-import { commandLine } from '#support/shell';
+import {
+  type Client,
+  type ConnectOptions,
+  connect,
+  SeedraftError,
+} from '../../../../client/src/index.ts';
+import { CLUSTER_FILE, isAlive, readClusterFile } from '../../../../server/src/index.ts';
+import { commandLine, EXIT, readText, UsageError } from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { jsonText, note, out } from '../output.ts';
 import { parseTime } from './time.ts';

@@ -1,7 +1,7 @@
 /** Lets a person follow one run, by its log lines or in a debugger. */
 import inspector from 'node:inspector';
-import type { Plan, RunOptions } from '#simulator';
-import { sanitizeLine } from '#support/escape';
+import type { Plan, RunOptions } from '../../../../../sim/src/index.ts';
+import { sanitizeLine } from '../../../../support/src/index.ts';
 import { note } from '../output.ts';
 
 /** A trace has the log lines already. */

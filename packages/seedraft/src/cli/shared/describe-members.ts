@@ -1,5 +1,5 @@
 /** Describes a configuration in one line. */
-import type { Configuration } from '#core';
+import type { Configuration } from '../../../../core/src/index.ts';
 
 export function describeMembers({ members, outgoing }: Configuration): string {
   const all = members.map(({ id, name, role }) => `${id} ${name} (${role})`).join(', ');

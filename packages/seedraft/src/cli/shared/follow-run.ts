@@ -1,8 +1,8 @@
 /** Runs one plan for `run` and `replay`, and shows what a long run of programs does meanwhile. */
 import { runInNewContext } from 'node:vm';
-import type { Plan, RunOptions } from '#simulator';
-import { sanitizeLine } from '#support/escape';
-import { runWithStory } from '#testbed/exports/reports';
+import type { Plan, RunOptions } from '../../../../../sim/src/index.ts';
+import { sanitizeLine } from '../../../../support/src/index.ts';
+import { runWithStory } from '../../../../testbed/src/index.ts';
 import { note, out } from '../output.ts';
 import { logLines } from './debugging.ts';
 

@@ -1,8 +1,7 @@
 /** Reads the input of an operation: JSON in an argument, or on stdin for `-`. */
-import { parseJson } from '#api';
-import { fromJson } from '#machine';
-import { UsageError } from '#support/exit-codes';
-import { readText } from '#support/read-text';
+import { parseJson } from '../../../../api/src/index.ts';
+import { fromJson } from '../../../../machine/src/index.ts';
+import { readText, UsageError } from '../../../../support/src/index.ts';
 
 export function parseInput(text: string): unknown {
   const json = text === '-' ? readText(text, { name: 'standard input' }) : text;

@@ -1,6 +1,6 @@
 /** `--jump` of the commands that begin a new cluster from the data of an old one. */
-import { MIN_JUMP } from '#replica';
-import { UsageError } from '#support/exit-codes';
+import { MIN_JUMP } from '../../../../replica/src/index.ts';
+import { UsageError } from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 
 export interface JumpFlag {

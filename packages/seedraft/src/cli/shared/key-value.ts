@@ -1,7 +1,6 @@
 /** Connects the commands that need the key-value store. */
-import { type Client, SeedraftError } from '#client';
-import { UsageError } from '#support/exit-codes';
-import { commandLine } from '#support/shell';
+import { type Client, SeedraftError } from '../../../../client/src/index.ts';
+import { commandLine, UsageError } from '../../../../support/src/index.ts';
 import { withClient } from './connect.ts';
 
 /** Like `withClient`, but sends no command to another machine, whose `apply` might throw on it. */

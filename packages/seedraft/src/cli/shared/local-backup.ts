@@ -2,20 +2,28 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { ArchiveError, codeOf, HIGHEST_LEVEL, levelOfSnapshot, type Segment } from '#replica';
+import {
+  ArchiveError,
+  codeOf,
+  HIGHEST_LEVEL,
+  levelOfSnapshot,
+  type Segment,
+} from '../../../../replica/src/index.ts';
 import {
   checkDigest,
   describeWrongDigest,
   isFlaw,
+  isInvalidBackup,
+  isS3,
   type ReplayJob,
   replayBackup,
+  type S3Backups,
+  S3Failure,
   type StoredHistory,
   verifyCode,
-} from '#server/exports/backups';
-import { isInvalidBackup, isS3, type S3Backups } from '#server/exports/s3';
-import { S3Failure } from '#server/s3/failure';
-import { type BackupFile, readBackup } from '#store/level';
-import { UsageError } from '#support/exit-codes';
+} from '../../../../server/src/index.ts';
+import { type BackupFile, readBackup } from '../../../../store/src/level/index.ts';
+import { UsageError } from '../../../../support/src/index.ts';
 import { STOP_SIGNALS } from '../interrupt.ts';
 import { note } from '../output.ts';
 import { noteFlaws, withRemedy } from './archive-messages.ts';

@@ -1,7 +1,7 @@
 /** `--machine FILE`, for the commands that start members or make their directories. */
-import type { TableMachine } from '#machine';
-import type { LoadedMachine } from '#server/load-machine';
-import { UsageError } from '#support/exit-codes';
+import type { TableMachine } from '../../../../machine/src/index.ts';
+import type { LoadedMachine } from '../../../../server/src/index.ts';
+import { UsageError } from '../../../../support/src/index.ts';
 
 export interface MachineFlag {
   readonly machine?: string;
@@ -11,7 +11,7 @@ export interface MachineFlag {
 export async function givenMachine(flags: MachineFlag): Promise<LoadedMachine | null> {
   const file = flags.machine ?? process.env.SEEDRAFT_MACHINE;
   if (file === undefined) return null;
-  const { loadMachine } = await import('#server/load-machine');
+  const { loadMachine } = await import('../../../../server/src/load-machine.ts');
   return loadMachine(file);
 }
 

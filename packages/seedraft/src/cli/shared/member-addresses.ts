@@ -1,5 +1,5 @@
-import { parseAddress } from '#node/address';
-import { UsageError } from '#support/exit-codes';
+import { parseAddress } from '../../../../node/src/net/address.ts';
+import { UsageError } from '../../../../support/src/index.ts';
 
 /** Addresses of a member, as given by flags. */
 export interface MemberAddresses {

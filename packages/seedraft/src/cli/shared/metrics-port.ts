@@ -2,7 +2,7 @@
  * Chooses a port for /metrics and /status in printed commands. Members on the same host would all
  * use the default port, so each gets one above its other ports.
  */
-import { formatAddress, parseAddress } from '#node/address';
+import { formatAddress, parseAddress } from '../../../../node/src/net/address.ts';
 
 /** Returns the --http-listen flag. `offset` separates members that pass the same addresses. */
 export function metricsPortOf(addresses: readonly string[], offset = 0): string[] {

@@ -1,5 +1,5 @@
 /** A point in a cluster's history, as an operator writes it: a time, or the index of an entry. */
-import { UsageError } from '#support/exit-codes';
+import { UsageError } from '../../../../support/src/index.ts';
 import { note } from '../output.ts';
 
 export type Moment = { readonly index: number } | { readonly date: number };

@@ -1,15 +1,16 @@
 /** Selects the archived history that a CLI command should use, and refuses if that is ambiguous. */
-import { MomentSearch } from '#replica';
+import { MomentSearch } from '../../../../replica/src/index.ts';
 import {
   isIdleUntil,
   linkHistories,
   listStore,
+  originalFolder,
+  S3Failure,
   type StoredHistory,
   type StoreListing,
-} from '#server/exports/backups';
-import { originalFolder, urlOf } from '#server/exports/s3';
-import { S3Failure } from '#server/s3/failure';
-import { UsageError } from '#support/exit-codes';
+  urlOf,
+} from '../../../../server/src/index.ts';
+import { UsageError } from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { note } from '../output.ts';
 import { chooseHistory } from './archive-messages.ts';

@@ -1,6 +1,6 @@
 /** Opens a data directory for inspection, or throws UsageError if there is none. */
-import { type Inspection, inspectDirectory } from '#store/level';
-import { UsageError } from '#support/exit-codes';
+import { type Inspection, inspectDirectory } from '../../../../store/src/level/index.ts';
+import { UsageError } from '../../../../support/src/index.ts';
 
 export type OpenedDirectory = Extract<Inspection, { outcome: 'found' }>;
 

@@ -2,9 +2,8 @@
  * Publishes the result of a campaign: on stdout, as `--junit`, and to GitHub if this runs there.
  */
 import { appendFileSync, writeFileSync } from 'node:fs';
-import { UsageError } from '#support/exit-codes';
-import { removePartialFile, writeProblem } from '#support/write-problem';
-import type { Publication, PublishFlags } from '#testbed/exports/fuzzing';
+import { removePartialFile, UsageError, writeProblem } from '../../../../support/src/index.ts';
+import type { Publication, PublishFlags } from '../../../../testbed/src/index.ts';
 import { exitWith, note, out, outObject, warn } from '../output.ts';
 
 /**

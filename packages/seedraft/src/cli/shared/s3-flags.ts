@@ -14,8 +14,8 @@ import {
   type StoredBackup,
   selectLatest,
   urlOf,
-} from '#server/exports/s3';
-import { UsageError } from '#support/exit-codes';
+} from '../../../../server/src/index.ts';
+import { UsageError } from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { note } from '../output.ts';
 

@@ -1,5 +1,5 @@
 /** Flags of commands that run scenarios. */
-import { CONFIG_FILE } from '#testbed/exports/config-file';
+import { CONFIG_FILE } from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 
 export interface ScenarioFlags {

@@ -1,9 +1,14 @@
 /** Opens the files of `--learn`, `--steer` and `--results`. This module imports the simulator. */
-import type { PlanOptions } from '#simulator';
-import type { CampaignWork } from '#testbed/exports/campaigns';
-import { planOptions, reload } from '#testbed/exports/config';
-import type { FuzzRequest } from '#testbed/exports/driving';
-import { CorpusRecorder, campaignLine, Learning, Steering } from '#testbed/exports/fuzzing';
+import type { PlanOptions } from '../../../../../sim/src/index.ts';
+import type { CampaignWork, FuzzRequest } from '../../../../testbed/src/index.ts';
+import {
+  CorpusRecorder,
+  campaignLine,
+  Learning,
+  planOptions,
+  reload,
+  Steering,
+} from '../../../../testbed/src/index.ts';
 import { warn } from '../output.ts';
 import type { SteeringFlags } from './steering-flags.ts';
 

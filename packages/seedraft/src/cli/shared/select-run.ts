@@ -2,19 +2,26 @@
 
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { type FindingIdentity, type Plan, type RunResult, run } from '#simulator';
-import { sanitizeBlock } from '#support/escape';
-import { UsageError } from '#support/exit-codes';
-import { type ActiveConfig, activate, locateConfig, systemOf } from '#testbed/exports/config';
-import { verdictExit } from '#testbed/exports/reports';
 import {
+  type FindingIdentity,
+  type Plan,
+  type RunResult,
+  run,
+} from '../../../../../sim/src/index.ts';
+import { sanitizeBlock, UsageError } from '../../../../support/src/index.ts';
+import {
+  type ActiveConfig,
+  activate,
   assertSameSecrets,
   configNeeded,
   lacksConfig,
+  locateConfig,
   RECORD_FILE,
   type RecordedRun,
   readRecordedRun,
-} from '#testbed/exports/runs';
+  systemOf,
+  verdictExit,
+} from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { assertNoMistake, planFor } from '../commands/run.ts';
 import { note } from '../output.ts';

@@ -1,6 +1,6 @@
 /** `--learn` and `--steer` of `fuzz`. */
 import path from 'node:path';
-import { UsageError } from '#support/exit-codes';
+import { UsageError } from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 
 export interface SteeringFlags {

@@ -1,9 +1,8 @@
 /** The switches on the command line: their names, and `--pause` of a restore. */
-import { SWITCHES, type Switch } from '#replica';
-import { pausedIn } from '#server/pause-backup';
-import type { BackupFile } from '#store/level';
-import { UsageError } from '#support/exit-codes';
-import { commandLine } from '#support/shell';
+import { SWITCHES, type Switch } from '../../../../replica/src/index.ts';
+import { pausedIn } from '../../../../server/src/index.ts';
+import type { BackupFile } from '../../../../store/src/level/index.ts';
+import { commandLine, UsageError } from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
 
 export interface PauseFlag {

@@ -1,6 +1,6 @@
 /** Parses durations in flags. */
-import { microsOf } from '#basics';
-import { UsageError } from '#support/exit-codes';
+import { microsOf } from '../../../../basics/src/index.ts';
+import { UsageError } from '../../../../support/src/index.ts';
 
 /** The least default duration of a campaign when neither --seeds nor --for is given. */
 export const CAMPAIGN_SECONDS = 45;

@@ -4,8 +4,8 @@
  * callback begins, and the sampling thread needs that to name a callback that never returns.
  */
 import { createHook, executionAsyncResource } from 'node:async_hooks';
-import { describeCode } from '#node';
-import type { UserCode } from '#replica';
+import { describeCode } from '../../../../node/src/index.ts';
+import type { UserCode } from '../../../../replica/src/index.ts';
 
 /**
  * The origin of anything that the machine's file starts at load time, such as a connection pool.

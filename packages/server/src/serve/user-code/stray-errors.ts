@@ -3,8 +3,8 @@
  * All other errors go to the process's previous listeners, which end the process.
  */
 
-import { errorOf } from '#machine';
-import { describeError } from '#node';
+import { errorOf } from '../../../../machine/src/index.ts';
+import { describeError } from '../../../../node/src/index.ts';
 import type { Logger } from '../log.ts';
 import { LogThrottle } from '../log-throttle.ts';
 import { describeOrigin, type Origin, type Origins } from './origins.ts';

@@ -3,8 +3,8 @@
  * replaces the process's error listeners, which is why `createNode` does not use it.
  */
 import { url as debuggerUrl } from 'node:inspector';
-import type { NodeOptions } from '#node';
-import type { StateMachine } from '#replica';
+import type { NodeOptions } from '../../../../node/src/index.ts';
+import type { StateMachine } from '../../../../replica/src/index.ts';
 import { loadMachine } from '../../load-machine.ts';
 import type { Logger } from '../log.ts';
 import type { ServeSettings } from '../settings.ts';

@@ -3,8 +3,8 @@
  * (sim/src/time/id-libraries.ts) with which its functions must begin.
  */
 import type { AnyNode, CallExpression, Function as FunctionNode } from 'acorn';
-import { packageAround } from '#frames';
-import { ID_HOOKS } from '#simulator/results';
+import { ID_HOOKS } from '../../../../../sim/src/index.ts';
+import { packageAround } from '../../../../basics/src/index.ts';
 import { childrenOf, parsedFile } from '../../function-source.ts';
 
 export interface HookCall {

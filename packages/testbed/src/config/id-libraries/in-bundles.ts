@@ -1,8 +1,8 @@
 /** Adds the simulator's hooks to the libraries for ids that a config's bundle contains. */
 import { readFileSync } from 'node:fs';
 import type { Plugin } from 'esbuild';
-import { packageAround } from '#frames';
-import { isIdPackage } from '#simulator/results';
+import { isIdPackage } from '../../../../../sim/src/index.ts';
+import { packageAround } from '../../../../basics/src/index.ts';
 import { HOOKS, type HookCall, hookCallsIn } from './hook-calls.ts';
 
 /** The bundler's own loader must see a file that looks for its neighbours. */

@@ -2,7 +2,7 @@
  * Detects prototype pollution. With the name `__proto__`, `(users[name] ??= {}).age = 3` gives
  * every object of the process an age. That would break the simulator, so it is undone immediately.
  */
-import { stepOf } from '#simulator';
+import { stepOf } from '../../../../../sim/src/index.ts';
 import { INHERITED } from '../inputs/pools.ts';
 
 export class BuiltInChanged extends Error {

@@ -1,9 +1,15 @@
 /** Calls the checks of a run. It tracks which handler is running, to attribute exceptions to it. */
 
-import { isError } from '#codec';
-import { ownPath, parseFrame } from '#frames';
-import { type Operation, Rejection, SnapshotError, type Spec, UnstorableError } from '#machine';
-import { HeldFinding, locationOf, MachineFailure } from '#simulator';
+import { HeldFinding, locationOf, MachineFailure } from '../../../../../sim/src/index.ts';
+import { ownPath, parseFrame } from '../../../../basics/src/index.ts';
+import { isError } from '../../../../codec/src/index.ts';
+import {
+  type Operation,
+  Rejection,
+  SnapshotError,
+  type Spec,
+  UnstorableError,
+} from '../../../../machine/src/index.ts';
 import { type MachineStep, restored, stepText } from '../step.ts';
 import { MACHINE_CHECKS } from './checks.ts';
 import type { HookArguments, Hooks, Thrown } from './hooks.ts';

@@ -14,7 +14,7 @@ import {
   isSame,
   type MachineFinding,
   shown,
-} from '#simulator';
+} from '../../../../../sim/src/index.ts';
 import { INHERITED } from '../inputs/pools.ts';
 import { BuiltInChanged } from './built-ins.ts';
 import {

@@ -2,7 +2,13 @@
  * The hooks through which checks observe a run, and their arguments. Expensive values are methods,
  * so that a check which finds nothing costs almost nothing.
  */
-import type { Difference, Host, MachineCheckId, MachineFinding, Path } from '#simulator';
+import type {
+  Difference,
+  Host,
+  MachineCheckId,
+  MachineFinding,
+  Path,
+} from '../../../../../sim/src/index.ts';
 import type { CheckedKind } from './kinds.ts';
 
 /** The argument of each hook, in the order in which the hooks are called during a step. */

@@ -3,8 +3,9 @@
  * default. A replayed machine gets a copy of it only in new entries, and not beside an older member.
  * The change is undone immediately, so that later runs start with the same constant.
  */
-import { isDate, isMap, isRecord, isSet } from '#codec';
-import { stepOf } from '#simulator';
+
+import { stepOf } from '../../../../../sim/src/index.ts';
+import { isDate, isMap, isRecord, isSet } from '../../../../codec/src/index.ts';
 
 /** Each constant is compared after every handler, and a schema may pick from a large table. */
 const MAX_CONSTANTS = 256;

@@ -3,7 +3,6 @@
  * changes built-in objects, or mistakes the cluster time for a date.
  */
 
-import type { Operation, Schema, Spec } from '#machine';
 import {
   callerOf,
   culpritOf,
@@ -12,7 +11,8 @@ import {
   HostUses,
   isFromNode,
   TIMER_HORIZON,
-} from '#simulator';
+} from '../../../../../sim/src/index.ts';
+import type { Operation, Schema, Spec } from '../../../../machine/src/index.ts';
 import { BuiltIns } from './built-ins.ts';
 import { noticingPromises } from './promises.ts';
 import { SchemaConstants } from './schema-constants.ts';

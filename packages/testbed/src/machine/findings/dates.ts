@@ -1,5 +1,5 @@
 /** Handlers keep dates as numbers of ms, which nobody can read in a finding. */
-import { FIRST_DATE, TIMER_HORIZON } from '#simulator';
+import { FIRST_DATE, TIMER_HORIZON } from '../../../../../sim/src/index.ts';
 
 /** Matches a number between the delimiters of a shown value, which a part of a text seldom has. */
 const NUMBER = /(?<=^|":|[,[(]|[>s] )\d{13}(?=\.?$|[,\])};]| =>)/g;

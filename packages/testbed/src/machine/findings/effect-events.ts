@@ -1,5 +1,5 @@
 /** What a step of a finding has done to effects. A transcript never counts these among the rows. */
-import type { StateComparison } from '#simulator';
+import type { StateComparison } from '../../../../../sim/src/index.ts';
 import type { Taken, WaitingEffect } from '../runner/steps.ts';
 import { discardsResult } from '../tables/step-effects.ts';
 import { showCall } from '../view.ts';

@@ -3,8 +3,9 @@
  * an effect or in a row. A literal would be rejected as soon as the code draws its values
  * otherwise.
  */
-import { decodeAnswer, type Spec } from '#machine';
-import { isRecord } from '#simulator';
+
+import { isRecord } from '../../../../../sim/src/index.ts';
+import { decodeAnswer, type Spec } from '../../../../machine/src/index.ts';
 import type { Taken } from '../runner/steps.ts';
 import { literalsOfDefinition } from '../search/literals.ts';
 import { mapStep } from '../search/products.ts';

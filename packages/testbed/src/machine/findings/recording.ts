@@ -1,6 +1,17 @@
 /** Builds the recording of a run without a cluster, for `explain` and the report page. */
-import type { Diagnosis, Plan, Recording, RunResult, StateComparison } from '#simulator';
-import { FIRST_DATE, headerOf, identityText, type MachineFailure } from '#simulator';
+import type {
+  Diagnosis,
+  Plan,
+  Recording,
+  RunResult,
+  StateComparison,
+} from '../../../../../sim/src/index.ts';
+import {
+  FIRST_DATE,
+  headerOf,
+  identityText,
+  type MachineFailure,
+} from '../../../../../sim/src/index.ts';
 import { withDates } from './dates.ts';
 import { needsRepeats, type Replayed } from './replay.ts';
 import { testBody } from './test-source.ts';

@@ -1,5 +1,5 @@
 /** Takes given steps from the initial state, until one fails. */
-import { identityText, MachineFailure } from '#simulator';
+import { identityText, MachineFailure } from '../../../../../sim/src/index.ts';
 import { ALL_CHECKS, Runner } from '../runner/runner.ts';
 import type { Session } from '../runner/session.ts';
 import { hasUpgrade, type RunnerStep, type Taken } from '../runner/steps.ts';

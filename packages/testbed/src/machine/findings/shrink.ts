@@ -1,9 +1,15 @@
 /** Reduces the steps of a finding to a few simple ones that fail in the same way. */
 
-import { hash64 } from '#codec';
-import { parseInput } from '#machine';
-import type { Plan } from '#simulator';
-import { ddmin, isSame, type MachineFailure, shown, UserMistake } from '#simulator';
+import type { Plan } from '../../../../../sim/src/index.ts';
+import {
+  ddmin,
+  isSame,
+  type MachineFailure,
+  shown,
+  UserMistake,
+} from '../../../../../sim/src/index.ts';
+import { hash64 } from '../../../../codec/src/index.ts';
+import { parseInput } from '../../../../machine/src/index.ts';
 import { isValidCaller, listedCallers } from '../callers.ts';
 import { ALL_CHECKS, type Checks, type Runner } from '../runner/runner.ts';
 import { Session } from '../runner/session.ts';

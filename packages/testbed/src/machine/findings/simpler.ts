@@ -1,5 +1,5 @@
 /** The simpler forms of a step and of its values, which the shrinker tries. */
-import { isRecord, isSame } from '#simulator';
+import { isRecord, isSame } from '../../../../../sim/src/index.ts';
 import type { RunnerStep } from '../runner/steps.ts';
 import type { LinkedStep } from './references.ts';
 

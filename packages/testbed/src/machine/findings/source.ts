@@ -1,6 +1,6 @@
 /** Writes values as JavaScript. */
 import { types } from 'node:util';
-import { isRecord } from '#simulator';
+import { isRecord } from '../../../../../sim/src/index.ts';
 import { dateText, isDate } from './dates.ts';
 
 const IDENTIFIER = /^[A-Za-z_$][\w$]*$/;

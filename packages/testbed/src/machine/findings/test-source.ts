@@ -1,5 +1,5 @@
 /** Writes the steps of a finding as the body of a unit test with `testMachine`. */
-import type { Spec } from '#machine';
+import type { Spec } from '../../../../machine/src/index.ts';
 import type { Taken } from '../runner/steps.ts';
 import { GeneratedValues } from './generated.ts';
 import type { Replayed } from './replay.ts';

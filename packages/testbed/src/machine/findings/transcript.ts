@@ -1,8 +1,8 @@
 /** Describes the steps of a finding: each call with its caller, its result, rows and effects. */
 
-import { answerOf, decodeAnswer } from '#machine';
-import type { StateComparison } from '#simulator';
-import { differencesOf, shown, stepOf } from '#simulator';
+import type { StateComparison } from '../../../../../sim/src/index.ts';
+import { differencesOf, shown, stepOf } from '../../../../../sim/src/index.ts';
+import { answerOf, decodeAnswer } from '../../../../machine/src/index.ts';
 import type { Taken, Transaction } from '../runner/steps.ts';
 import { idOfCaller } from '../search/known.ts';
 import { productsOf } from '../search/products.ts';

@@ -1,5 +1,5 @@
 /** The random choices from which one input is made. */
-import type { UserDraw } from '#simulator';
+import type { UserDraw } from '../../../../../sim/src/index.ts';
 import type { BranchSearch } from './branches.ts';
 import { type Known, knownFor } from './known.ts';
 import type { Below } from './pattern.ts';

@@ -1,4 +1,6 @@
 /** Valid inputs for an operation: its examples, or values that are drawn from its schema. */
+
+import { type HandlerCount, shown, withoutAmbient } from '../../../../../sim/src/index.ts';
 import {
   assertStorable,
   encodeRequest,
@@ -6,9 +8,8 @@ import {
   parseInput,
   type Schema,
   UnstorableError,
-} from '#machine';
-import { type HandlerCount, shown, withoutAmbient } from '#simulator';
-import { UsageError } from '#support/exit-codes';
+} from '../../../../machine/src/index.ts';
+import { UsageError } from '../../../../support/src/index.ts';
 import { type Attempt, BranchSearch, type UnreachedBranch } from './branches.ts';
 import { Dice, type Draw, type Sources } from './dice.ts';
 import { DeadEnd, type Generate, generatorOf, type JsonSchema } from './json-schema.ts';

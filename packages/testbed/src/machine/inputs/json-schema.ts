@@ -3,7 +3,7 @@
  * others, so the caller must validate each value.
  */
 
-import { shown } from '#simulator';
+import { shown } from '../../../../../sim/src/index.ts';
 import { type Branch, ITEM_LABEL, optionLabel } from './branches.ts';
 import type { Dice, Domain } from './dice.ts';
 import {

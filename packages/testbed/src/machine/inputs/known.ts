@@ -3,8 +3,9 @@
  * inputs and results of accepted operations. They come in rows, so that the fields of one input can
  * belong together, as the id and the owner of a lock do.
  */
-import { isMap, isObject, isSet } from '#codec';
-import { isRecord } from '#simulator';
+
+import { isRecord } from '../../../../../sim/src/index.ts';
+import { isMap, isObject, isSet } from '../../../../codec/src/index.ts';
 import type { Below } from './pattern.ts';
 
 export interface Known {

@@ -1,7 +1,7 @@
 /** Draws values for a schema of zod 4, including the types that JSON Schema lacks. */
 
 import { z } from 'zod';
-import { isDate } from '#codec';
+import { isDate } from '../../../../codec/src/index.ts';
 import { fromPool, type Generate, generatorOf, type JsonSchema, listOf } from './json-schema.ts';
 import { datePool, LOCAL_TIMES, numberPool } from './pools.ts';
 

@@ -1,5 +1,5 @@
 /** Warns of a handler that compares the cluster time with a date from an input. */
-import { inputOf, type Request } from '#machine';
+import { inputOf, type Request } from '../../../../machine/src/index.ts';
 import { NO_DATE, type Watch } from '../checks/watch.ts';
 import { comparesTimeWithDate, hasDate } from '../look-ahead.ts';
 import type { MemberState } from '../progress.ts';

@@ -2,23 +2,7 @@
  * The machine of a simulated member, in either version. The reference checks each of its steps, or
  * those that the sampler chooses.
  */
-import type { Digest } from '#codec';
-import {
-  type Answer,
-  DefinedMachine,
-  encodeAnswer,
-  type Request,
-  SnapshotError,
-  type Spec,
-  type Validation,
-} from '#machine';
-import {
-  type ApplyContext,
-  type Definition,
-  type MachineInfo,
-  MemberStopped,
-  type StateMachine,
-} from '#replica';
+
 import {
   type FarDeadlines,
   NEWER_MACHINE,
@@ -27,7 +11,24 @@ import {
   type SampledMachine,
   type Sampling,
   snapshotOf,
-} from '#simulator';
+} from '../../../../../sim/src/index.ts';
+import type { Digest } from '../../../../codec/src/index.ts';
+import {
+  type Answer,
+  DefinedMachine,
+  encodeAnswer,
+  type Request,
+  SnapshotError,
+  type Spec,
+  type Validation,
+} from '../../../../machine/src/index.ts';
+import {
+  type ApplyContext,
+  type Definition,
+  type MachineInfo,
+  MemberStopped,
+  type StateMachine,
+} from '../../../../replica/src/index.ts';
 import type { Checker } from '../checks/checker.ts';
 import { farDeadline } from '../look-ahead.ts';
 import { type MemberState, Positions, type Progress } from '../progress.ts';

@@ -6,9 +6,16 @@
  *
  * The reference makes no verdicts. It reports what happened to the checks in ../checks/checks.ts.
  */
-import type { Digest } from '#codec';
-import { type Answer, DefinedMachine, decodeAnswer, digestOfState, type Spec } from '#machine';
-import { firstDifferingPart, type Host, onHost, snapshotOf } from '#simulator';
+
+import { firstDifferingPart, type Host, onHost, snapshotOf } from '../../../../../sim/src/index.ts';
+import type { Digest } from '../../../../codec/src/index.ts';
+import {
+  type Answer,
+  DefinedMachine,
+  decodeAnswer,
+  digestOfState,
+  type Spec,
+} from '../../../../machine/src/index.ts';
 import type { Checker } from '../checks/checker.ts';
 import type { ReferenceStep, Start, Taken } from '../checks/hooks.ts';
 import {

@@ -3,10 +3,13 @@
  * cluster: for `runCommands`, and for the search before the first seed of `fuzz`. A definition gets
  * the checks that it gets in a cluster. A class is not wrapped, so that a test sees what it throws.
  */
-import type { Operation } from '#check';
-import { decodeOrThrow, tryEncode } from '#codec';
-import type { ApplyContext, StateMachine } from '#replica';
-import type { UserClient, UserDraw, UserOperation, UserSystem } from '#simulator';
+
+import type {
+  UserClient,
+  UserDraw,
+  UserOperation,
+  UserSystem,
+} from '../../../../../sim/src/index.ts';
 import {
   acceptedInput,
   encodedOr,
@@ -15,7 +18,10 @@ import {
   shown,
   withoutAmbient,
   withTimeOf,
-} from '#simulator';
+} from '../../../../../sim/src/index.ts';
+import type { Operation } from '../../../../check/src/index.ts';
+import { decodeOrThrow, tryEncode } from '../../../../codec/src/index.ts';
+import type { ApplyContext, StateMachine } from '../../../../replica/src/index.ts';
 
 /**
  * The next operation of the client that `draw` names, whose `id` is also its index. `restore`

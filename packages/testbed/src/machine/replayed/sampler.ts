@@ -2,8 +2,9 @@
  * Chooses which steps the reference checks in a run with sampled checks: the larger the state, the
  * fewer. Invariants still run after every command, but once in total instead of on each member.
  */
-import { type Answer, DefinedMachine } from '#machine';
-import { MachineFailure } from '#simulator';
+
+import { MachineFailure } from '../../../../../sim/src/index.ts';
+import { type Answer, DefinedMachine } from '../../../../machine/src/index.ts';
 import type { Checker } from '../checks/checker.ts';
 import { handlerOf, type MachineStep, stepText, takeStep } from '../step.ts';
 import type { Reference } from './reference.ts';

@@ -1,7 +1,14 @@
 /** Plays the steps of `runCommands` on a runner. */
-import type { Operation } from '#check';
-import { decodeAnswer } from '#machine';
-import { FIRST_DATE, Randomness, TIMER_HORIZON, type UserClient, withoutAmbient } from '#simulator';
+
+import {
+  FIRST_DATE,
+  Randomness,
+  TIMER_HORIZON,
+  type UserClient,
+  withoutAmbient,
+} from '../../../../../sim/src/index.ts';
+import type { Operation } from '../../../../check/src/index.ts';
+import { decodeAnswer } from '../../../../machine/src/index.ts';
 import type { SoloStep } from '../replayed/run-alone.ts';
 import { Random } from '../search/random.ts';
 import { GuidedCalls } from '../tables/guided-calls.ts';

@@ -3,7 +3,8 @@
  * share it.
  */
 
-import type { Operation } from '#check';
+import { MachineFailure, runUserCode } from '../../../../../sim/src/index.ts';
+import type { Operation } from '../../../../check/src/index.ts';
 import {
   type Answer,
   answerOf,
@@ -14,8 +15,7 @@ import {
   type Spec,
   type Task,
   toJson,
-} from '#machine';
-import { MachineFailure, runUserCode } from '#simulator';
+} from '../../../../machine/src/index.ts';
 import type { TableApplication } from '../tables/application.ts';
 import type { Moment, TimerRun } from '../tables/timeline.ts';
 import { inputToJson, outputFromJson, outputToJson, showReturned, showSent } from '../view.ts';

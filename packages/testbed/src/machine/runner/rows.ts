@@ -1,6 +1,6 @@
 /** The rows of a runner, in a sorted map that is quick to copy. */
-import { firstFrom } from '#basics';
-import { CATALOG, type RowView, type Write } from '#machine';
+import { firstFrom } from '../../../../basics/src/index.ts';
+import { CATALOG, type RowView, type Write } from '../../../../machine/src/index.ts';
 import type { ListedRows } from '../tables/rows.ts';
 
 /** The reads of all copies of the rows together. A search charges them to its budget. */

@@ -5,6 +5,14 @@
  *
  * Its methods must be called inside `withoutAmbient`, and throw MachineFailure when a check fails.
  */
+
+import {
+  type ClockReading,
+  ENTRY_BYTES,
+  FIRST_DATE,
+  firstExecution,
+  TIMER_HORIZON,
+} from '../../../../../sim/src/index.ts';
 import {
   answerOf,
   BuiltInAnswer,
@@ -22,14 +30,7 @@ import {
   Rejection,
   type RowView,
   type Task,
-} from '#machine';
-import {
-  type ClockReading,
-  ENTRY_BYTES,
-  FIRST_DATE,
-  firstExecution,
-  TIMER_HORIZON,
-} from '#simulator';
+} from '../../../../machine/src/index.ts';
 import { cancelledBy } from '../tables/abandonment.ts';
 import { decodeRow, type Written, writtenOver } from '../tables/changes.ts';
 import { Judge } from '../tables/judge.ts';

@@ -1,8 +1,14 @@
 /** The state that all copies of a runner share: each version's leader, and the work counters. */
 
-import { Executor, LocalLeader, type Outcome, type RowView, type Task } from '#machine';
-import type { Plan } from '#simulator';
-import { ENTRY_BYTES } from '#simulator';
+import type { Plan } from '../../../../../sim/src/index.ts';
+import { ENTRY_BYTES } from '../../../../../sim/src/index.ts';
+import {
+  Executor,
+  LocalLeader,
+  type Outcome,
+  type RowView,
+  type Task,
+} from '../../../../machine/src/index.ts';
 import type { RunParts, TableApplication } from '../tables/application.ts';
 import type { Version } from '../tables/version.ts';
 import { type Reads, WatchedRows } from './rows.ts';

@@ -1,6 +1,14 @@
 /** The steps that a runner takes, and their form in a plan. */
-import { type Answer, type EffectRow, fromJson, type Outcome, type Task, toJson } from '#machine';
-import type { PlannedCall } from '#simulator';
+
+import type { PlannedCall } from '../../../../../sim/src/index.ts';
+import {
+  type Answer,
+  type EffectRow,
+  fromJson,
+  type Outcome,
+  type Task,
+  toJson,
+} from '../../../../machine/src/index.ts';
 import type { Written } from '../tables/changes.ts';
 
 export interface CallStep {

@@ -3,8 +3,20 @@
  * checkpoint records all calls of `next` and `learn`, and replays them on new clients.
  */
 
-import { type Answer, decodeAnswer, encodeRequest, inputOf, mayCall } from '#machine';
-import { askInMix, type Plan, Randomness, runUserCode, WorkloadDraw } from '#simulator';
+import {
+  askInMix,
+  type Plan,
+  Randomness,
+  runUserCode,
+  WorkloadDraw,
+} from '../../../../../sim/src/index.ts';
+import {
+  type Answer,
+  decodeAnswer,
+  encodeRequest,
+  inputOf,
+  mayCall,
+} from '../../../../machine/src/index.ts';
 import { callersOfClients } from '../callers.ts';
 import type { AnyClient } from '../config.ts';
 import type { Session } from '../runner/session.ts';

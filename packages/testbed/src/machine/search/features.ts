@@ -3,9 +3,10 @@
  * describes what a transaction did, coarsely enough that only a limited number exist. A state that
  * produces a new feature is worth exploring further.
  */
-import { isDate } from '#codec';
-import { answerOf } from '#machine';
-import { FIRST_DATE, isRecord } from '#simulator';
+
+import { FIRST_DATE, isRecord } from '../../../../../sim/src/index.ts';
+import { isDate } from '../../../../codec/src/index.ts';
+import { answerOf } from '../../../../machine/src/index.ts';
 import { hasWritten, type Transaction } from '../runner/steps.ts';
 import type { FreeValue } from './guide.ts';
 import { idOfCaller, type Known, type KnownRecord } from './known.ts';

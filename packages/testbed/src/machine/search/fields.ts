@@ -1,7 +1,7 @@
 /**
  * What a search has learned about the fields of inputs and callers: where their values come from.
  */
-import { encodeKey, endOfKey } from '#machine';
+import { encodeKey, endOfKey } from '../../../../machine/src/index.ts';
 import type { Domain } from '../inputs/dice.ts';
 import {
   type Column,

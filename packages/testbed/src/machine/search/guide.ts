@@ -3,8 +3,9 @@
  * in the state, takes them from related records, and chooses a caller who is connected to those
  * records.
  */
-import { mayCall, type Spec } from '#machine';
-import { TIMER_HORIZON } from '#simulator';
+
+import { TIMER_HORIZON } from '../../../../../sim/src/index.ts';
+import { mayCall, type Spec } from '../../../../machine/src/index.ts';
 import { drawCaller } from '../callers.ts';
 import type { Dice, Domain, Sources } from '../inputs/dice.ts';
 import { inputsFor } from '../inputs/inputs.ts';

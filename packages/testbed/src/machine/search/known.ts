@@ -2,7 +2,13 @@
  * The values that exist in one state: its rows and index entries, and its latest calls and effects.
  * Inputs and callers are drawn from these.
  */
-import { decodeKey, endOfKey, FIELDS, isBuiltInName, layoutOf } from '#machine';
+import {
+  decodeKey,
+  endOfKey,
+  FIELDS,
+  isBuiltInName,
+  layoutOf,
+} from '../../../../machine/src/index.ts';
 import type { CallStep, WaitingEffect } from '../runner/steps.ts';
 import { decodeRow } from '../tables/changes.ts';
 import { isFieldName, type Leaf, visitLeaves } from './leaves.ts';

@@ -1,6 +1,7 @@
 /** Visits and replaces the scalar values inside inputs, results and rows. */
-import { isDate, isMap, isSet } from '#codec';
-import { isRecord } from '#simulator';
+
+import { isRecord } from '../../../../../sim/src/index.ts';
+import { isDate, isMap, isSet } from '../../../../codec/src/index.ts';
 
 export type Leaf = string | number | bigint | Date;
 type Visit = (leaf: Leaf, field: string, parent: string) => void;

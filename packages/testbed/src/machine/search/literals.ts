@@ -1,5 +1,5 @@
 /** The strings and numbers in the user's source, such as a coupon's code or a page size. */
-import type { Spec } from '#machine';
+import type { Spec } from '../../../../machine/src/index.ts';
 import { tokensOf } from '../../function-source.ts';
 
 export interface Literals {

@@ -3,8 +3,8 @@
  * often and others never, so each mix nearly disables a random subset (swarm testing).
  */
 
-import { publicNames, type Spec } from '#machine';
-import type { WorkloadPlan } from '#simulator';
+import type { WorkloadPlan } from '../../../../../sim/src/index.ts';
+import { publicNames, type Spec } from '../../../../machine/src/index.ts';
 import type { Progress } from '../progress.ts';
 import type { Runner } from '../runner/runner.ts';
 import type { WaitStep } from '../runner/steps.ts';

@@ -1,5 +1,5 @@
 /** Generates values close to a known one, since that is where handlers most often go wrong. */
-import { isDate } from '#codec';
+import { isDate } from '../../../../codec/src/index.ts';
 import type { Domain } from '../inputs/dice.ts';
 import type { Leaf } from './leaves.ts';
 import type { Literals } from './literals.ts';

@@ -3,7 +3,7 @@
  * initial state, with mutations: a step is changed, dropped or repeated, or the slice of another
  * is spliced in. The resulting state has few rows, so that further calls meet on them.
  */
-import { tableOfRow } from '#machine';
+import { tableOfRow } from '../../../../machine/src/index.ts';
 import type { Session } from '../runner/session.ts';
 import { hasWritten } from '../runner/steps.ts';
 import type { Corpus, Picked } from './corpus.ts';

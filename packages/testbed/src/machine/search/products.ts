@@ -3,7 +3,12 @@
  * another state, it generates different values under the same labels, so later steps can be updated
  * to use them.
  */
-import { decodeAnswer, decodeKey, isBuiltInName, tableOfRow } from '#machine';
+import {
+  decodeAnswer,
+  decodeKey,
+  isBuiltInName,
+  tableOfRow,
+} from '../../../../machine/src/index.ts';
 import type { RunnerStep, Taken } from '../runner/steps.ts';
 import { decodeRow } from '../tables/changes.ts';
 import { prefixOfName } from './known.ts';

@@ -1,5 +1,5 @@
 /** The random choices of a search. They use only arithmetic that is identical on every host. */
-import type { Stream } from '#simulator';
+import type { Stream } from '../../../../../sim/src/index.ts';
 import type { Draw } from '../inputs/dice.ts';
 
 const WORDS = 0x1_0000_0000;

@@ -4,14 +4,14 @@
  * there.
  */
 
-import { publicNames } from '#machine';
 import {
   type ChoiceLog,
   MachineFailure,
   type Plan,
   Randomness,
   type SearchDepth,
-} from '#simulator';
+} from '../../../../../sim/src/index.ts';
+import { publicNames } from '../../../../machine/src/index.ts';
 import type { Session } from '../runner/session.ts';
 import type { RunnerStep } from '../runner/steps.ts';
 import type { Version } from '../tables/version.ts';

@@ -1,5 +1,5 @@
 /** What a step has read and written, and which earlier steps it therefore depends on. */
-import { FIELDS } from '#machine';
+import { FIELDS } from '../../../../machine/src/index.ts';
 import type { OnRead } from '../runner/rows.ts';
 import type { Taken } from '../runner/steps.ts';
 import type { DrawnCall } from './guide.ts';

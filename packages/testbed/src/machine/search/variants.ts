@@ -3,7 +3,7 @@
  * its other parts, so a variant succeeds far more often than a new draw. For each rejection, the
  * search learns which part is worth changing.
  */
-import { isRecord, isSame } from '#simulator';
+import { isRecord, isSame } from '../../../../../sim/src/index.ts';
 import { drawCaller } from '../callers.ts';
 import type { CallStep } from '../runner/steps.ts';
 import { Forecast, Tally } from './forecast.ts';

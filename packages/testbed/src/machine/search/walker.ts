@@ -3,9 +3,9 @@
  * asks for, remembers the path to this state, and reports each outcome to the guide.
  */
 
-import { parseInput } from '#machine';
-import type { Plan } from '#simulator';
-import { type ChoiceLog, EventKind, TIMER_HORIZON } from '#simulator';
+import type { Plan } from '../../../../../sim/src/index.ts';
+import { type ChoiceLog, EventKind, TIMER_HORIZON } from '../../../../../sim/src/index.ts';
+import { parseInput } from '../../../../machine/src/index.ts';
 import { isValidCaller, listedCallers } from '../callers.ts';
 import { ALL_CHECKS, Runner } from '../runner/runner.ts';
 import type { Session } from '../runner/session.ts';

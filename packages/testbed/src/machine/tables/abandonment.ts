@@ -1,4 +1,6 @@
 /** Checks the bounds and the abandonments of a simulated run's effects: S30.bound and S30.abandon. */
+
+import { BrokenRule, isRecord, type MachineHost, msg, ref } from '../../../../../sim/src/index.ts';
 import {
   type EffectRow,
   type EffectSpec,
@@ -8,8 +10,7 @@ import {
   type Outcome,
   type Request,
   type Run,
-} from '#machine';
-import { BrokenRule, isRecord, type MachineHost, msg, ref } from '#simulator';
+} from '../../../../machine/src/index.ts';
 import { decodeRow } from './changes.ts';
 
 const ROWS = layoutOf('$effects').rows;

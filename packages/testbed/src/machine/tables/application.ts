@@ -1,10 +1,10 @@
 /** The prepared config of a machine with tables, shared by clusters, searches and unit tests. */
 
-import type { Model } from '#check';
-import { type Spec, TUNING } from '#machine';
-import type { Plan } from '#simulator';
-import { isRecord } from '#simulator';
-import { UsageError } from '#support/exit-codes';
+import type { Plan } from '../../../../../sim/src/index.ts';
+import { isRecord } from '../../../../../sim/src/index.ts';
+import type { Model } from '../../../../check/src/index.ts';
+import { type Spec, TUNING } from '../../../../machine/src/index.ts';
+import { UsageError } from '../../../../support/src/index.ts';
 import { hookLoadedIdLibraries } from '../../config/id-libraries/already-loaded.ts';
 import { candidatesOf, type SimulatedCaller } from '../callers.ts';
 import { Checker } from '../checks/checker.ts';

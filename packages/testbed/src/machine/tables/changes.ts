@@ -9,7 +9,7 @@ import {
   type RowView,
   tableOfRow,
   type Write,
-} from '#machine';
+} from '../../../../machine/src/index.ts';
 
 /** A write together with the bytes that it replaced. Undefined means that the row is absent. */
 export interface Written {

@@ -3,9 +3,14 @@
  * check S23.wake-up. The dates that the member has noted must not be later.
  */
 
-import { deadlineTask, type EntryWithSteps, nextExpiry, retryDelayOf } from '#machine';
-import type { Evaluation } from '#replica';
-import { BrokenRule, msg, ref } from '#simulator';
+import { BrokenRule, msg, ref } from '../../../../../sim/src/index.ts';
+import {
+  deadlineTask,
+  type EntryWithSteps,
+  nextExpiry,
+  retryDelayOf,
+} from '../../../../machine/src/index.ts';
+import type { Evaluation } from '../../../../replica/src/index.ts';
 import type { Effects, Place } from './effects.ts';
 import { type Head, MAX_TIMER_RETRY } from './reference.ts';
 import { NO_CONDITIONS, type Version } from './version.ts';

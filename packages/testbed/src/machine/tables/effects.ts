@@ -2,7 +2,17 @@
  * Tracks each effect of a simulated run from its commit to its completion. This plays the external
  * system when a member runs an effect, and checks rule S30.
  */
-import { hash64 } from '#codec';
+
+import type { Randomness, Stream } from '../../../../../sim/src/index.ts';
+import {
+  type Backlog,
+  BrokenRule,
+  type MachineHost,
+  msg,
+  ref,
+  shown,
+} from '../../../../../sim/src/index.ts';
+import { hash64 } from '../../../../codec/src/index.ts';
 import {
   answerOf,
   BuiltInAnswer,
@@ -17,9 +27,7 @@ import {
   Rejection,
   type Run,
   type Task,
-} from '#machine';
-import type { Randomness, Stream } from '#simulator';
-import { type Backlog, BrokenRule, type MachineHost, msg, ref, shown } from '#simulator';
+} from '../../../../machine/src/index.ts';
 import type { Checker } from '../checks/checker.ts';
 import { fixedDraw } from '../inputs/inputs.ts';
 import type { Progress } from '../progress.ts';

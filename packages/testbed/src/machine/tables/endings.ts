@@ -1,8 +1,14 @@
 /** Picks a random outcome for each run of an effect. The effect's real handler is never called. */
 
-import { type Operation, parseInput, type Run, type Schema, type Spec } from '#machine';
-import type { Stream } from '#simulator';
-import { FIRST_DATE, isRecord, withSubstitutes } from '#simulator';
+import type { Stream } from '../../../../../sim/src/index.ts';
+import { FIRST_DATE, isRecord, withSubstitutes } from '../../../../../sim/src/index.ts';
+import {
+  type Operation,
+  parseInput,
+  type Run,
+  type Schema,
+  type Spec,
+} from '../../../../machine/src/index.ts';
 import type { Checker } from '../checks/checker.ts';
 import type { Draw, Sources } from '../inputs/dice.ts';
 import { type Inputs, inputsOf } from '../inputs/inputs.ts';

@@ -4,6 +4,7 @@
  * dry runs. It starts afresh in each run, so a seed can be replayed without any earlier search.
  */
 
+import type { Stream } from '../../../../../sim/src/index.ts';
 import {
   callerOf,
   decodeWritten,
@@ -14,8 +15,7 @@ import {
   type Request,
   type Task,
   tableOfRow,
-} from '#machine';
-import type { Stream } from '#simulator';
+} from '../../../../machine/src/index.ts';
 import { listedCallers } from '../callers.ts';
 import type { Progress } from '../progress.ts';
 import { WatchedRows } from '../runner/rows.ts';

@@ -1,6 +1,14 @@
 /** Recomputes index entries from the rows, and compares them with the stored entries. */
-import { decodeKey, encodeKey, endOfKey, type Key, type Table, tableOfRow } from '#machine';
-import { shown } from '#simulator';
+
+import { shown } from '../../../../../sim/src/index.ts';
+import {
+  decodeKey,
+  encodeKey,
+  endOfKey,
+  type Key,
+  type Table,
+  tableOfRow,
+} from '../../../../machine/src/index.ts';
 import type { Misindexed } from '../checks/hooks.ts';
 import type { ListedRows } from './rows.ts';
 import type { Version } from './version.ts';

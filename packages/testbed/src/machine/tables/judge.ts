@@ -2,6 +2,8 @@
  * Reports the transactions of a definition with tables to the checks in ../checks/checks.ts. Both
  * `TableReference`, in a cluster, and `Runner`, without one, use it.
  */
+
+import { type Difference, firstDifferingPart, shown } from '../../../../../sim/src/index.ts';
 import {
   answerOf,
   DueTimers,
@@ -15,8 +17,7 @@ import {
   STAYS_DUE,
   type Task,
   type Write,
-} from '#machine';
-import { type Difference, firstDifferingPart, shown } from '#simulator';
+} from '../../../../machine/src/index.ts';
 import { BuiltInChanged } from '../checks/built-ins.ts';
 import type { Checker } from '../checks/checker.ts';
 import { RESULT, type ReferenceStep } from '../checks/hooks.ts';

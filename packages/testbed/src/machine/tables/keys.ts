@@ -1,4 +1,6 @@
 /** Checks rule S31 on committed commands, from its own record of the idempotency keys. */
+
+import { BrokenRule, msg, ref } from '../../../../../sim/src/index.ts';
 import {
   type Answer,
   answerOf,
@@ -7,8 +9,7 @@ import {
   type Outcome,
   type Request,
   type Task,
-} from '#machine';
-import { BrokenRule, msg, ref } from '#simulator';
+} from '../../../../machine/src/index.ts';
 import { showReturned } from '../view.ts';
 import { isSameAnswer } from './same.ts';
 import { requestKey } from './timeline.ts';

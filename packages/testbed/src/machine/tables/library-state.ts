@@ -3,8 +3,9 @@
  * does not reset as one for ids. That is harmless on a member. But what a run gets from it depends on all earlier runs of the
  * process, so the run could not be replayed.
  */
-import { framesIn, packageAround } from '#frames';
-import { callerOf } from '#simulator';
+
+import { callerOf } from '../../../../../sim/src/index.ts';
+import { framesIn, packageAround } from '../../../../basics/src/index.ts';
 
 const FILLS_BYTES = /^crypto\.(getRandomValues|randomFillSync|randomBytes)$/;
 /** This many repetitions exhaust a pool of any usual size, so that its refill can be observed. */

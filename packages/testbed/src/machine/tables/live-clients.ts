@@ -3,9 +3,16 @@
  * checks rule S32 on the results that they receive.
  */
 
-import { type Answer, type Call, decodeAnswer, type Indexed, isRequest, LiveQuery } from '#machine';
-import type { Randomness } from '#simulator';
-import { type Backlog, type LiveClient, msg, ref, violated } from '#simulator';
+import type { Randomness } from '../../../../../sim/src/index.ts';
+import { type Backlog, type LiveClient, msg, ref, violated } from '../../../../../sim/src/index.ts';
+import {
+  type Answer,
+  type Call,
+  decodeAnswer,
+  type Indexed,
+  isRequest,
+  LiveQuery,
+} from '../../../../machine/src/index.ts';
 import { showReturned, showSent } from '../view.ts';
 import type { LiveResults } from './live-results.ts';
 import { isSameAnswer } from './same.ts';

@@ -1,4 +1,6 @@
 /** Computes the expected result of a live query on the committed rows, and what the query reads. */
+
+import type { ClockReading } from '../../../../../sim/src/index.ts';
 import {
   type Answer,
   answerOf,
@@ -7,8 +9,7 @@ import {
   decodeAnswer,
   decodeWritten,
   type RowView,
-} from '#machine';
-import type { ClockReading } from '#simulator';
+} from '../../../../machine/src/index.ts';
 import type { QueryReadings } from './query-readings.ts';
 import type { Head } from './reference.ts';
 import { type Seeds, withReading } from './seeded.ts';

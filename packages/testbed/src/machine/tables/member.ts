@@ -5,6 +5,16 @@
  */
 
 import {
+  BrokenRule,
+  type ClockReading,
+  type DatedTimers,
+  firstExecution,
+  type HostedMachine,
+  type MachineHost,
+  msg,
+  type RanStep,
+} from '../../../../../sim/src/index.ts';
+import {
   type Answer,
   type Call,
   type EffectsRequest,
@@ -18,18 +28,8 @@ import {
   TIME_IS_OVER,
   TUNING,
   UNSUPERVISED,
-} from '#machine';
-import type { Evaluation, Row } from '#replica';
-import {
-  BrokenRule,
-  type ClockReading,
-  type DatedTimers,
-  firstExecution,
-  type HostedMachine,
-  type MachineHost,
-  msg,
-  type RanStep,
-} from '#simulator';
+} from '../../../../machine/src/index.ts';
+import type { Evaluation, Row } from '../../../../replica/src/index.ts';
 import { effectLabel, showEffect } from '../view.ts';
 import { EMPTY_READ } from '../workload.ts';
 import { abandonmentIn } from './abandonment.ts';

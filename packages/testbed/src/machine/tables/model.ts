@@ -2,7 +2,9 @@
  * The models of a definition with tables. The inputs of its histories are those of timeline.ts, or
  * on real members `{ input, time }`.
  */
-import type { Model, Operation } from '#check';
+
+import { shown, withoutAmbient, withSubstitutes } from '../../../../../sim/src/index.ts';
+import type { Model, Operation } from '../../../../check/src/index.ts';
 import {
   decodeAnswer,
   decodeKey,
@@ -13,9 +15,8 @@ import {
   Rejection,
   type Spec,
   STAYS_DUE,
-} from '#machine';
-import { shown, withoutAmbient, withSubstitutes } from '#simulator';
-import { UsageError } from '#support/exit-codes';
+} from '../../../../machine/src/index.ts';
+import { UsageError } from '../../../../support/src/index.ts';
 import { BuiltIns } from '../checks/built-ins.ts';
 import type { AnySpecification, DefinitionConfig } from '../config.ts';
 import { perform } from '../look-ahead.ts';

@@ -3,6 +3,8 @@
  * may run on several members, so its clock reading is looked up by its answer. Any reading that
  * produced this answer will do.
  */
+
+import type { ClockReading } from '../../../../../sim/src/index.ts';
 import {
   type Answer,
   answerOf,
@@ -11,8 +13,7 @@ import {
   type Outcome,
   type Request,
   type Task,
-} from '#machine';
-import type { ClockReading } from '#simulator';
+} from '../../../../machine/src/index.ts';
 import { agree } from '../model.ts';
 import { isSameAnswer, isSameBytes } from './same.ts';
 

@@ -1,6 +1,12 @@
 /** Finds the rows that a failed invariant read last, to show them in the finding. */
-import { describeRows, type ReadRow, type RowView, rowsReadLast } from '#machine';
-import { shown } from '#simulator';
+
+import { shown } from '../../../../../sim/src/index.ts';
+import {
+  describeRows,
+  type ReadRow,
+  type RowView,
+  rowsReadLast,
+} from '../../../../machine/src/index.ts';
 import { withDates } from '../findings/dates.ts';
 import type { Version } from './version.ts';
 

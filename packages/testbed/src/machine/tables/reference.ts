@@ -6,7 +6,9 @@
  * Its judge reports to the checks. A failure that no definition could cause is a bug in seedraft,
  * and is thrown as a plain MachineError, which violates rule S22.
  */
-import { firstFrom } from '#basics';
+
+import type { MachineHost, RanStep, RunSetting } from '../../../../../sim/src/index.ts';
+import { firstFrom } from '../../../../basics/src/index.ts';
 import {
   type Answer,
   answerOf,
@@ -17,9 +19,8 @@ import {
   type Outcome,
   type Request,
   type Task,
-} from '#machine';
-import { MachineError } from '#replica';
-import type { MachineHost, RanStep, RunSetting } from '#simulator';
+} from '../../../../machine/src/index.ts';
+import { MachineError } from '../../../../replica/src/index.ts';
 import type { Checker } from '../checks/checker.ts';
 import type { ReferenceStep } from '../checks/hooks.ts';
 import { NEAR } from '../look-ahead.ts';

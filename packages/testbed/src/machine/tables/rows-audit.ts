@@ -1,6 +1,6 @@
 /** Compares the rows that a member would return with the committed ones (S22.cache). */
-import { decodeOrThrow } from '#codec';
-import { layoutOf, tableOfRow } from '#machine';
+import { decodeOrThrow } from '../../../../codec/src/index.ts';
+import { layoutOf, tableOfRow } from '../../../../machine/src/index.ts';
 import type { ListedRows } from './rows.ts';
 import { isSameBytes } from './same.ts';
 

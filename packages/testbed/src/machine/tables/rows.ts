@@ -2,7 +2,9 @@
  * A multi-version store of the committed rows of a run. It deliberately shares no code with a
  * member's tree and overlay. A position is the number of transactions that have written so far.
  */
-import { firstFrom } from '#basics';
+
+import { asTable } from '../../../../../sim/src/index.ts';
+import { firstFrom } from '../../../../basics/src/index.ts';
 import {
   decodeKey,
   decodeStored,
@@ -12,8 +14,7 @@ import {
   type RowView,
   tableOfRow,
   type Write,
-} from '#machine';
-import { asTable } from '#simulator';
+} from '../../../../machine/src/index.ts';
 
 interface Value {
   readonly since: number;

@@ -1,7 +1,7 @@
 /** Puts together the parts of the runs of a definition with tables. */
 
-import type { CheckedRun, RunSetting } from '#simulator';
-import { Randomness } from '#simulator';
+import type { CheckedRun, RunSetting } from '../../../../../sim/src/index.ts';
+import { Randomness } from '../../../../../sim/src/index.ts';
 import type { Workload } from '../workload.ts';
 import type { TableApplication } from './application.ts';
 import { Effects } from './effects.ts';

@@ -1,5 +1,5 @@
 /** Compares encoded outcomes. */
-import type { Write } from '#machine';
+import type { Write } from '../../../../machine/src/index.ts';
 
 export const isSameBytes = (
   one: Uint8Array | null | undefined,

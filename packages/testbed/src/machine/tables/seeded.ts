@@ -1,5 +1,5 @@
 /** The clock and the random values of one run of a handler. The same seed gives the same ones. */
-import { hash64 } from '#codec';
+
 import {
   type ClockReading,
   FIRST_DATE,
@@ -7,7 +7,8 @@ import {
   type Root,
   SUBSTITUTES,
   type Substitutes,
-} from '#simulator';
+} from '../../../../../sim/src/index.ts';
+import { hash64 } from '../../../../codec/src/index.ts';
 import { noteCall } from './library-state.ts';
 
 /**

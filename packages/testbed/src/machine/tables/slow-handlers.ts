@@ -4,9 +4,25 @@
  * blocks, so test/machine/tables/hard-stops.system.test.ts covers real ones.
  */
 
-import { type Answer, decodeAnswer, isRequest, type Outcome, Rejection, type Task } from '#machine';
-import { type Supervisor, type TransactionReport, timeLimitsOf } from '#replica';
-import { BrokenRule, type HandlerFault, type HandlerTime, msg } from '#simulator';
+import {
+  BrokenRule,
+  type HandlerFault,
+  type HandlerTime,
+  msg,
+} from '../../../../../sim/src/index.ts';
+import {
+  type Answer,
+  decodeAnswer,
+  isRequest,
+  type Outcome,
+  Rejection,
+  type Task,
+} from '../../../../machine/src/index.ts';
+import {
+  type Supervisor,
+  type TransactionReport,
+  timeLimitsOf,
+} from '../../../../replica/src/index.ts';
 
 const HARD_STOP = new Error('a simulated hard stop');
 const TIMED_OUT = 'it has not returned within';

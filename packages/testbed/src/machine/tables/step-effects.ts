@@ -10,7 +10,7 @@ import {
   type Outcome,
   type RowView,
   type Task,
-} from '#machine';
+} from '../../../../machine/src/index.ts';
 import type { RuledEffect } from '../config.ts';
 import { showEffect } from '../view.ts';
 import { abandonmentIn } from './abandonment.ts';

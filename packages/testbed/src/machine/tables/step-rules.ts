@@ -1,4 +1,6 @@
 /** Evaluates the user's rules about a step: a command, a query or a run of a timer. */
+
+import { withSubstitutes } from '../../../../../sim/src/index.ts';
 import {
   answerOf,
   BuiltInAnswer,
@@ -13,8 +15,7 @@ import {
   type RowView,
   type Table,
   type Task,
-} from '#machine';
-import { withSubstitutes } from '#simulator';
+} from '../../../../machine/src/index.ts';
 import { operationNamed } from '../view.ts';
 import { rowChanges, writtenOver } from './changes.ts';
 import { seededSchema } from './endings.ts';

@@ -2,8 +2,15 @@
  * Checks rule S32 on one member: which live queries it runs, and which results it sends. A client
  * may skip results, so only the member's side sees all of them.
  */
-import { type Answer, type Call, decodeAnswer, type Request, type Task } from '#machine';
-import { BrokenRule, msg, ref } from '#simulator';
+
+import { BrokenRule, msg, ref } from '../../../../../sim/src/index.ts';
+import {
+  type Answer,
+  type Call,
+  decodeAnswer,
+  type Request,
+  type Task,
+} from '../../../../machine/src/index.ts';
 import { showRequest, showReturned, showSent } from '../view.ts';
 import type { LiveResult } from './live-results.ts';
 import { isSameAnswer } from './same.ts';

@@ -1,6 +1,13 @@
 /** Checks S30.paused for commands and timers. */
-import { answerOf, BuiltInAnswer, isRequest, type Outcome, type Task } from '#machine';
-import { BrokenRule, type MachineHost, msg, ref } from '#simulator';
+
+import { BrokenRule, type MachineHost, msg, ref } from '../../../../../sim/src/index.ts';
+import {
+  answerOf,
+  BuiltInAnswer,
+  isRequest,
+  type Outcome,
+  type Task,
+} from '../../../../machine/src/index.ts';
 
 /** Every member checks each step, which also finds one that has lost a switch in a restart. */
 export function checkSwitches(host: MachineHost, task: Task, kept: Outcome, index: number): void {

@@ -1,4 +1,6 @@
 /** Classifies, counts and names the tasks that a leader has run. */
+
+import { shown } from '../../../../../sim/src/index.ts';
 import {
   answerOf,
   BuiltInAnswer,
@@ -11,8 +13,7 @@ import {
   Rejection,
   type Request,
   type Task,
-} from '#machine';
-import { shown } from '#simulator';
+} from '../../../../machine/src/index.ts';
 import type { Progress } from '../progress.ts';
 import { showSent } from '../view.ts';
 import { seededSchema } from './endings.ts';

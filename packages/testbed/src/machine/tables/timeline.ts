@@ -1,4 +1,6 @@
 /** Records what a model needs from the log about each operation: its time, seed and timers. */
+
+import type { InternalCommand, PlacedOperation } from '../../../../../sim/src/index.ts';
 import {
   type Answer,
   type Call,
@@ -11,8 +13,7 @@ import {
   type Spec,
   type Task,
   toJson,
-} from '#machine';
-import type { InternalCommand, PlacedOperation } from '#simulator';
+} from '../../../../machine/src/index.ts';
 import {
   callerFromJson,
   inputFromJson,

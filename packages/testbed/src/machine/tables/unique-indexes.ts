@@ -1,6 +1,7 @@
 /** Checks S22.unique on what a leader evaluates. */
-import { CATALOG, decodeCatalog, type RowView, type Write } from '#machine';
-import { BrokenRule, type MachineHost, msg, ref } from '#simulator';
+
+import { BrokenRule, type MachineHost, msg, ref } from '../../../../../sim/src/index.ts';
+import { CATALOG, decodeCatalog, type RowView, type Write } from '../../../../machine/src/index.ts';
 
 /** The leader knows a voter to be running if it has heard from it within this many ms. */
 const HEARD_WITHIN = 2500;

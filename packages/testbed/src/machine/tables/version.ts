@@ -1,4 +1,6 @@
 /** One version of a definition with tables, run with the simulated clock and seeded randomness. */
+
+import { type ClockReading, FIRST_DATE, withSubstitutes } from '../../../../../sim/src/index.ts';
 import {
   callTask,
   Executor,
@@ -10,8 +12,7 @@ import {
   Table,
   type Task,
   type Tuning,
-} from '#machine';
-import { type ClockReading, FIRST_DATE, withSubstitutes } from '#simulator';
+} from '../../../../machine/src/index.ts';
 import type { Watch } from '../checks/watch.ts';
 import type { DrawnEffects } from './endings.ts';
 import { clocksAt, type Seed, seeded } from './seeded.ts';

@@ -2,7 +2,7 @@
  * A job is a batch of tasks under one hard stop, the watchdog that interrupts running code. Tasks
  * share the watchdog because starting one costs more than a short task. The first timeout ends the job.
  */
-import type { Supervisor } from '#replica';
+import type { Supervisor } from '../../../../../replica/src/index.ts';
 import { type Executor, failed, type Outcome, type Task } from '../executor.ts';
 import { Postponed } from '../failure.ts';
 import type { FairShare } from './fair-share.ts';

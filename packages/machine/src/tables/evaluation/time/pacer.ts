@@ -3,7 +3,7 @@
  * outside the replica's time budget, so many short ones in a row would block the member.
  * They also wait here while the definition is reloaded.
  */
-import type { Supervisor } from '#replica';
+import type { Supervisor } from '../../../../../replica/src/index.ts';
 
 /** The ms that may be used in one turn of the event loop. */
 const BUDGET = 20;

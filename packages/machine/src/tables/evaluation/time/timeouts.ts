@@ -4,7 +4,7 @@
  * or the task has called a blocking function such as `execSync`. These two cases cannot be told
  * apart, so the task is retried a bounded number of times.
  */
-import { Hash64 } from '#codec';
+import { Hash64 } from '../../../../../codec/src/index.ts';
 import { isRequest } from '../../../protocol.ts';
 import { exceeded, SMALLER_STEPS } from '../../transactions/limits.ts';
 import { RetriesExhausted } from '../answers.ts';

@@ -4,7 +4,7 @@
  *
  * All of this is in memory. A new leader, which may have corrected code, tries every row at once.
  */
-import { Heap } from '#basics';
+import { Heap } from '../../../../../basics/src/index.ts';
 import { AFTER, decodeKey, endOfKey } from '../../rows/keys.ts';
 import type { RowView, Write } from '../../rows/layout.ts';
 import { type Backoff, LONGEST_DELAY, nextBackoff } from './backoff.ts';
