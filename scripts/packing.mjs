@@ -2,7 +2,7 @@
 // Tests the package as users get it. It is packed, checked by publint and attw, and installed into
 // an empty project. There `seedraft init` must write tests that pass, types that check and a config
 // that fuzzes; shipped scenarios must be found; and a program with a member must run. Needs a
-// registry, or npm's cache, for the dependencies. pnpm, yarn and Jest are tried too.
+// registry, or npm's cache, for the dependencies. pnpm, yarn, Jest and Bun are tried too.
 // If PACKED_TARBALL is set, the script tests that tarball instead of packing the checkout itself.
 //
 //   --keep DIR         keeps the tested tarball, for publishing
@@ -43,18 +43,16 @@ import { createNode } from 'seedraft';
 import { connect } from 'seedraft/client';
 import machine from './machine.ts';
 
-const node = await createNode({
+await using node = await createNode({
   id: 1,
   address: '127.0.0.1:7101',
   clientAddress: '127.0.0.1:7201',
   data: 'data/n1',
   machine,
 });
-const client = await connect({ endpoints: [node.clientAddress], machine });
+await using client = await connect({ endpoints: [node.clientAddress], machine });
 await client.commands.book({ seat: 3, guest: 'Ada' });
 console.log(await client.queries.free());
-await client.close();
-await node.stop();
 `;
 
 /** The matchers must work, and have their types. */
@@ -86,6 +84,7 @@ function edit(file, old, replacement) {
 /** Too large for a development dependency. */
 const JEST = 'jest@30.5.2';
 const PNPM = 'pnpm@12.30.1';
+const BUN = `@oven/bun-${process.platform}-${process.arch.replace('arm64', 'aarch64')}`;
 const YARN = 'yarn@1.22.22';
 /** pnpm needs an entry for each dependency that has an install script. */
 const BUILDS_NOT_NEEDED =
@@ -318,6 +317,41 @@ async function testUsage() {
   });
 }
 
+/** The main job, on Node and on Bun: find the example's bug, replay it, and serve the machine. */
+async function testMainJob() {
+  const tools = emptyProject('bun');
+  run(
+    tools,
+    'npm',
+    'install',
+    '--prefer-offline',
+    '--ignore-scripts',
+    '--no-audit',
+    `${BUN}@1.5.0`,
+  );
+  const bun = [path.join(tools, 'node_modules', BUN, 'bin/bun'), '--no-install'];
+  const fromGit = path.join(scratch, 'npm-from-git');
+  // `testUsage` has run the package's file on Node.
+  const cases = [
+    ['from its file, on Bun', project, bun],
+    ['from git, on Bun', fromGit, bun],
+    ['from git, on Node', fromGit, ['node']],
+  ];
+  for (const [at, [name, installed, runtime]] of cases.entries()) {
+    await step(`the main job runs ${name}`, () => {
+      const cwd = emptyProject(`main-job-${at}`);
+      writeFileSync(path.join(cwd, 'package.json'), '{ "type": "module" }\n');
+      symlinkSync(path.join(installed, 'node_modules'), path.join(cwd, 'node_modules'));
+      const seedraft = [...runtime, path.join('node_modules/seedraft', manifest.bin.seedraft)];
+      run(cwd, ...seedraft, 'init');
+      for (const words of ['fuzz scenarios --seeds 1', 'replay runs/leader-crashes-seed-1'])
+        expectText(runFailing(10, cwd, ...seedraft, ...words.split(' ')), /one seat a guest/);
+      writeFileSync(path.join(cwd, 'program.ts'), PROGRAM);
+      expectText(run(cwd, ...runtime, 'program.ts'), /^49\n$/);
+    });
+  }
+}
+
 /** The template needs a project that has nothing but seedraft, which the install from git leaves. */
 async function testTemplate() {
   const cwd = path.join(scratch, 'npm-from-git');
@@ -421,6 +455,7 @@ try {
       run(folder, 'npm', 'ci', ...flags);
       expectListedModules(path.join(folder, 'node_modules/seedraft'));
     });
+    await testMainJob();
     await step('the template of a web application installs its packages, and starts', testTemplate);
   }
   if (after('--keep') !== null) cpSync(tarballs, after('--keep')[0], { recursive: true });

@@ -17,8 +17,6 @@ jobs:
       - uses: actions/checkout@v6
         # Tests of upgrades build the previous release from the history.
         with: { fetch-depth: 0 }
-      - uses: mamba-org/setup-micromamba@v2
-        with: { init-shell: none }
       # The checkout belongs to the runner's user, and git refuses it to root otherwise.
       - run: git config --system safe.directory '*'
       - run: .ci/run

@@ -40,7 +40,7 @@ afterAll(() => rmSync(root, { recursive: true }));
 beforeAll(() => {
   for (const name of ['sim/src', '.tsc/sim/src'])
     mkdirSync(path.join(root, name), { recursive: true });
-  const compilerOptions = { target: 'ES2023', module: 'ESNext', sourceMap: true };
+  const compilerOptions = { target: 'ESNext', module: 'ESNext', sourceMap: true };
   const { outputText, sourceMapText } = ts.transpileModule(SOURCE, { compilerOptions });
   write(FILE, SOURCE);
   write('.tsc/sim/src/sum.js', outputText);

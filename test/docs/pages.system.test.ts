@@ -73,7 +73,7 @@ test('the TypeScript samples compile under strict settings', () => {
   );
   const checks = ['--strict', '--noUncheckedIndexedAccess', '--skipLibCheck'];
   const flags = ['--noEmit', '--allowImportingTsExtensions', ...checks];
-  const target = ['--module', 'nodenext', '--target', 'es2023', '--types', 'node'];
+  const target = ['--module', 'nodenext', '--target', 'esnext', '--types', 'node'];
   const tsc = path.join(TOP, 'node_modules/@typescript/native/bin/tsc');
   const roots = ['--typeRoots', path.join(TOP, 'node_modules/@types')];
 

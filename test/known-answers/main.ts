@@ -1,6 +1,6 @@
 /**
- * Compares the known answers with the recorded ones, without Vitest; CI does so on several versions
- * of Node. `--write` records new ones (say why in the commit).
+ * Compares the known answers with the recorded ones, without Vitest; CI does so on Bun.
+ * `--write` records new ones (say why in the commit).
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Answers, answers, FILE } from './answers.ts';
@@ -24,6 +24,6 @@ if (process.argv.includes('--write')) {
       }
     }
   }
-  console.log(`known answers on Node ${process.version}: ${passed} passed, ${failed} failed`);
+  console.log(`known answers: ${passed} passed, ${failed} failed`);
   process.exitCode = failed > 0 ? 1 : 0;
 }

@@ -21,7 +21,7 @@ const { values } = parseArgs({
 });
 
 const report = new Report('readme', values.json);
-// The unprivileged user cannot read the Node versions that .ci/setup installs in root's home.
+// The unprivileged user must be able to read the Node that is installed here.
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-versions-'));
 chmodSync(folder, 0o755);
 

@@ -1,8 +1,9 @@
 /**
  * `node runtimes.js [--on bun,deno] [--json] [STEP...]`: Bun and Deno import every entry that needs
- * no test runner, give Node's hashes for three seeds, and run three members whose leader is killed.
+ * no test runner, give the known answers and Node's hashes for three more seeds, and run three
+ * members whose leader is killed.
  */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -23,6 +24,7 @@ const { values: flags, positionals } = parseArgs({
   },
 });
 const MAIN = fileURLToPath(new URL('./runtimes-main.js', import.meta.url));
+const KNOWN_ANSWERS = fileURLToPath(new URL('../known-answers/main.js', import.meta.url));
 const TIMEOUT_MS = 300_000;
 /** The makers' packages hold the programs, so no install script is needed. */
 const PACKAGES: Readonly<Record<string, readonly [name: string, version: string, ...Runtime]>> = {
@@ -42,11 +44,15 @@ function install(name: string): Runtime {
   return [path.join(folder, 'node_modules', from, file), ...args];
 }
 
-const output = ([file, ...args]: Runtime, step: string): string =>
-  execFileSync(file, [...args, MAIN, step], { env, encoding: 'utf8', timeout: TIMEOUT_MS });
+function output([file, ...args]: Runtime, ...program: string[]): string {
+  const options = { env, encoding: 'utf8', timeout: TIMEOUT_MS } as const;
+  const { status, error, stdout, stderr } = spawnSync(file, [...args, ...program], options);
+  if (status !== 0) throw new Error(`${error ?? `exit code ${status}`}\n${stdout}${stderr}`);
+  return stdout;
+}
 
 function assertAsOnNode(runtime: Runtime, step: string): void {
-  const [actual, expected] = [output(runtime, step), output([process.execPath], step)];
+  const [actual, expected] = [output(runtime, MAIN, step), output([process.execPath], MAIN, step)];
   if (actual !== expected) throw new Error(`it prints\n${actual}and Node\n${expected}`);
 }
 
@@ -87,6 +93,7 @@ async function killLeader([file, ...args]: Runtime): Promise<void> {
 
 const STEPS: Readonly<Record<string, (runtime: Runtime) => unknown>> = {
   imports: (runtime) => assertAsOnNode(runtime, 'imports'),
+  answers: (runtime) => output(runtime, KNOWN_ANSWERS),
   seeds: (runtime) => assertAsOnNode(runtime, 'seeds'),
   members: killLeader,
 };

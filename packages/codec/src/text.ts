@@ -1,5 +1,5 @@
 /**
- * UTF-8. TextEncoder and TextDecoder exist in Node and in every browser, but not in `lib ES2023`.
+ * UTF-8. TextEncoder and TextDecoder exist in Node and in every browser, but not in the language's `lib`.
  * The parts needed are declared here, so that the pure packages need neither DOM nor Node types.
  */
 

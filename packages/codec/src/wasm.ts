@@ -10,7 +10,7 @@ import { copyInto } from './bytes.ts';
 import { tables } from './crc-tables.ts';
 import { WASM_HEX } from './wasm-bytes.ts';
 
-/** Declared here because `lib ES2023` does not contain it. */
+/** Declared here because the language's `lib` does not contain it. */
 declare const WebAssembly: {
   readonly Module: new (bytes: Uint8Array) => object;
   readonly Instance: new (module: object) => { readonly exports: unknown };

@@ -159,8 +159,10 @@ async function buildAsIs(file: string, options: BuildOptions): Promise<string> {
       write: false,
       format: 'esm',
       platform: 'node',
-      // A definition's code is stored and compared, and members of 0.9.0 may run it on Node 20.
-      target: 'node20',
+      target: 'node26',
+      // The hash of an index function's bundled source is stored. The stored ones are of code
+      // without `using`, and with another text an unchanged function would count as edited.
+      supported: { using: false },
       conditions: ['module', ...conditionsOfNode()],
       legalComments: 'none',
       logLevel: 'silent',

@@ -35,7 +35,7 @@ async function mutate(change: Change): Promise<FileMutation[]> {
 
 function firstThatCompile(candidates: readonly FileMutation[], count: number): FileMutation[] {
   // The widest library that any package declares.
-  const lib = ['lib.es2025.d.ts', 'lib.esnext.temporal.d.ts'];
+  const lib = ['lib.esnext.d.ts'];
   const types = new TypeChecker(candidates, { ...LENIENT, types: ['node'], lib });
   const sample: FileMutation[] = [];
   for (const one of candidates) if (sample.length < count && compiles(types, one)) sample.push(one);
