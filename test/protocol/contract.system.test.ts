@@ -150,3 +150,14 @@ test('after the reply `unknown`, only an operation with retry is repeated', asyn
   });
   expect(await client.call({ f: 'add', retry: true })).toBe(1);
 });
+
+test('`using` stops a member, and closes a client', async () => {
+  const { serve, connect } = await clusterOf(1, stores);
+  const [node, client] = [await serve('n1'), await connect()];
+  {
+    await using _node = node;
+    using _client = client;
+  }
+  await expect(client.call({ f: 'write', input: {} })).rejects.toMatchObject({ code: 'CLOSED' });
+  expect(await Promise.race([node.stopped, 'runs'])).toBe(null);
+});

@@ -20,5 +20,5 @@ export {
   nearest,
   type OptionNames,
 } from './nearest.ts';
-export { assertSoundNode, faultOfNode, OLDEST_NODE } from './node-version.ts';
+export { assertSoundNode, faultOfStoringNode, OLDEST_NODE } from './node-version.ts';
 export { MICROS, microsOf, TIME_FORM, timerDelay } from './time.ts';

@@ -201,6 +201,11 @@ export class Client {
     assertOptions(options, { within: true });
     await this.#driver.close(options.within ?? this.#driver.timeout);
   }
+
+  /** Closes the client at the end of an `await using` block. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
 }
 
 /** A client with the types of a state machine's `apply` and `query`: `connect<Machine>()`. */

@@ -81,6 +81,14 @@ export class Lock {
     await transact(this.#driver, releaseLock(this.#claim), options);
   }
 
+  /**
+   * Releases the lock at the end of an `await using` block. If the cluster does not confirm that,
+   * the lock expires. That is no error here, since it would hide the block's own result or error.
+   */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.release().catch(() => {});
+  }
+
   /** Extends the lock, after the cluster has confirmed a request that was sent at `askedAt`. */
   #confirm(askedAt: number, date: number): void {
     const heldUntil = askedAt + this.#ttl * (1 - CLOCK_MARGIN);

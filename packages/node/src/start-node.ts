@@ -3,7 +3,7 @@
  * locked.
  */
 
-import { faultOfNode } from '../../basics/src/index.ts';
+import { faultOfStoringNode } from '../../basics/src/index.ts';
 import {
   BREACHES,
   type StateMachine,
@@ -25,7 +25,7 @@ export type Starting =
   | ({ readonly ok: false } & Omit<StorageRefusal, 'outcome'>);
 
 export async function startNode(options: NodeOptions): Promise<Starting> {
-  const fault = faultOfNode();
+  const fault = faultOfStoringNode();
   if (fault !== null) return { ok: false, code: 'UNSAFE_NODE', sentence: fault };
   const settings = resolveOptions(options);
   if (Array.isArray(settings)) {

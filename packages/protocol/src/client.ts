@@ -98,6 +98,10 @@ export class Client implements ProtocolConnection {
     for (const channel of this.#channels.values()) channel.close();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   #checkedInput(asked: ProtocolOperation): Uint8Array {
     checkTypes(asked, OPERATION_TYPES);
     const { f, to, input } = asked;

@@ -4,7 +4,7 @@ import type { ConnectProtocolOptions, ServeProtocolOptions } from './options.ts'
 
 export type { ConnectProtocolOptions, ServeProtocolOptions };
 
-export interface ProtocolNode<S = unknown> {
+export interface ProtocolNode<S = unknown> extends AsyncDisposable {
   /** The result of the member's `state()`. */
   state(): S;
   /** Resolves once the member has stopped: with null after `stop`, and otherwise with the cause. */
@@ -13,7 +13,7 @@ export interface ProtocolNode<S = unknown> {
   stop(): Promise<void>;
 }
 
-export interface ProtocolConnection {
+export interface ProtocolConnection extends Disposable {
   /**
    * Sends an operation, as a workload's `next` returns it, and resolves with its output. Calls may
    * overlap. Rejects with a `SeedraftError`, whose `outcome` says whether it may have taken effect.

@@ -110,6 +110,10 @@ export class Server implements ProtocolNode {
     await this.stopped;
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
   #end(cause: Error | null): void {
     if (this.isStopping) return;
     this.isStopping = true;

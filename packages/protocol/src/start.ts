@@ -1,7 +1,7 @@
 /** Starts a member, and turns each obstacle into a NodeStartError. */
 
 import type { Protocol } from '../../../sim/src/index.ts';
-import { faultOfNode } from '../../basics/src/index.ts';
+import { faultOfStoringNode } from '../../basics/src/index.ts';
 import { formatAddress, listeningFailed } from '../../node/src/index.ts';
 import { NodeStartError } from '../../server/src/index.ts';
 import { openDisk } from './disk.ts';
@@ -12,7 +12,7 @@ export async function startServer(
   protocol: Protocol,
   options: ServeProtocolOptions,
 ): Promise<Server> {
-  const fault = faultOfNode();
+  const fault = faultOfStoringNode();
   if (fault !== null) throw new NodeStartError('UNSAFE_NODE', fault);
   let settings: Settings;
   try {

@@ -396,6 +396,11 @@ export class NodeHandle implements RunningNode {
     await this.#node.stop();
     await this.#probes?.close();
   }
+
+  /** Stops the member at the end of an `await using` block. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
 }
 
 function aborted(outcome: SeedraftError['outcome']): SeedraftError {

@@ -28,6 +28,12 @@ export function environmentFailure(error: unknown): EnvironmentFailure | null {
   };
   const usage = (message: string): EnvironmentFailure => ({ code: EXIT.usage, message });
 
+  if (code === 'ERR_ACCESS_DENIED') {
+    const cause = (error as Error).message.replace(/\.$/, '');
+    return usage(
+      `Node's --permission forbids this command (${cause}); start Node without that flag.`,
+    );
+  }
   if (syscall === 'uv_cwd') {
     return usage('the working directory no longer exists: change to another one, and try again.');
   }

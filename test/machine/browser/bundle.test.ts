@@ -2,6 +2,7 @@
  * Proves: a page that uses the client ships neither Node's modules nor the definition, and is
  * small.
  */
+import { runInNewContext } from 'node:vm';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { expect, test } from 'vitest';
@@ -26,4 +27,30 @@ test('the client for browsers has less than 12.5 kB gzipped', async () => {
   );
   expect(outputFiles[0].text).not.toMatch(/\b(Buffer|process)\b/);
   expect(gzipSync(outputFiles[0].contents).length).toBeLessThan(12_500);
+});
+
+test.each([
+  ['has', Symbol],
+  ['lacks', Object.assign((name) => Symbol(name), { for: Symbol.for, iterator: Symbol.iterator })],
+])('`using` closes the client in a browser that %s its symbol', async (_, symbols) => {
+  const contents = `
+    import { connect } from 'seedraft/browser';
+    {
+      using client = connect({ urls: ['http://127.0.0.1:1'] });
+      page.client = client;
+      page.before = client.connection.status;
+    }`;
+  const { outputFiles } = await build({
+    stdin: { contents, resolveDir: import.meta.dirname },
+    conditions: ['@seedraft/source'],
+    target: 'es2022',
+    bundle: true,
+    write: false,
+  });
+  const page = {};
+  const web = { URL, AbortController, TextEncoder, TextDecoder, performance, crypto, fetch };
+  const timers = { setTimeout, clearTimeout, queueMicrotask };
+  runInNewContext(outputFiles[0].text, { ...web, ...timers, Symbol: symbols, page });
+  expect(page.before).not.toBe('closed');
+  expect(page.client.connection.status).toBe('closed');
 });

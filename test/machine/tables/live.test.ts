@@ -20,6 +20,15 @@ test('a write runs only the queries that have read its row or its range', () => 
   expect(member.runsAfter('other', 40)).toBe(0);
 });
 
+test('an iterator helper reads only as far as it goes', () => {
+  const member = new Serving();
+  member.command('fill', 100);
+  const { results } = member.follow('firstOdd');
+  member.flush();
+  expect([3, 1].map((key) => member.runsAfter('set', [key, 7]))).toEqual([0, 1]);
+  expect(results).toEqual([1, 7]);
+});
+
 test('a query with more than 1,000 single reads still sees each of them change', () => {
   const member = new Serving();
   const { results } = member.follow(

@@ -30,6 +30,7 @@ const definition = defineMachine({
     byDivisor: ({ rows }, range) => [...rows.by.divisor.entries(range)],
     countByDivisor: ({ rows }, range) => rows.by.divisor.count(range),
     divisors: ({ rows }, range) => [...rows.by.divisor.indexKeys(range)],
+    firstOdd: ({ rows }) => rows.values().find((row) => row % 2 === 1),
     size: ({ rows }) => rows.size,
     large: ({ rows }) => rows.get(1).repeat(1 << 20),
     who: (state, _, context) =>

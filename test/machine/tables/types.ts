@@ -14,6 +14,7 @@ import {
   type Table,
   table,
 } from 'seedraft';
+import { connect as connectPage } from 'seedraft/browser';
 import { connect } from 'seedraft/client';
 import { z } from 'zod';
 
@@ -202,3 +203,22 @@ defineMachine({
     byText: { table: 'users', index: 'email', run() {} },
   },
 });
+
+export function asOnAMap(users: Table<number, User>, ada: User): string[] {
+  users.getOrInsert(1, ada).city = 'London';
+  users.getOrInsertComputed(2, (id) => ({ ...ada, age: id })).city = 'Paris';
+  // @ts-expect-error The row lacks its fields.
+  users.getOrInsert(3, {});
+  return users
+    .values()
+    .filter(({ age }) => age === 2)
+    .map(({ city }) => city)
+    .toArray();
+}
+
+export async function withUsing(): Promise<void> {
+  await using node = await createNode({ address: '', data: '' });
+  await using client = await connect({ endpoints: [node.clientAddress] });
+  await using _lock = await client.lock('job');
+  using _page = connectPage({ urls: ['/'] });
+}

@@ -39,8 +39,16 @@ type Operations<Definition> =
 type Commands<Definition> = ForPages<Operations<Definition>['commands']>;
 type Queries<Definition> = ForPages<Operations<Definition>['queries']>;
 
+/** `Disposable`, if the project's `lib` has it. */
+type Closing = SymbolConstructor extends { readonly dispose: infer Key extends symbol }
+  ? Record<Key, () => void>
+  : object;
+
+/** Where a browser lacks the symbol, bundlers compile `using` to the registered one. */
+const DISPOSE = (Symbol as { readonly dispose?: symbol }).dispose ?? Symbol.for('Symbol.dispose');
+
 /** What `connect` returns. It lacks the operations that are only for your own server. */
-export interface Client<Definition> {
+export interface Client<Definition> extends Closing {
   /**
    * Commands take effect in the order of the calls; see the option `ordered`. A command resolves
    * once the live queries include it.
@@ -114,9 +122,10 @@ export function connect<Definition>(options: ConnectOptions): Client<Definition>
       members.close();
       stream.close();
     },
+    [DISPOSE]: (): void => client.close(),
     isRejection: (error: unknown): boolean => error instanceof RejectedError,
   };
-  return client as Client<Definition>;
+  return client as unknown as Client<Definition>;
 }
 
 /** Each method is created once, since React compares them by identity. */

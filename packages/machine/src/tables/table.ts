@@ -6,6 +6,10 @@ import type { IndexDeclaration } from './transactions/declarations.ts';
 import { assertKey, type Range } from './transactions/range.ts';
 import type { Cell, TableRows } from './transactions/table-rows.ts';
 
+/** Has the iterator helpers, such as `filter`, if the project's `lib` declares them. */
+// biome-ignore lint/suspicious/noExplicitAny: `next().value` needs no cast, as with IterableIterator.
+type TableIterator<T> = IteratorObject<T, any>;
+
 /** Rows in the order of the keys `Order`. */
 abstract class Ordered<Order extends Key, K extends Key, Row> implements Iterable<[K, Row]> {
   /** @internal The table in the running transaction. */
@@ -14,16 +18,16 @@ abstract class Ordered<Order extends Key, K extends Key, Row> implements Iterabl
   protected abstract cells(range: Range | undefined): Iterable<Cell>;
 
   /** The primary keys of the rows, even when called on an index. */
-  keys(range?: Range<Order>): IterableIterator<K> {
+  keys(range?: Range<Order>): TableIterator<K> {
     return mapped(this.cells(range as Range), ({ id }) => decodeKey(id) as K);
   }
 
-  values(range?: Range<Order>): IterableIterator<Row> {
+  values(range?: Range<Order>): TableIterator<Row> {
     const rows = this.rows();
     return mapped(this.cells(range as Range), (cell) => rows.valueOf(cell) as Row);
   }
 
-  entries(range?: Range<Order>): IterableIterator<[K, Row]> {
+  entries(range?: Range<Order>): TableIterator<[K, Row]> {
     const rows = this.rows();
     return mapped(this.cells(range as Range), (cell) => [
       decodeKey(cell.id) as K,
@@ -36,7 +40,7 @@ abstract class Ordered<Order extends Key, K extends Key, Row> implements Iterabl
     return this.values(range).next().value as Row | undefined;
   }
 
-  [Symbol.iterator](): IterableIterator<[K, Row]> {
+  [Symbol.iterator](): TableIterator<[K, Row]> {
     return this.entries();
   }
 }
@@ -98,8 +102,8 @@ export class Index<Order extends Key, K extends Key, Row> extends Ordered<Order,
   }
 
   /** The distinct keys of the index. */
-  indexKeys(range?: Range<Order>): IterableIterator<Order> {
-    return this.#rows().indexKeys(this.#declaration, range as Range) as IterableIterator<Order>;
+  indexKeys(range?: Range<Order>): TableIterator<Order> {
+    return this.#rows().indexKeys(this.#declaration, range as Range) as TableIterator<Order>;
   }
 
   /** @internal */
@@ -247,6 +251,23 @@ export class Table<K extends Key = Key, Row = unknown, Indexes = unknown> extend
     if (this.#rows !== null) this.#rows().set(key, row);
     else this.initialRows.push([assertKey(key, 'the key of a row'), row]);
     return this;
+  }
+
+  /** Returns the row with this key. If there is none, it sets `row` first. */
+  getOrInsert(key: K, row: Row): Row {
+    return this.getOrInsertComputed(key, () => row);
+  }
+
+  /** Returns the row with this key. If there is none, it sets the result of `compute` first. */
+  getOrInsertComputed(key: K, compute: (key: K) => Row): Row {
+    if (typeof compute !== 'function')
+      throw new TypeError('getOrInsertComputed needs a function. For a row, call getOrInsert');
+    const rows = this.rows();
+    const cell = rows.find(key);
+    if (cell !== undefined) return rows.valueOf(cell) as Row;
+    const row = compute(key);
+    rows.set(key, row);
+    return row;
   }
 
   delete(key: K): boolean {

@@ -1,9 +1,11 @@
 /** All commands of `seedraft`, in the groups of --help. */
+import { faultOfStoringNode } from '../../../basics/src/index.ts';
 import {
   commandLine,
   preload,
   SIMULATING,
   SIMULATOR_FLAGS,
+  UsageError,
   version,
 } from '../../../support/src/index.ts';
 import { terminalWidth } from '../../../testbed/src/index.ts';
@@ -130,6 +132,14 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 /** Commands that need all other commands to be loaded. */
 const NEED_ALL_COMMANDS = ['completion', 'help'];
 
+/** Commands that write a member's directory. They are refused before they have written anything. */
+const STORING = ['serve', 'compat', 'dev', 'up', 'chaos', 'restore', 'force-configuration'];
+
+function assertCanStore(_root: unknown, command: { name(): string }): void {
+  const fault = STORING.includes(command.name()) ? faultOfStoringNode() : null;
+  if (fault !== null) throw new UsageError(fault);
+}
+
 /** Builds the program for the first word of the command line. Without one, loads all commands. */
 export async function program(requested: string | undefined): Promise<CliCommand> {
   const root = new CliCommand('seedraft')
@@ -142,6 +152,7 @@ export async function program(requested: string | undefined): Promise<CliCommand
     })
     .showSuggestionAfterError(true)
     .showHelpAfterError(`(${commandLine('--help')} lists the commands)`)
+    .hook('preAction', assertCanStore)
     .exitOverride();
   if (requested === '--version' || requested === '-V') return root;
 
