@@ -75,9 +75,12 @@ function inspectorWatchdog(session: Inspector.Session): Watchdog {
     Object.defineProperty(mainGlobal, Symbol.for(ACTION), { value, writable: true });
   session.connect();
   // While a session is connected, V8 keeps the last thousand objects that the process has logged.
-  setInterval(() => {
+  const releaseLogged = (): void => {
     if (!isInspectorOpen()) session.post('Runtime.discardConsoleEntries');
-  }, RELEASE_LOGGED_EVERY_MS).unref();
+  };
+  // Bun throws here. The first call is part of the trial, since a timer's would end the process.
+  releaseLogged();
+  setInterval(releaseLogged, RELEASE_LOGGED_EVERY_MS).unref();
 
   return (action, timeout) => {
     const run = { hasBegun: false, hasEnded: false, failure: null as { thrown: unknown } | null };
