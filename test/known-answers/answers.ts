@@ -9,6 +9,7 @@ import { hash64 } from 'seedraft/codec';
 import {
   defineScenario,
   expandSeed,
+  type Plan,
   type Protocol,
   planOptionsOf,
   Randomness,
@@ -40,6 +41,9 @@ function streamAnswer(seed: string): string {
   }
   return words.map((word) => word.toString(16).padStart(8, '0')).join('');
 }
+
+const planAnswer = (plan: Plan): string =>
+  hex(hash64(new TextEncoder().encode(JSON.stringify(plan))));
 
 /** Returns the run's hash, with its verdict if it did not pass. */
 function runAnswer({ hash, verdict, rule, sentence, reason }: RunResult): string {
@@ -92,10 +96,14 @@ export function answers(isWanted: (run: string) => boolean = () => true): Answer
     if (!loaded.ok) throw new Error(`${file}: ${loaded.problems[0]?.message}`);
     for (const seed of SEEDS) {
       const plan = scenarioToPlan(loaded.scenario, seed);
-      result.plans[`${name} ${seed}`] = hex(hash64(new TextEncoder().encode(JSON.stringify(plan))));
+      result.plans[`${name} ${seed}`] = planAnswer(plan);
       addRun(`${name} ${seed}`, () => run(plan).hash);
     }
   }
+  // A swarm draws only some of its faults for each seed, and a plan costs little.
+  const swarm = defineScenario({ name: 'swarm', swarm: 'all' });
+  for (let n = 0; n < 8; n += 1)
+    result.plans[`swarm seed-${n}`] = planAnswer(scenarioToPlan(swarm, `seed-${n}`));
   for (const seed of SEEDS) {
     for (const [name, create] of Object.entries(PROTOCOLS)) {
       addRun(`${name} ${seed}`, () => protocolAnswer(create(), seed));

@@ -1,10 +1,8 @@
 /**
- * Pins the plans that seeds draw by hash, separately from runs: a change here alters the meaning of
- * every seed, and must be deliberate. Also checks the swarm's shares, ranges, lengths, use of
- * bytes, and the tag for clock drift.
+ * Checks the swarm's shares, ranges, lengths, use of bytes, and the tag for clock drift.
+ * test/known-answers pins the plans that seeds draw.
  */
 
-import { hash64 } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
 import {
   classesOf,
@@ -35,25 +33,6 @@ function share(holds: (plan: Plan) => boolean, plans = PLANS): number {
 const isLongSeries = ({ fault, parameters }) => fault === 'reconfigure' && parameters.times === 8;
 
 describe('a drawn plan', () => {
-  test('is pinned', () => {
-    const hashes = PLANS.slice(0, 8).map((plan) => {
-      const { hi, lo } = hash64(JSON.stringify(plan));
-      return `${hi.toString(16)} ${lo.toString(16)}`;
-    });
-    expect(hashes).toMatchInlineSnapshot(`
-      [
-        "faf5200c e0031c09",
-        "ef5a3459 b9cd7455",
-        "8284c14d 4e9976ae",
-        "43be3cd6 2e6d0506",
-        "9895f4c0 691448ac",
-        "748b41e8 96202865",
-        "7dd965db 4ab02b3b",
-        "2820d372 9161b34e",
-      ]
-    `);
-  });
-
   test('is the same every time, and plain JSON', () => {
     for (const plan of PLANS.slice(0, 20)) {
       expect(scenarioToPlan(SWARM, plan.seed)).toEqual(plan);
