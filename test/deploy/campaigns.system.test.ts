@@ -11,6 +11,9 @@ import { afterAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { EXIT } from '../../packages/support/src/exit-codes.ts';
 import { runInProcess } from '../tools/in-process.ts';
+import { shareSimulatorThread } from '../tools/warm-thread.ts';
+
+shareSimulatorThread();
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-campaigns-'));

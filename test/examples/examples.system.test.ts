@@ -22,6 +22,9 @@ import { freePort } from '../node/free-ports.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { installZod } from '../tools/temp-project.ts';
 import { until } from '../tools/until.ts';
+import { shareSimulatorThread } from '../tools/warm-thread.ts';
+
+shareSimulatorThread();
 
 const TOP = fileURLToPath(new URL('../..', import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-examples-'));

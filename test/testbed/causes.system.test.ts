@@ -22,6 +22,9 @@ import { ROOT } from '../mutants/root.ts';
 import { runProgram, runSeedraft } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { importWithBug } from '../tools/planted.ts';
+import { shareSimulatorThread } from '../tools/warm-thread.ts';
+
+shareSimulatorThread();
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-causes-'));
 afterAll(() => rmSync(place, { recursive: true }));

@@ -25,6 +25,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BIN, type Exited, runProgram } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { installZod } from '../tools/temp-project.ts';
+import { shareSimulatorThread } from '../tools/warm-thread.ts';
+
+shareSimulatorThread();
 
 const TOP = fileURLToPath(new URL('../..', import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-config-'));

@@ -20,6 +20,9 @@ import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BIN, type Exited, type RunOptions, runProgram, runSeedraft } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';
+import { shareSimulatorThread } from '../tools/warm-thread.ts';
+
+shareSimulatorThread();
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-findings-'));
 afterAll(() => rmSync(place, { recursive: true }));

@@ -13,6 +13,9 @@ import { ranked } from '../../packages/testbed/src/steering/ranking.ts';
 import { defineScenario, scenarioToPlan } from '../../sim/src/index.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { installZod } from '../tools/temp-project.ts';
+import { shareSimulatorThread } from '../tools/warm-thread.ts';
+
+shareSimulatorThread();
 
 const range = (startOffset: number, endOffset: number, count: number) => ({
   startOffset,

@@ -7,6 +7,9 @@ import { assertPass, loadConfig, scenarioTests, simulate } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
 import { runInProcess } from '../tools/in-process.ts';
 import { TempProject } from '../tools/temp-project.ts';
+import { shareSimulatorThread } from '../tools/warm-thread.ts';
+
+shareSimulatorThread();
 
 const project = new TempProject('test/testbed/verdicts');
 afterAll(() => project.remove());

@@ -10,6 +10,9 @@ import path from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { BIN, type Exited, runProgram, runSeedraft } from '../../tools/command.ts';
 import { runInProcess } from '../../tools/in-process.ts';
+import { shareSimulatorThread } from '../../tools/warm-thread.ts';
+
+shareSimulatorThread();
 
 /** A folder whose name a shell would split. */
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft command '));

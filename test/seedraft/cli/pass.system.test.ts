@@ -4,6 +4,9 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import { runInProcess } from '../../tools/in-process.ts';
 import { temporaryFolder } from '../../tools/members.ts';
+import { shareSimulatorThread } from '../../tools/warm-thread.ts';
+
+shareSimulatorThread();
 
 /** In this config, leadership passes to the next member every second. */
 const CONFIG = `function compact(log) { const inner = () => log; return inner(); }

@@ -8,8 +8,11 @@ import { once } from 'node:events';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BIN } from '../../tools/command.ts';
 import { runInProcess } from '../../tools/in-process.ts';
+import { shareSimulatorThread } from '../../tools/warm-thread.ts';
 import { Project } from './project.ts';
 import { bank, CRASHES } from './subjects.ts';
+
+shareSimulatorThread();
 
 const project = new Project();
 afterAll(() => project.remove());

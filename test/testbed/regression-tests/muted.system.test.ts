@@ -5,6 +5,9 @@
 import { afterAll, expect, test } from 'vitest';
 import { runInProcess } from '../../tools/in-process.ts';
 import { TempProject } from '../../tools/temp-project.ts';
+import { shareSimulatorThread } from '../../tools/warm-thread.ts';
+
+shareSimulatorThread();
 
 const project = new TempProject('test/testbed/regression-tests/muted');
 afterAll(() => project.remove());

@@ -10,6 +10,9 @@ import { ROOT } from '../../mutants/root.ts';
 import { runSeedraft } from '../../tools/command.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { temporaryFolder } from '../../tools/members.ts';
+import { shareSimulatorThread } from '../../tools/warm-thread.ts';
+
+shareSimulatorThread();
 
 /** Only the loader can give the search the constant. */
 const machineWith = (statement) => `import { defineMachine, reject, table } from 'seedraft';

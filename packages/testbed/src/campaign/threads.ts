@@ -13,6 +13,9 @@ export const loadErrands = (): Promise<typeof import('../errands/errands.ts')> =
   import('../errands/errands.ts');
 
 export class Threads {
+  /** Tests that run many commands in one process replace this, to reuse a compiled simulator. */
+  static startSimulator = simulatorThread;
+
   readonly #measures: boolean;
   readonly #threads: TaskThread[] = [];
   readonly #replaced: TaskThread[] = [];
@@ -46,7 +49,8 @@ export class Threads {
   }
 
   #start(index: number): TaskThread {
-    if (this.#programs === undefined || this.#measures) return simulatorThread(this.#measures);
+    if (this.#programs === undefined || this.#measures)
+      return Threads.startSimulator(this.#measures);
     // The first worker reuses the thread that set up the config's database servers, because that
     // thread has already loaded its code.
     return programsThread(index === 0 ? this.#programs : this.#programs.withOwnThread());
