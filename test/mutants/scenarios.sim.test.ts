@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { seedsToTry } from '../tools/seeds.ts';
+import { noteSeed, seedsToTry } from '../tools/seeds.ts';
 import { HuntProcess, targetOf } from './hunt-process.ts';
 import { MUTANTS } from './mutants.ts';
 import { switchable } from './switchable.ts';
@@ -14,6 +14,29 @@ import { switchable } from './switchable.ts';
 const BUGS = MUTANTS.filter(({ scenarios }) => scenarios.length > 0);
 /** These change more than the bodies of functions, so each needs a build of its own. */
 const WITHOUT_SWITCH = ['EXPIRY-OWN-CLOCK'];
+/** The seeds that find the bugs which seed 1 misses. */
+const SEEDS = {
+  'FALSE-REJECTION': 96,
+  'FOLLOWER-READ': 2,
+  'LEASE-BOUND': 3,
+  'LEVEL-GUESS': 2,
+  'LOCK-AT-LIMIT': 2,
+  'LONG-COPY-COUNTS': 2,
+  'LONG-COPY-VOTES': 8,
+  M25: 2,
+  M30: 3,
+  M33: 4,
+  'NEGATIVE-CLOCK': 2,
+  'OLD-ROWS': 4,
+  'OVERTAKEN-SNAPSHOT': 2,
+  'REFUSAL-ENDS-DOUBT': 4,
+  REPAIR: 3,
+  'RING-REVISION': 2,
+  'SNAPSHOT-BESIDE-ROWS': 5,
+  'SPLIT-IN-DOUBT': 38,
+  STORE: 4,
+  'UNREADABLE-AGAIN': 5,
+};
 
 let folder;
 let shared;
@@ -37,14 +60,16 @@ async function hunterOf(bug) {
 
 test.each(BUGS)('$id breaks $expectedRule in $scenarios.0', async (bug) => {
   const hunter = await hunterOf(bug);
+  const recorded = SEEDS[bug.id] ?? 1;
   const { found, others } = await hunter.hunt({
     bug: bug.id,
     rules: [bug.expectedRule],
     // Other rules take time, and may end the run first. S21 and S28 use the results of S18.
     only: [bug.expectedRule, ...(['S21', 'S28'].includes(bug.expectedRule) ? ['S18'] : [])],
-    targets: [targetOf(bug.scenarios[0], seedsToTry(1, 100))],
+    targets: [targetOf(bug.scenarios[0], seedsToTry(recorded, 100))],
   });
   expect(found, `other rules that failed: ${JSON.stringify(others)}`).not.toBeNull();
+  noteSeed(bug.id, recorded, found.seed);
 });
 
 test('hunts that are asked for at once each get their own answer', async () => {

@@ -8,7 +8,7 @@ import members from '../../packages/chaos/src/members/config.ts';
 import { checkAgainstModel, defineScenario, scenarioToPlan } from '../../sim/src/index.ts';
 import { membersWith } from '../mutants/members.ts';
 import { PROGRAMS } from '../mutants/planted/programs.ts';
-import { seedsToTry } from '../tools/seeds.ts';
+import { noteSeed, seedsToTry } from '../tools/seeds.ts';
 import { isForgotten } from './forgotten.ts';
 import { membersWithAnyOf } from './planted-members.ts';
 
@@ -65,6 +65,15 @@ async function play(scenario, seed, config = members) {
   return run;
 }
 
+const results = new Map();
+
+/** Several tests need the same run without a bug, which is made only once. */
+async function resultOf(name, seed) {
+  const key = `${name} ${seed}`;
+  if (!results.has(key)) results.set(key, (await play(scenarioNamed(name), seed)).result);
+  return results.get(key);
+}
+
 // findings.sim.test.ts runs the remaining checks.
 test('members recover from half-open connections', async () => {
   const { result } = await play(halfOpen, 1, UP_TO_STATUS);
@@ -77,7 +86,7 @@ test('partitioned members reconnect soon after the partition heals', async () =>
 });
 
 test.each(['mixed', 'restarts', 'cuts', 'joins'])('the scenario %s is short', async (name) => {
-  const { result } = await play(scenarioNamed(name), 1);
+  const result = await resultOf(name, 1);
   expect(result).toMatchObject({ verdict: 'pass', sentence: null });
   expect(result.faults).not.toEqual({});
   expect(result.events).toBeLessThan(20_000);
@@ -102,7 +111,7 @@ test('a demoted member stays a learner when it restarts', () =>
   findsAndPasses('DEMOTION-FORGOTTEN', 'demotions', 3, /was demoted, and votes again/));
 
 test('a joiner asks again if its promotion is overwritten', () =>
-  findsAndPasses('PROMOTION-UNCOMMITTED', 'promotions', 1, /learner on store-3/));
+  findsAndPasses('PROMOTION-UNCOMMITTED', 'promotions', 3, /learner on store-3/));
 
 test('a member that is wiped twice leaves no learner behind', () =>
   findsAndPasses('LEARNER-LEFT', 'joins', 2, /learner on store-3/));
@@ -119,7 +128,7 @@ test('a mistyped id does not stop the cluster', () =>
   findsAndPasses('MAJORITY-UNGUARDED', 'wrong-id', 2, /has had no answer since/, BRIEFLY));
 
 test('a client behind a load balancer leaves a member that is cut off', () =>
-  findsAndPasses('STAYS-BEHIND-BALANCER', 'cut-off', 1, /has had no answer since/, BRIEFLY));
+  findsAndPasses('STAYS-BEHIND-BALANCER', 'cut-off', 2, /has had no answer since/, BRIEFLY));
 
 test("a client's new writes wait behind its refused ones", () =>
   findsAndPasses('NEW-WRITES-FIRST', 'imports', 2, /a write was overtaken by/));
@@ -180,7 +189,7 @@ test('calls that wait for a leader do not keep the process of a stopped member a
 
 test('a large write over slow links passes only if members notice partial messages', async () => {
   const slow = scenarioNamed('slow-links');
-  const { result } = await play(slow, 1);
+  const result = await resultOf('slow-links', 1);
   expect(result).toMatchObject({ verdict: 'pass', sentence: null });
   expect(result.sometimes['a large value crosses slow links']).toBeGreaterThan(0);
 
@@ -220,8 +229,8 @@ async function findsAndPasses(wanted, name, pinned, sentence, config = members) 
     const { result } = await playWith(bug.id, scenario, seed, config);
     if (result.verdict === 'pass') continue;
     expect(result).toMatchObject({ rule: bug.rule, sentence: expect.stringMatching(sentence) });
-    expect((await play(scenario, seed)).result).toMatchObject({ verdict: 'pass', sentence: null });
-    return;
+    expect(await resultOf(name, seed)).toMatchObject({ verdict: 'pass', sentence: null });
+    return noteSeed(wanted, pinned, seed);
   }
   expect.unreachable(`no seed of ${name} finds ${wanted}`);
 }
