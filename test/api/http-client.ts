@@ -6,6 +6,7 @@ import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { connect } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
+import { waitFor } from '../tools/until.ts';
 
 export interface Answered {
   readonly status: number;
@@ -50,8 +51,11 @@ export async function send(
 ): Promise<{ status: number; text: string }> {
   const [method, url] = line.split(' ') as [string, string];
   const sent = request(url, { method, headers, agent: false }).end();
-  const [response] = (await once(sent, 'response')) as [IncomingMessage];
-  return { status: response.statusCode!, text: await readText(response) };
+  const [response] = (await waitFor(line, once(sent, 'response'))) as [IncomingMessage];
+  return {
+    status: response.statusCode!,
+    text: await waitFor(`the body of ${line}`, readText(response)),
+  };
 }
 
 /** Sends raw bytes that no HTTP client would send, and returns the whole response. */
@@ -64,7 +68,7 @@ export async function raw(base: string, bytes: string): Promise<string> {
     whole += part;
   });
   socket.write(bytes);
-  await once(socket, 'close');
+  await waitFor(`the end of the response of ${base}:`, once(socket, 'close'), () => whole);
   return whole;
 }
 
@@ -74,7 +78,7 @@ export async function idleConnections(base: string, count: number): Promise<() =
   const sockets = await Promise.all(
     Array.from({ length: count }, async () => {
       const socket = connect(Number(port), host);
-      await once(socket, 'connect');
+      await waitFor(`a connection to ${base}`, once(socket, 'connect'));
       return socket;
     }),
   );

@@ -1,6 +1,7 @@
 /** A raw Redis connection. Replies are returned as bytes, with no library in between. */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import { waitFor } from '../tools/until.ts';
 
 export type Argument = string | number | Uint8Array;
 
@@ -26,7 +27,7 @@ export class RedisPeer {
 
   static async connect({ port, host = '127.0.0.1' }: { port: number; host?: string }) {
     const socket = connect({ port, host, noDelay: true });
-    await once(socket, 'connect');
+    await waitFor(`a connection to port ${port}`, once(socket, 'connect'));
     return new RedisPeer(socket);
   }
 
@@ -46,7 +47,7 @@ export class RedisPeer {
     const reply = this.#replies.shift();
     if (reply !== undefined) return Promise.resolve(reply);
     if (this.isClosed) return Promise.resolve('closed');
-    return new Promise((resolve) => this.#waiting.push(resolve));
+    return waitFor('a reply of Redis', new Promise((resolve) => this.#waiting.push(resolve)));
   }
 
   /** Closes only this direction; replies still arrive. */

@@ -5,6 +5,7 @@
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { freePort } from '../node/free-ports.ts';
+import { until, waitFor } from '../tools/until.ts';
 import { RedisPeer } from './redis-peer.ts';
 
 const INSTALL = 'apt-get install -y redis-tools redis-server';
@@ -43,13 +44,18 @@ export async function startRedisServer(): Promise<RedisServerProcess> {
   const settings = ['--bind', '127.0.0.1', '--save', '', '--appendonly', 'no', '--dir', '/tmp'];
   const child = spawn('redis-server', ['--port', String(port), ...settings], { stdio: 'pipe' });
   const exited = once(child, 'exit');
-  for await (const line of child.stdout) {
-    if (String(line).includes('Ready to accept connections')) break;
-  }
-  child.stdout.resume();
+  let output = '';
+  child.stdout.on('data', (text) => {
+    output += text;
+  });
+  await until(
+    'redis-server:',
+    () => output.includes('Ready to accept connections'),
+    () => output,
+  );
   const stop = async (): Promise<void> => {
     child.kill();
-    await exited;
+    await waitFor('the end of redis-server', exited);
   };
   const peer = await RedisPeer.connect({ port });
   peer.end();

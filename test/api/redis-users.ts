@@ -13,6 +13,7 @@ import { Redis } from 'ioredis';
 import Keyv from 'keyv';
 import { RateLimiterRedis, RateLimiterRes } from 'rate-limiter-flexible';
 import { createSentinel } from 'redis';
+import { waitFor } from '../tools/until.ts';
 
 const require = createRequire(import.meta.url);
 /** This package has no type declarations. */
@@ -285,15 +286,15 @@ export function redisPyUser(members: readonly Address[], shared: Shared): RedisU
     name: `redis-py at ${ports[0]}`,
     turn: async () => {
       child.stdin.write('\n');
-      const { value } = await lines.next();
+      const { value } = await waitFor('a turn of redis-py', lines.next());
       if (value !== 'done') throw new Error(value);
     },
     end: async () => {
       child.stdin.end();
-      const { value } = await lines.next();
+      const { value } = await waitFor('the tallies of redis-py', lines.next());
       const tallies = JSON.parse(value!) as Record<string, [done: number, reported: number]>;
       for (const [key, counted] of Object.entries(tallies)) shared.tally(key).add(...counted);
-      await exited;
+      await waitFor('the end of redis-py', exited);
     },
   };
 }

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { until, waitFor } from '../tools/until.ts';
 
 const TOP = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -14,7 +15,7 @@ export class ExamplePrograms {
   readonly #processes = new Set<ChildProcess>();
   /** The output of all programs, in order of arrival. */
   readonly lines: string[] = [];
-  readonly #listeners = new Set<() => void>();
+  readonly #output = (): string => this.lines.join('\n');
 
   /** `packages`: what is installed beside `seedraft`. */
   constructor(example: string, packages: readonly string[] = []) {
@@ -37,10 +38,7 @@ export class ExamplePrograms {
     this.#processes.add(child);
     child.once('exit', () => this.#processes.delete(child));
     for (const stream of [child.stdout, child.stderr]) {
-      createInterface({ input: stream }).on('line', (line) => {
-        this.lines.push(line);
-        for (const listener of this.#listeners) listener();
-      });
+      createInterface({ input: stream }).on('line', (line) => this.lines.push(line));
     }
     return child;
   }
@@ -48,22 +46,14 @@ export class ExamplePrograms {
   /** Runs a program to its end, and returns its exit code and output. */
   async run(program: string, ...words: readonly string[]): Promise<[number | null, string]> {
     const child = this.start(program, ...words);
-    const [code] = await once(child, 'close');
-    return [code as number | null, this.lines.join('\n')];
+    const [code] = await waitFor(`the end of ${program}:`, once(child, 'close'), this.#output);
+    return [code as number | null, this.#output()];
   }
 
   /** Resolves with the first matching line of output. */
   waitForLine(what: RegExp): Promise<RegExpExecArray> {
-    return new Promise((resolve) => {
-      const check = () => {
-        const found = this.lines.map((line) => what.exec(line)).find((one) => one !== null);
-        if (found === undefined) return;
-        this.#listeners.delete(check);
-        resolve(found);
-      };
-      this.#listeners.add(check);
-      check();
-    });
+    const match = () => this.lines.map((line) => what.exec(line)).find((one) => one !== null);
+    return until(`${what} in the output:`, match, this.#output);
   }
 
   async stop(): Promise<void> {

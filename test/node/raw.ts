@@ -58,7 +58,7 @@ export class Raw {
         this.#waiters.delete(attempt);
         resolve();
       };
-      const timer = setTimeout(() => reject(new Error('nothing came')), 60_000);
+      const timer = setTimeout(() => reject(new Error(`timed out waiting for: ${holds}`)), 60_000);
       this.#waiters.add(attempt);
       attempt();
     });

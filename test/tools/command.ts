@@ -5,6 +5,9 @@ import { ROOT } from '../mutants/root.ts';
 
 export const BIN = path.join(ROOT, 'packages/seedraft/bin/seedraft.js');
 
+/** Under Vitest, a program that hangs is killed and named before its test times out. */
+const LIMIT_MS = process.env.VITEST ? 450_000 : undefined;
+
 export interface Exited {
   /** The exit code, or -1 if a signal ended the program. */
   readonly code: number;
@@ -28,7 +31,7 @@ export function runProgram(
 ): Promise<Exited> {
   const options = {
     cwd,
-    timeout,
+    timeout: timeout ?? LIMIT_MS,
     // A program could answer SIGTERM with exit code 0, and its timeout would look like success.
     killSignal: 'SIGKILL' as const,
     // On GitHub, the command would also print annotations for failures.
@@ -36,9 +39,12 @@ export function runProgram(
     maxBuffer: 1 << 24,
     ...(uid !== undefined && { uid, gid: uid }),
   };
-  return new Promise((resolve) => {
-    const child = execFile(program, [...args], options, (_, stdout, stderr) => {
-      resolve({ code: child.exitCode ?? -1, stdout, stderr });
+  return new Promise((resolve, reject) => {
+    const child = execFile(program, [...args], options, (error, stdout, stderr) => {
+      const command = [program, ...args].join(' ');
+      if (timeout === undefined && error?.killed)
+        reject(new Error(`timed out waiting for: the end of ${command}\n${stdout}${stderr}`));
+      else resolve({ code: child.exitCode ?? -1, stdout, stderr });
     });
   });
 }

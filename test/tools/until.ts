@@ -1,6 +1,8 @@
 /** Waits for a condition, so that no test depends on how long something takes. */
 import { setTimeout as pause } from 'node:timers/promises';
 
+const LIMIT_MS = 120_000;
+
 export type Found<T> = T | null | undefined | false;
 
 /**
@@ -12,11 +14,21 @@ export async function until<T>(
   details = () => '',
 ): Promise<T> {
   const began = performance.now();
-  while (performance.now() - began < 120_000) {
+  while (performance.now() - began < LIMIT_MS) {
     const found = await poll();
     if (found !== null && found !== undefined && found !== false) return found;
     // Most long waits are for a process that starts, from which each poll takes CPU time.
     await pause(performance.now() - began < 500 ? 25 : 100);
   }
-  throw new Error(`timed out waiting for: ${what} ${details()}`);
+  throw timedOut(what, details);
 }
+
+/** Gives a promise the same limit as `until`. */
+export function waitFor<T>(what: string, promise: Promise<T>, details = () => ''): Promise<T> {
+  const { promise: overdue, reject } = Promise.withResolvers<never>();
+  const timer = setTimeout(() => reject(timedOut(what, details)), LIMIT_MS);
+  return Promise.race([promise, overdue]).finally(() => clearTimeout(timer));
+}
+
+const timedOut = (what: string, details: () => string): Error =>
+  new Error(`timed out waiting for: ${what} ${details()}`);

@@ -71,7 +71,7 @@ async function measure(name: string, system: string): Promise<Row | null> {
   };
   const args = [fileURLToPath(new URL('./run.js', import.meta.url)), JSON.stringify(order)];
   child = new MemberProcess({ file: process.execPath, args }).start();
-  if ((await child.ended) === 0)
+  if ((await child.closed) === 0)
     return { name, system, ...(JSON.parse(/^\{"small".*/m.exec(child.output)![0]) as Result) };
   console.error(`${name} could not run for ${system}.\n${child.output}`);
   process.exitCode = 1;

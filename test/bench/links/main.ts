@@ -89,7 +89,7 @@ async function measure(run: Run): Promise<Row[]> {
   ];
   const child = new MemberProcess({ file: file!, args }).start();
   running.add(child);
-  if ((await child.ended) !== 0) {
+  if ((await child.closed) !== 0) {
     const needs = values.kernel
       ? ' --kernel needs unshare, ip, tc, and the right to use them.'
       : '';

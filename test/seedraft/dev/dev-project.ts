@@ -6,7 +6,7 @@ import path from 'node:path';
 import { expect } from 'vitest';
 import { BIN } from '../../tools/command.ts';
 import { TempProject } from '../../tools/temp-project.ts';
-import { until } from '../../tools/until.ts';
+import { until, waitFor } from '../../tools/until.ts';
 
 export class DevProject extends TempProject {
   /** What it has printed since its start or the last edit. */
@@ -30,7 +30,7 @@ export class DevProject extends TempProject {
   /** Returns the exit code. */
   async stop() {
     this.child.kill('SIGINT');
-    return (await this.exited)[0];
+    return (await waitFor('the end of dev:', this.exited, () => this.output))[0];
   }
 
   printed(pattern) {

@@ -1,6 +1,8 @@
 /** A definition with callers, an effect and live queries. */
+
 import { defineMachine, reject, table } from 'seedraft';
 import * as z from 'zod';
+import { waitFor } from '../../tools/until.ts';
 
 /** `world` is what the handlers reach outside: valid tokens, and a provider. */
 export function notesOf(world) {
@@ -66,7 +68,7 @@ export const worldOf = (send = async () => 'receipt') => ({
 /** The first further result for which `holds` is true. */
 export async function until(results, holds) {
   for (;;) {
-    const { value, done } = await results.next();
+    const { value, done } = await waitFor(`a result for which ${holds}`, results.next());
     if (done) throw new Error('the live query has ended');
     if (holds(value)) return value;
   }

@@ -164,12 +164,12 @@ export class NodeCluster extends Cluster<RunningNode> {
   }
 
   /** Retries at the current leader until the request succeeds. */
-  async put(key: string, value: string): Promise<ClientReply> {
-    for (;;) {
+  put(key: string, value: string): Promise<ClientReply> {
+    return this.until(`a successful put of ${key}`, async () => {
       const leader = await this.leader();
       const reply = await leader.request(command(put('', key, value)));
-      if (reply.type === 'Ok') return reply;
-    }
+      return reply.type === 'Ok' && reply;
+    });
   }
 
   /**

@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import type { MemberStatus } from 'seedraft/wire';
 import { BIN } from '../command.ts';
+import { waitFor } from '../until.ts';
 
 export interface Command {
   readonly file: string;
@@ -21,8 +22,8 @@ process.once('exit', () => {
 export class MemberProcess {
   /** What the process has written to stdout and stderr since the last match of `said`. */
   output = '';
-  /** Resolves with the exit code of the latest start. */
-  ended: Promise<number | null> = Promise.resolve(null);
+  /** Resolves with the exit code of the latest start, however long it runs. Tests await `ended`. */
+  closed: Promise<number | null> = Promise.resolve(null);
   child: ChildProcess | null = null;
   readonly #command: Command;
   readonly #events = new EventEmitter();
@@ -33,6 +34,11 @@ export class MemberProcess {
 
   get isRunning(): boolean {
     return this.child !== null && running.has(this.child);
+  }
+
+  /** Waits for the exit code of the latest start. */
+  get ended(): Promise<number | null> {
+    return waitFor(`the end of ${this.#command.args.join(' ')}`, this.closed, () => this.output);
   }
 
   /** May be called again once the process has ended. */
@@ -53,14 +59,18 @@ export class MemberProcess {
     }
     running.add(child);
     child.once('exit', () => running.delete(child));
-    this.ended = new Promise((resolve) => child.once('close', resolve));
+    this.closed = new Promise((resolve) => child.once('close', resolve));
     this.child = child;
     return this;
   }
 
   /** Waits until the output matches, and consumes it up to the end of the match. */
-  async said(pattern: RegExp): Promise<string> {
-    const gone = this.ended.then(() => 'gone');
+  said(pattern: RegExp): Promise<string> {
+    return waitFor(`${pattern} in the output:`, this.#match(pattern), () => this.output);
+  }
+
+  async #match(pattern: RegExp): Promise<string> {
+    const gone = this.closed.then(() => 'gone');
     for (;;) {
       const found = pattern.exec(this.output);
       if (found !== null) {

@@ -6,6 +6,7 @@ import type { ProtocolName } from '../../../packages/api/src/index.ts';
 import type { ClientReply } from '../../../packages/replica/src/index.ts';
 import { ROOT } from '../../mutants/root.ts';
 import { freePort } from '../../node/free-ports.ts';
+import { waitFor } from '../until.ts';
 import { Cluster, HOST, planMembers } from './cluster.ts';
 import type { MemberMetrics, ParentRequest } from './parent.ts';
 import { MemberProcess } from './process.ts';
@@ -125,7 +126,7 @@ export class Member {
       for (const { reject } of this.#asked.splice(0)) reject(this.#failure());
     });
     // The program sends its first metrics unasked, once the member runs.
-    await this.#nextMessage();
+    await this.#nextMessage('the start');
     this.isRunning = true;
   }
 
@@ -160,11 +161,12 @@ export class Member {
     if (!this.process.isRunning) return Promise.reject(this.#failure());
     // If the member has just ended, the end of its process rejects the request.
     this.process.child!.send(request, () => {});
-    return this.#nextMessage();
+    return this.#nextMessage('an answer');
   }
 
-  #nextMessage(): Promise<unknown> {
-    return new Promise((resolve, reject) => this.#asked.push({ resolve, reject }));
+  #nextMessage(what: string): Promise<unknown> {
+    const message = new Promise((resolve, reject) => this.#asked.push({ resolve, reject }));
+    return waitFor(`${what} of member ${this.id}`, message, () => this.process.output);
   }
 
   #failure(): Error {
