@@ -1,6 +1,7 @@
 /** Finds and unpacks the fixtures, of which README.md describes the contents. */
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -22,9 +23,23 @@ export function fixturesOf(writer) {
   return files.match(/^[^/]+(?=\/recorded\.json$)/gm);
 }
 
+const opened = new Map();
+process.once('exit', () => {
+  for (const folder of opened.values()) rmSync(folder, { recursive: true, force: true });
+});
+
+/** Each archive is opened once in a process, since hundreds of tests take a copy from it. */
+function folderOf(writer) {
+  return opened.getOrInsertComputed(writer, () => {
+    const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-fixtures-'));
+    execFileSync('tar', ['-xzf', archiveOf(writer), '-C', folder]);
+    return folder;
+  });
+}
+
 /** Unpacks a fixture into `parent`. Returns what was recorded, and `file` to name its files. */
 export function unpack(writer, name, parent) {
-  execFileSync('tar', ['-xzf', archiveOf(writer), '-C', parent, name]);
   const file = (...names) => path.join(parent, name, ...names);
+  cpSync(path.join(folderOf(writer), name), file(), { recursive: true, preserveTimestamps: true });
   return { ...JSON.parse(readFileSync(file('recorded.json'), 'utf8')), file };
 }
