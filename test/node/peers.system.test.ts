@@ -409,21 +409,27 @@ describe('bad connections', () => {
   test('a member of a release that is too old is refused, and has no say', async () => {
     cluster = await NodeCluster.start(1);
     const node = await cluster.leader();
+    await record(node, '127.0.0.1:1');
     const { term } = node.status();
     const facts = { level: 5, version: '0.9.0', name: '', peerAddress: '', clientAddress: '' };
     const log = { lastLogIndex: 99, lastLogTerm: 99, transfer: true };
+    const about = { type: 'About', from: 9, to: 1, term: 0, process: '01'.repeat(16), ...facts };
+    const refusals = () => node.status().problems.filter(({ code }) => code === 'PEER_REFUSED');
     const raw = dial(node);
     raw.send(
       encodeHandshake(handshake),
-      encodePeer({ type: 'About', from: 9, to: 1, term: 0, process: '01'.repeat(16), ...facts }),
+      encodePeer(about),
       encodePeer({ type: 'RequestVote', from: 9, to: 1, term: 99, ...log }),
     );
     await raw.next();
     expect(await refusal(raw)).toBe('VERSION');
     await raw.closed();
-    expect(JSON.stringify(cluster.events)).toMatch(/runs seedraft 0\.9\.0.*Run 0\.10\.0 on every/);
+    expect(refusals()[0].sentence).toMatch(/runs seedraft 0\.9\.0.*Run 0\.10\.0 on every/);
     const { transport } = await node.metrics();
     expect([transport.peerMessages.messagesReceived, node.status().term]).toEqual([0, term]);
+
+    dial(node).send(encodeHandshake(handshake), encodePeer({ ...about, version: VERSION }));
+    await cluster.until('the end of the problem', () => refusals().length === 0);
   });
 
   test('a second process of the same member is refused while the first is alive', async () => {

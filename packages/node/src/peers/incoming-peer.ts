@@ -1,15 +1,12 @@
 /** A connection that another member has opened, starting with its handshake. */
 import type { Socket } from 'node:net';
 import type { MemberId } from '../../../core/src/index.ts';
-import type { About } from '../../../replica/src/index.ts';
 import {
-  describeTooOld,
   encodeRefusal,
   FRAME_KIND,
   type Frame,
   type FrameError,
   type Handshake,
-  isTooOld,
   type PeerRefusal,
   readAddressUpdateFrame,
   readPeerFrame,
@@ -99,7 +96,7 @@ export class IncomingPeer implements SocketOwner {
     const peer = this.peer!;
     // A peer may send only in its own name.
     if (read.message.from === peer.id && read.message.to === this.#context.own.id) {
-      if (read.message.type === 'About') this.#onAbout(peer, read.message);
+      if (read.message.type === 'About') this.#peers.introduced(this, peer, read.message);
       else if (this.#isEstablished) this.#peers.received(this, peer, read.message);
     } else {
       const { from, to } = read.message;
@@ -165,16 +162,6 @@ export class IncomingPeer implements SocketOwner {
     this.peer = peer;
     this.#socket.trust(this.#context.limits.maxPeerFrame);
     this.#peers.introduced(this, peer, null);
-  }
-
-  /** Several releases share a version of the peer protocol, so the handshake does not tell them apart. */
-  #onAbout(peer: Handshake, about: About): void {
-    if (isTooOld(about.version))
-      this.refuse({
-        code: 'VERSION',
-        sentence: describeTooOld(`member ${peer.id}`, about.version),
-      });
-    else this.#peers.introduced(this, peer, about);
   }
 
   #onAddressUpdate(frame: Frame): void {

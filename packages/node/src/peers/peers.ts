@@ -11,7 +11,9 @@ import type { Configuration, MemberId } from '../../../core/src/index.ts';
 import type { About, MemberMessage } from '../../../replica/src/index.ts';
 import {
   type AddressUpdate,
+  describeTooOld,
   type Handshake,
+  isTooOld,
   PeerEncoder,
   type PeerRefusal,
 } from '../../../wire/src/index.ts';
@@ -161,11 +163,7 @@ export class Peers {
     }
 
     for (const id of named) this.#linkTo(id).connect();
-    for (const [id, link] of this.#links) {
-      if (named.has(id) || named.size === 0) continue;
-      link.stop();
-      this.#links.delete(id);
-    }
+    for (const id of this.#links.keys()) if (!named.has(id) && named.size > 0) this.#dropLink(id);
     for (const incoming of this.#incoming.values()) incoming.reauthorize();
   }
 
@@ -240,6 +238,15 @@ export class Peers {
       if (!before?.process) this.#establish(incoming, peer, null);
       return;
     }
+
+    // Several releases share a version of the peer protocol, so the handshake has let this one in.
+    if (isTooOld(about.version)) {
+      const sentence = describeTooOld(`member ${peer.id}`, about.version);
+      if (this.#links.has(peer.id)) this.#context.problems.raise(...oldRelease(peer.id), sentence);
+      incoming.refuse({ code: 'VERSION', sentence });
+      return;
+    }
+    this.#context.problems.clear(...oldRelease(peer.id));
 
     const isOther = before !== undefined && before !== incoming && before.process !== about.process;
     if (isOther && before.process !== '') {
@@ -357,8 +364,13 @@ export class Peers {
     const { latest, committed } = this.#host.configuration();
     if (find(latest, id) !== undefined || find(committed, id) !== undefined) return;
     this.#announcedAddresses.delete(id);
+    this.#dropLink(id);
+  }
+
+  #dropLink(id: MemberId): void {
     this.#links.get(id)?.stop();
     this.#links.delete(id);
+    this.#context.problems.clear(...oldRelease(id));
   }
 
   // --- whom to accept
@@ -449,6 +461,9 @@ export class Peers {
     if (by === 'them' && proven) this.#host.onRefused(id, refusal);
   }
 }
+
+/** The problem of a peer that is too old. Its link may work, and clears the subject that is its id. */
+const oldRelease = (id: MemberId) => ['PEER_REFUSED', `release of ${id}`] as const;
 
 function find(configuration: Configuration, id: MemberId) {
   return configuration.members.find((member) => member.id === id);
