@@ -36,15 +36,23 @@ export class ReplayCheck {
 
   /** Called after an entry was applied, before it is answered. Throws MemberStopped. */
   checkResult({ index, checksum }: Entry, outcome: Outcome): void {
-    const hash = this.#hashOf(outcome);
+    if (!this.#isOfPause(outcome)) this.#compare(index, checksum, this.#hashOf(outcome));
+    if (index >= this.#lastResult && this.#results.size > 0) this.#results.clear();
+    if (index === this.#state?.index) this.#checkState(this.#state);
+  }
+
+  /** A pause answers with the names of switches, which a definition cannot hash. */
+  #isOfPause({ value }: Outcome): boolean {
+    const isDefined = this.#member.state.definition !== undefined;
+    return isDefined && Array.isArray(value) && typeof value[0] === 'string';
+  }
+
+  #compare(index: Index, checksum: number, hash: number | null): void {
     const recorded = this.#results.get(index);
     // Members with old copies of their disks can replace committed entries.
     if (recorded?.subject === checksum) {
       if (recorded.hash !== hash) throw differs(`entry ${index} has another result`);
     } else if (hash !== null) this.#log.add({ kind: 'result', index, subject: checksum, hash });
-
-    if (index >= this.#lastResult && this.#results.size > 0) this.#results.clear();
-    if (index === this.#state?.index) this.#checkState(this.#state);
   }
 
   noteState(index: Index, version: number, hash: number): void {
