@@ -29,10 +29,8 @@ export class HttpRequestQueue {
   ): Promise<void> {
     const queue = this.#queueOf(socket);
     const previous = queue.last;
-    let finish = (): void => {};
-    queue.last = new Promise((resolve) => {
-      finish = resolve;
-    });
+    const { promise, resolve: finish } = Promise.withResolvers<void>();
+    queue.last = promise;
 
     queue.waiting += 1;
     if (queue.waiting === MAX_WAITING) socket.pause();

@@ -328,11 +328,9 @@ export class ChaosCluster {
 
   #onLine(local: LocalMember, line: string, record: LogRecord | null): void {
     if (record?.code === 'PORT_TAKEN') this.#withPortTaken.add(local);
-    let log = this.#logs.get(local);
-    if (log === undefined) {
-      log = createWriteStream(path.join(this.#options.logs, `${local.name}.log`), { flags: 'a' });
-      this.#logs.set(local, log);
-    }
+    const log = this.#logs.getOrInsertComputed(local, () =>
+      createWriteStream(path.join(this.#options.logs, `${local.name}.log`), { flags: 'a' }),
+    );
     log.write(`${masked(line)}\n`);
 
     // No client hears of a timer's error or of a stray one. Both repeat until the end of the run.

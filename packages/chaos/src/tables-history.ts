@@ -117,8 +117,7 @@ class Replay {
 
   /** Describes the first wrong answer, or returns null. */
   check(entries: readonly Entry[], answered: readonly Request[]): string | null {
-    const byIndex = new Map<number, Request[]>();
-    for (const one of answered) byIndex.set(one.index!, [...(byIndex.get(one.index!) ?? []), one]);
+    const byIndex = Map.groupBy(answered, ({ index }) => index);
 
     const removeTraps = setTraps();
     try {

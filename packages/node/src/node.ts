@@ -74,8 +74,8 @@ export class Member implements RunningNode {
   readonly #move: StateMove;
   readonly #statusDigest: StatusDigest;
   readonly #changeListeners = new Set<(role: MemberStatus['role']) => void>();
-  #resolveLoaded!: () => void;
-  #resolveStopped!: (reason: StopReason) => void;
+  readonly #loaded = Promise.withResolvers<void>();
+  readonly #stopped = Promise.withResolvers<StopReason>();
   /** Called when a peer has died and no other voter is connected. */
   #onAlone: () => void = () => {};
   #stopping: Promise<void> | null = null;
@@ -90,12 +90,8 @@ export class Member implements RunningNode {
     this.#storage = storage;
     this.#statusDigest = new StatusDigest(environment);
     this.#startedAt = clock.now();
-    this.stopped = new Promise((resolve) => {
-      this.#resolveStopped = resolve;
-    });
-    this.loaded = new Promise((resolve) => {
-      this.#resolveLoaded = resolve;
-    });
+    this.stopped = this.#stopped.promise;
+    this.loaded = this.#loaded.promise;
     this.#directory = options.scheduledBackups
       ? recordDirectory(options.directory, storage.recovered)
       : { id: '', copies: 0, recordedAt: 0 };
@@ -171,7 +167,7 @@ export class Member implements RunningNode {
         this.#monitor.onRaftEvent(event);
       },
       onChange: (role) => this.#notifyChange(role),
-      onRestored: () => this.#resolveLoaded(),
+      onRestored: () => this.#loaded.resolve(),
       onFatalError: (thrown) =>
         this.fail(
           withRemedy(stopReasonOf(thrown), this.#replica, this.#environment, thrown),
@@ -355,7 +351,7 @@ export class Member implements RunningNode {
 
     void this.#closeFiles(() => CLOSE_TIMEOUT_MS).then(() => {
       log({ type: 'Stopped', code, sentence, report });
-      this.#resolveStopped(reason);
+      this.#stopped.resolve(reason);
     });
   }
 
@@ -391,7 +387,7 @@ export class Member implements RunningNode {
 
     const reason = { code: 'STOPPED', sentence: 'Shut down cleanly.' };
     log({ type: 'Stopped', ...reason, report: '' });
-    this.#resolveStopped(reason);
+    this.#stopped.resolve(reason);
   }
 
   /** All members may be stopping for a restore, which then needs their last entries. */

@@ -20,11 +20,9 @@ export class Link {
   /** The reasons that were logged since the link was last up. */
   readonly #logged = new Set<string>();
   #isClosed = false;
-  #onTried = (): void => {};
+  readonly #tried = Promise.withResolvers<void>();
   /** Resolves when the first attempt to connect has ended. */
-  readonly tried = new Promise<void>((resolve) => {
-    this.#onTried = resolve;
-  });
+  readonly tried = this.#tried.promise;
   /** The other member's objection to this one's data directory, if it has one. */
   objection: string | undefined;
 
@@ -52,7 +50,7 @@ export class Link {
   #dial(): Connection {
     return new Connection(this.#endpoint, this.#target, {
       onOpen: () => {
-        this.#onTried();
+        this.#tried.resolve();
         this.objection = undefined;
         this.#logged.clear();
         this.#log('info', `connected to ${this.#target.name}`);
@@ -73,7 +71,7 @@ export class Link {
 
   #onClosed({ reason, isRefusal, isWiped }: Closing): void {
     if (isWiped) this.objection = reason;
-    this.#onTried();
+    this.#tried.resolve();
     if (this.#isClosed) return;
     this.#takeWaiting();
     const redial = (): void => {

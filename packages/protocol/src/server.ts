@@ -31,10 +31,8 @@ export class Server implements ProtocolNode {
   readonly #throttle = new LogThrottle();
   #introduced: Promise<unknown> = Promise.resolve();
   #listener: Listener | null = null;
-  #onStopped: (cause: Error | null) => void = () => {};
-  readonly stopped = new Promise<Error | null>((resolve) => {
-    this.#onStopped = resolve;
-  });
+  readonly #stopped = Promise.withResolvers<Error | null>();
+  readonly stopped = this.#stopped.promise;
   isStopping = false;
 
   constructor(settings: Settings, disk: Disk) {
@@ -121,8 +119,8 @@ export class Server implements ProtocolNode {
     this.#listener?.close();
     for (const one of [...this.#links.values(), ...this.#accepted]) one.close();
     this.#disk.close().then(
-      () => this.#onStopped(cause),
-      (error: Error) => this.#onStopped(cause ?? error),
+      () => this.#stopped.resolve(cause),
+      (error: Error) => this.#stopped.resolve(cause ?? error),
     );
     if (cause !== null) this.#settings.log('error', `stopped: ${cause.message}`);
   }

@@ -81,19 +81,16 @@ export class DecoratorCompiler {
   #digest(specifier: string, importer: string): string {
     const file = this.#resolve(specifier, importer);
     if (file === null) return '';
-    const digest = this.#digests.get(file) ?? keyOf(file, textOf(this.#image.read(file)));
-    this.#digests.set(file, digest);
-    return digest;
+    return this.#digests.getOrInsertComputed(file, () =>
+      keyOf(file, textOf(this.#image.read(file))),
+    );
   }
 
   #parse(ts: TypeScript, file: string): SyntaxNode {
-    const parsed = this.#parsed.get(ts) ?? new Map<string, SyntaxNode>();
-    this.#parsed.set(ts, parsed);
-    if (!parsed.has(file)) {
+    return this.#parsed.getOrInsert(ts, new Map()).getOrInsertComputed(file, () => {
       const text = isLibrary(ts, file) ? ts.sys.readFile(file) : textOf(this.#image.read(file));
-      parsed.set(file, ts.createSourceFile(file, text ?? '', ts.ScriptTarget.Latest));
-    }
-    return parsed.get(file)!;
+      return ts.createSourceFile(file, text ?? '', ts.ScriptTarget.Latest);
+    });
   }
 
   #compile(ts: TypeScript, root: string, source: string, options: object): Entry {

@@ -39,14 +39,6 @@ const UTF_8 = new TextDecoder();
 /** Decodes a text file as Node does: as UTF-8, without a byte order mark. */
 export const textOf = (bytes: Uint8Array): string => UTF_8.decode(bytes);
 
-function cached<T>(cache: Map<string, T>, key: string, compute: () => T): T {
-  const known = cache.get(key);
-  if (known !== undefined) return known;
-  const value = compute();
-  cache.set(key, value);
-  return value;
-}
-
 /** Keeps its results, so the files must not change. */
 export class Resolver {
   readonly #image: Image;
@@ -69,8 +61,8 @@ export class Resolver {
 
   /** Returns the real path of a module that a file in `folder` names, or null if there is none. */
   resolve(specifier: string, folder: string, kind: ImportKind): string | null {
-    const found = cached(this.#found[kind], folder, () => new Map());
-    return cached(found, specifier, () => {
+    const found = this.#found[kind].getOrInsertComputed(folder, () => new Map());
+    return found.getOrInsertComputed(specifier, () => {
       const file = this.#find(specifier, folder, kind);
       return file === null ? null : this.#realPath(file);
     });
@@ -78,7 +70,7 @@ export class Resolver {
 
   /** Returns the package that contains a folder. */
   packageOf(folder: string): Package | null {
-    return cached(this.#packages, folder, () => {
+    return this.#packages.getOrInsertComputed(folder, () => {
       for (const at of this.#ancestors(folder)) {
         if (posix.basename(at) === 'node_modules') break;
         const manifest = this.#manifest(at);
@@ -91,7 +83,7 @@ export class Resolver {
   /** Returns the nearest tsconfig.json. Those of dependencies do not apply. */
   tsconfigOf(folder: string): Tsconfig | null {
     if (folder.includes('/node_modules/')) return null;
-    return cached(this.#tsconfigs, folder, () => {
+    return this.#tsconfigs.getOrInsertComputed(folder, () => {
       // The files that it extends are resolved like code.
       if (this.#purpose === 'types') return new Resolver(this.#image).tsconfigOf(folder);
       const files = this.#ancestors(folder).map((at) => posix.join(at, 'tsconfig.json'));
@@ -110,7 +102,7 @@ export class Resolver {
 
   /** Lists the folders in which packages are looked up. */
   modulePaths(folder: string): readonly string[] {
-    return cached(this.#modulePaths, folder, () =>
+    return this.#modulePaths.getOrInsertComputed(folder, () =>
       this.#ancestors(folder)
         .filter((at) => posix.basename(at) !== 'node_modules')
         .map((at) => posix.join(at, 'node_modules')),
@@ -212,7 +204,7 @@ export class Resolver {
   }
 
   #manifest(folder: string): Manifest | null {
-    return cached(this.#manifests, folder, () => {
+    return this.#manifests.getOrInsertComputed(folder, () => {
       const file = posix.join(folder, 'package.json');
       if (this.#kindOf(file) !== 'file') return null;
       const text = textOf(this.#image.read(this.#realPath(file)));
@@ -231,7 +223,7 @@ export class Resolver {
 
   #realPath(path: string, links = 0): string {
     if (path === '/' || links > 40) return path;
-    return cached(this.#realPaths, path, () => {
+    return this.#realPaths.getOrInsertComputed(path, () => {
       const file = posix.join(this.#realPath(posix.dirname(path), links), posix.basename(path));
       const { target } = this.#image.stat(file) ?? {};
       return target === undefined ? file : this.#realPath(target, links + 1);

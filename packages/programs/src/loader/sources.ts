@@ -57,9 +57,7 @@ export class ProjectCode {
   }
 
   text(file: string): string {
-    const text = this.#texts.get(file) ?? textOf(this.image.read(file));
-    this.#texts.set(file, text);
-    return text;
+    return this.#texts.getOrInsertComputed(file, () => textOf(this.image.read(file)));
   }
 
   /** Compiles a file unless its source is unchanged. Throws SyntaxError if it is invalid. */

@@ -130,7 +130,6 @@ function textOf({ bytes, kind }: Write): string {
 
 /** Groups the items by key, with the largest group first. */
 function groupsOf<T>(all: readonly T[], keyOf: (one: T) => string): T[][] {
-  const groups = new Map<string, T[]>();
-  for (const one of all) groups.set(keyOf(one), [...(groups.get(keyOf(one)) ?? []), one]);
+  const groups = Map.groupBy(all, keyOf);
   return [...groups.values()].sort((one, other) => other.length - one.length);
 }

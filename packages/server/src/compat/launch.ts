@@ -130,10 +130,7 @@ export async function launch(plan: Launch): Promise<number> {
   let schedule = null as BackupSchedule | null;
   let isClosing = false;
   /** Resolves `ended` with the code with which the last member stopped. */
-  let end: (code: string) => void = () => {};
-  const ended = new Promise<string>((resolve) => {
-    end = resolve;
-  });
+  const { promise: ended, resolve: end } = Promise.withResolvers<string>();
 
   const open = async (): Promise<void> => {
     const isShared = address === formatAddress(apiListen);

@@ -55,12 +55,9 @@ async function startThread(
   });
   const post = (message: ToThread): void => thread.postMessage(message);
   member.onStuck = (isStuck) => post({ isStuck });
-  let onClosed = (): void => {};
+  const { promise: closed, resolve: onClosed } = Promise.withResolvers<void>();
   // A thread that has crashed answers no request to close.
-  const closed = new Promise<void>((resolve) => {
-    onClosed = resolve;
-    thread.once('exit', resolve);
-  });
+  thread.once('exit', () => onClosed());
   const port = await new Promise<number>((resolve, reject) => {
     thread.on('error', reject);
     thread.on('message', (message: FromThread) => {

@@ -37,7 +37,7 @@ function namesBy(
   const members = new Map<string, string[]>();
   for (const row of rows) {
     const label = row.status === null ? undefined : labelOf(row.status);
-    if (label !== undefined) members.set(label, [...(members.get(label) ?? []), nameOf(row)]);
+    if (label !== undefined) members.getOrInsert(label, []).push(nameOf(row));
   }
   return members;
 }

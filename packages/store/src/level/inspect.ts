@@ -3,7 +3,7 @@
  * The log is read from a copy and checked as at a start, and nothing is repaired. Tables never
  * change, so they are hard-linked where the file system allows it.
  */
-import { copyFileSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { copyFileSync, mkdtempDisposableSync, readdirSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { SnapshotMetadata } from '../../../core/src/index.ts';
@@ -57,33 +57,30 @@ export function inspectDirectory(directory: string): Inspection {
 }
 
 function inspect(folder: string): Inspection {
-  const copy = mkdtempSync(path.join(tmpdir(), 'seedraft-inspect-'));
-  try {
-    const directory = path.dirname(folder);
-    const stamp = stampOfRows(directory);
-    copyFiles(folder, copy);
+  using temporary = mkdtempDisposableSync(path.join(tmpdir(), 'seedraft-inspect-'));
+  const copy = temporary.path;
+  const directory = path.dirname(folder);
+  const stamp = stampOfRows(directory);
+  copyFiles(folder, copy);
 
-    const read = readIdentity(copy);
-    const identity = read.status === 'intact' ? read.identity : null;
-    const rows = identity === null ? undefined : rowsIfAtRest(directory, identity, stamp);
-    const verdict = recover(scanLevelDirectory(new RealDirectory(copy)), rows);
-    const remedy =
-      verdict.outcome === 'damaged'
-        ? `. ${remedyFor(directory, identity?.id ?? null, verdict.configuration)}`
-        : '';
+  const read = readIdentity(copy);
+  const identity = read.status === 'intact' ? read.identity : null;
+  const rows = identity === null ? undefined : rowsIfAtRest(directory, identity, stamp);
+  const verdict = recover(scanLevelDirectory(new RealDirectory(copy)), rows);
+  const remedy =
+    verdict.outcome === 'damaged'
+      ? `. ${remedyFor(directory, identity?.id ?? null, verdict.configuration)}`
+      : '';
 
-    return {
-      outcome: 'found',
-      place: folder,
-      bytesOnDisk: bytesBelow(folder),
-      identity,
-      verdict: verdict.outcome,
-      sentence: 'sentence' in verdict ? `${verdict.sentence}${remedy}` : '',
-      member: 'member' in verdict ? verdict.member : null,
-    };
-  } finally {
-    rmSync(copy, { recursive: true, force: true });
-  }
+  return {
+    outcome: 'found',
+    place: folder,
+    bytesOnDisk: bytesBelow(folder),
+    identity,
+    verdict: verdict.outcome,
+    sentence: 'sentence' in verdict ? `${verdict.sentence}${remedy}` : '',
+    member: 'member' in verdict ? verdict.member : null,
+  };
 }
 
 /**

@@ -50,13 +50,7 @@ export function findInitialState(choice: ModelChoice, operations: readonly Opera
     }
   };
 
-  const parts = new Map<string | null, Operation[]>();
-  for (const operation of operations) {
-    const name = partitionOf(operation, usual);
-    const part = parts.get(name);
-    if (part === undefined) parts.set(name, [operation]);
-    else part.push(operation);
-  }
+  const parts = Map.groupBy(operations, (operation) => partitionOf(operation, usual));
 
   const found = new Map<string | null, unknown>();
   for (const [name, part] of parts) {

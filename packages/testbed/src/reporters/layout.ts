@@ -51,8 +51,6 @@ function wrapLine(line: string, width: number, hang: number): string[] {
   return [...wrapWords(before.trimEnd(), width, indent), ...wrapCommand(command, width, indent)];
 }
 
-const escapeRegExp = (text: string): string => text.replaceAll(/[^\w ]/g, '\\$&');
-
 const COLOUR = `${String.fromCharCode(27)}\\[[0-9;]*m`;
 
 /** Matches one shell word, which may contain quoted spaces. */
@@ -60,7 +58,7 @@ const SHELL_WORD = /(?:'[^']*'|"[^"]*"|\\.|[^ ])+/g;
 
 /** The pattern for the first words of a command that runs or installs something. */
 const program = (): string =>
-  `(?:${escapeRegExp(commandLine())}|npx [\\w-]+|(?:npm|pnpm|yarn|bun) (?:install|add|rebuild|run))`;
+  `(?:${RegExp.escape(commandLine())}|npx [\\w-]+|(?:npm|pnpm|yarn|bun) (?:install|add|rebuild|run))`;
 
 /**
  * The pattern for a command within a sentence. The command ends at its closing backtick or, if it

@@ -1,7 +1,7 @@
 /** Shows progress on stderr: one updated line on a terminal, a line every ten seconds in a log. */
 import { terminalWidth, wrap } from './layout.ts';
 
-export interface StatusLine {
+export interface StatusLine extends Disposable {
   /** `text` is called only when a new line is due. */
   update(text: () => string): void;
   /** Prints a permanent line, even in quiet mode. */
@@ -13,6 +13,10 @@ export function statusLine(isQuiet: boolean): StatusLine {
   const { stderr } = process;
   const [clear, end, every] = stderr.isTTY ? ['\r\u001B[K', '', 250] : ['', '\n', 10_000];
   let [shown, next] = ['', performance.now() + every];
+  const stop = (): void => {
+    if (shown !== '') stderr.write(clear);
+    shown = '';
+  };
   return {
     update: (text) => {
       if (isQuiet || performance.now() < next) return;
@@ -23,9 +27,7 @@ export function statusLine(isQuiet: boolean): StatusLine {
     },
     print: (line) =>
       void stderr.write(`${clear}${wrap(line, terminalWidth(stderr))}\n${clear && shown}`),
-    stop: () => {
-      if (shown !== '') stderr.write(clear);
-      shown = '';
-    },
+    stop,
+    [Symbol.dispose]: stop,
   };
 }

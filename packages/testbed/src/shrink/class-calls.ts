@@ -89,7 +89,7 @@ function drawsOf(plan: Plan, own: UserSystem): DrawnStep[] {
       learn: (operation, output) => client.learn?.(operation, output),
       next(draw) {
         const [recorder, record] = recording(draw);
-        drawn.set(draw.id, [...(drawn.get(draw.id) ?? []), record]);
+        drawn.getOrInsert(draw.id, []).push(record);
         return client.next(recorder);
       },
     };

@@ -53,8 +53,7 @@ export function findConfigFile(
   plan: Plan,
   result: RunResult,
 ): SearchResult {
-  const known = answers.get(config) ?? new Map<string, SearchResult>();
-  answers.set(config, known);
+  const known = answers.getOrInsert(config, new Map());
   const key = JSON.stringify([
     testFiles,
     plan.scenario,

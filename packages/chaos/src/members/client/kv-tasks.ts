@@ -60,10 +60,8 @@ export const watches: DrawTask<KvConnection> = () => {
       steps: changes + 4 + count / 100,
     },
     async run({ connection: { kv } }) {
-      let begin = (): void => {};
-      const writing = new Promise<void>((resolve) => {
-        begin = resolve;
-      }).then(async () => {
+      const { promise: begun, resolve: begin } = Promise.withResolvers<void>();
+      const writing = begun.then(async () => {
         for (let at = 1; at <= changes; at += 1) await kv.put('watched', textOf(size, at));
       });
       const watching = atOnce(count, async () => {

@@ -7,7 +7,7 @@ export const CAUSES = ['crash', 'no answer', 'server error', 'both succeed'];
 
 /** A pattern also matches the columns and fields of what it names. `star` is what `*` matches. */
 function matches(pattern: string, path: string, star = '.*'): boolean {
-  const parts = pattern.split('*').map((part) => part.replaceAll(/\W/g, '\\$&'));
+  const parts = pattern.split('*').map((part) => RegExp.escape(part));
   return new RegExp(`^${parts.join(star)}($|[.[])`, 's').test(path);
 }
 

@@ -80,6 +80,10 @@ export class Driver implements ServerLink {
   }
 
   /** The driver then kills its server, and removes its files. */
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   close(): void {
     if (this.isClosed) return;
     this.isClosed = true;

@@ -43,16 +43,11 @@ const ACCESS = 'host all all all trust\nhost replication all all trust\n';
 /** Returns the template of a new database. */
 export function initdb(native: Native, installation: Installation): Buffer {
   const command = [toolOf(installation, 'initdb'), ...INITDB];
-  const driver = new Driver({ native, library: native.frozen, command });
-  try {
-    const frames = framesOf(driver.exchange(frame('execute')));
-    if (frames.at(-1)?.id !== 0)
-      throw new ServerError(`${command[0]} failed:\n${outputOf(frames)}`);
-    const access = fileFrame('pg_hba.conf', Buffer.from(ACCESS));
-    return driver.exchange(Buffer.concat([access, frame('save')]));
-  } finally {
-    driver.close();
-  }
+  using driver = new Driver({ native, library: native.frozen, command });
+  const frames = framesOf(driver.exchange(frame('execute')));
+  if (frames.at(-1)?.id !== 0) throw new ServerError(`${command[0]} failed:\n${outputOf(frames)}`);
+  const access = fileFrame('pg_hba.conf', Buffer.from(ACCESS));
+  return driver.exchange(Buffer.concat([access, frame('save')]));
 }
 
 const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`;
@@ -126,7 +121,7 @@ export class Psql {
     return this.#session.runClient(this.#driver, files, [`--dbname=${target}`, ...actions]);
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     this.#driver.close();
   }
 }

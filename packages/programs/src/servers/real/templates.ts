@@ -100,19 +100,13 @@ function afterSession(
 ): string {
   const { definition, installation, native } = server;
   return cached(nameOf(path.basename(template), key), (file) => {
-    const driver = startDriver(server, template);
-    let psql: Psql | null = null;
-    try {
-      const session = new SetupSession(KINDS[definition.kind], driver);
-      if (definition.kind === 'postgres')
-        psql = new Psql(native, installation, session, definition);
-      if (psql !== null) work(psql);
-      session.stop();
-      writeFileSync(file, driver.exchange(frame('save')));
-    } finally {
-      psql?.close();
-      driver.close();
-    }
+    using driver = startDriver(server, template);
+    const session = new SetupSession(KINDS[definition.kind], driver);
+    using psql =
+      definition.kind === 'postgres' ? new Psql(native, installation, session, definition) : null;
+    if (psql !== null) work(psql);
+    session.stop();
+    writeFileSync(file, driver.exchange(frame('save')));
   });
 }
 
@@ -174,16 +168,12 @@ async function afterProgram(
     read: noting('read', (file) => image.read(file)),
   };
 
-  const driver = startDriver(server, template);
-  try {
-    await run(program, watched, driver);
-    const reads = [...noted.values()];
-    if (list !== null) rmSync(list, { force: true });
-    store(`reads-${key}`, (file) => writeFileSync(file, JSON.stringify(reads)));
-    return cached(nameFor(reads), (file) => writeFileSync(file, driver.exchange(frame('save'))));
-  } finally {
-    driver.close();
-  }
+  using driver = startDriver(server, template);
+  await run(program, watched, driver);
+  const reads = [...noted.values()];
+  if (list !== null) rmSync(list, { force: true });
+  store(`reads-${key}`, (file) => writeFileSync(file, JSON.stringify(reads)));
+  return cached(nameFor(reads), (file) => writeFileSync(file, driver.exchange(frame('save'))));
 }
 
 function stateOf(image: Image, [call, file]: Reads[number]): unknown {

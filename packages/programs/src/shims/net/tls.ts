@@ -74,7 +74,7 @@ export class TlsServer extends NetServer {
       const message = '"servername" is required parameter for Server.addContext';
       throw codedError(Error, 'ERR_TLS_REQUIRED_SERVER_NAME', message);
     }
-    const pattern = name.replace(/[^\w*]/g, '\\$&').replaceAll('*', '[^.]*');
+    const pattern = RegExp.escape(name).replaceAll('\\*', '[^.]*');
     const own = context instanceof SecureContext ? context : createSecureContext(context);
     this[STATE].named.unshift([new RegExp(`^${pattern}$`), own]);
   }

@@ -146,11 +146,7 @@ function lossWarning(directory: string, { identity, forcing, sentence }: Forceab
 /** Asks the user to type the cluster's name. Without a terminal it returns false. */
 async function confirm({ identity }: Forceable): Promise<boolean> {
   if (!process.stdin.isTTY) return false;
-  const terminal = createInterface({ input: process.stdin, output: process.stderr });
-  try {
-    const typed = await terminal.question(`Type the name of the cluster (${identity.clusterId}): `);
-    return typed.trim() === identity.clusterId;
-  } finally {
-    terminal.close();
-  }
+  using terminal = createInterface({ input: process.stdin, output: process.stderr });
+  const typed = await terminal.question(`Type the name of the cluster (${identity.clusterId}): `);
+  return typed.trim() === identity.clusterId;
 }

@@ -134,7 +134,7 @@ async function findRaces(flags: RacesFlags): Promise<number> {
 
 /** Prints each finding as soon as it is made, so that a timeout in CI does not lose it. */
 function search(plan: Plan, { json }: RacesFlags, { config }: ActiveConfig): RunResult {
-  const status = statusLine(false);
+  using status = statusLine(false);
   const onProgress = (progress: string | RaceFinding): void => {
     if (typeof progress === 'string') status.update(() => sanitizeLine(progress));
     else {
@@ -142,12 +142,8 @@ function search(plan: Plan, { json }: RacesFlags, { config }: ActiveConfig): Run
       (json ? note : out)(`${raceText(progress)}\n`);
     }
   };
-  try {
-    const record = { choices: true, history: true };
-    return run(plan, { own: systemOf(config), onProgress, record });
-  } finally {
-    status.stop();
-  }
+  const record = { choices: true, history: true };
+  return run(plan, { own: systemOf(config), onProgress, record });
 }
 
 function savedText(
