@@ -1,7 +1,7 @@
 /**
- * Loads seedraft's own modules into a thread from cached bytecode, which Node cannot do with ES
- * modules before version 22. Files are read and resolved each time, and keep their names and lines
- * in stack traces. A module that Node loads too exists twice.
+ * Loads seedraft's own modules into a thread from cached bytecode.
+ * Files are read and resolved each time, and keep their names and lines in stack traces. A module
+ * that Node loads too exists twice.
  */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -13,6 +13,12 @@ import { ScriptCache } from './script-cache.ts';
 const OWN = /^(\.|#|seedraft\/|zod$)/;
 
 const require = createRequire(import.meta.url);
+
+/** The CommonJS build of an ES module has the default export as a property. */
+function exportsOf(dependency: string): { default: unknown; named: object } {
+  const named = require(dependency);
+  return { default: named.__esModule ? named.default : named, named };
+}
 
 export class OwnCode {
   readonly scripts = new ScriptCache(import.meta.url);
@@ -30,7 +36,7 @@ export class OwnCode {
       this.#records.get(specifier) ??
       (OWN.test(specifier)
         ? this.#moduleAt(import.meta.resolve(specifier))
-        : new ForeignRecord(() => ({ default: require(specifier), named: require(specifier) })));
+        : new ForeignRecord(() => exportsOf(specifier)));
     this.#records.set(specifier, record);
     return record;
   }
