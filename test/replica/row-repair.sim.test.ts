@@ -397,13 +397,14 @@ describe('a deleted key that is back', () => {
     cluster.verify(2);
     cluster.engines[2].delay = 100;
     let last;
-    let bytesDuringRepair = 0;
+    let mostWaiting = 0;
     cluster.until(() => {
       last = cluster.write(['put', 'n', 'later', 'x'.repeat(500)]);
-      if (cluster.corrupt.length === 0) return true;
-      if (last.type === 'Ok') bytesDuringRepair += 500;
+      const repaired = cluster.replica(2);
+      mostWaiting = Math.max(mostWaiting, repaired.raft.log.lastIndex - repaired.appliedIndex);
+      return cluster.corrupt.length === 0;
     });
-    expect(bytesDuringRepair).toBeGreaterThan(raft.maxLogBytes);
+    expect(500 * mostWaiting).toBeGreaterThan(raft.maxLogBytes);
     cluster.engines[2].delay = 0.5;
     cluster.settle();
     expect([last.type, cluster.value(2, 'gone')]).toEqual(['Ok', undefined]);
