@@ -1,12 +1,30 @@
-/** Ends a run with one line for each failure, since CI services may keep only the end of a log. */
+/**
+ * Ends a run with one line for each failure, since CI services may keep only the end of a log. It
+ * also records the failed files.
+ */
 import { stripVTControlCharacters } from 'node:util';
-import type { Reporter, TestModule } from 'vitest/node';
+import type { Reporter, TestModule, Vitest } from 'vitest/node';
+import { updateFailures } from '../scripts/failures.mjs';
 
 const MAX_FAILURES = 20;
 const MAX_LENGTH = 400;
 
 export class FailureReporter implements Reporter {
+  #config!: Vitest['config'];
+
+  onInit({ config }: Vitest): void {
+    this.#config = config;
+  }
+
   onTestRunEnd(files: readonly TestModule[]): void {
+    const { root, testNamePattern } = this.#config;
+    const inState = (state: string): string[] =>
+      files.filter((file) => file.state() === state).map((file) => file.relativeModuleId);
+    // With a pattern, the test that failed may not have run.
+    const passed =
+      testNamePattern === undefined ? [...inState('passed'), ...inState('skipped')] : [];
+    updateFailures(root, { failed: inState('failed'), passed });
+
     const lines = files.flatMap(failuresOf);
     if (lines.length === 0) return;
     console.log(`\nFailures (${lines.length}):`);

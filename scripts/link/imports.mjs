@@ -22,9 +22,8 @@ const targetOf = (specifier, importer) =>
  * Returns a function that rewrites `code`, which is the file `source` or tsc's output for it. Every
  * line keeps its number, so source maps stay valid. `place` says where a source file will lie.
  */
-export function importRewriter(root, place = builtFile) {
+export function importRewriter(root, place = builtFile, shared = sharedModules(root)) {
   const read = (file) => readFileSync(path.join(root, file), 'utf8');
-  const shared = sharedModules(JSON.parse(read('package.json')));
   const isEntry = (file) => file.endsWith('/src/index.ts') && !shared.has(file);
   const quoted = (file, importer) =>
     `'${shared.get(file) ?? specifierOf(place(file), place(importer))}'`;
@@ -62,14 +61,18 @@ export function importRewriter(root, place = builtFile) {
     return text.replace(/(["'])\.[^"']*\1(?=;?$)/, quoted(target, importer));
   }
 
-  return (given, source) => {
+  return (given, source, { isDeclaration = false } = {}) => {
     let code = given.replaceAll(NO_NAMES, '');
     for (const statement of statementsOf(code, source).toReversed()) {
       const { start, end } = statement;
       const text = rewritten(statement, code.slice(start, end), source);
       code = code.slice(0, start) + text + code.slice(end);
     }
-    return code.replaceAll(IMPORT_CALL, (_, before, specifier, after, type) => {
+    return code.replaceAll(IMPORT_CALL, (text, before, specifier, after, type, at) => {
+      // In code, the text may also stand in a string.
+      const isCall = () =>
+        parseSync(source, code).module.dynamicImports.some(({ start }) => start === at);
+      if (!isDeclaration && !isCall()) return text;
       const { file, name } = originOf(targetOf(specifier, source), type);
       return `import(${before}${quoted(file, source)}${after})${name ? `.${name}` : ''}`;
     });

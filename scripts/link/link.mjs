@@ -86,7 +86,7 @@ async function linkedFiles(root, manifest, compiled) {
   const shipped = shippedModules(manifest, code, facades);
   const declarations = shippedDeclarations(manifest, (name) => {
     const module = modules.get(name);
-    return module && rewrite(module.declaration, module.source);
+    return module && rewrite(module.declaration, module.source, { isDeclaration: true });
   });
   const all = [...code.keys(), ...facades.keys()].filter((name) => name.endsWith('.js'));
   return new Map([

@@ -1,5 +1,5 @@
 // Where the output of a source file lies. Paths are relative to the checkout, with forward slashes.
-import { globSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import path, { posix } from 'node:path';
 
 /** tsc writes here, in the same folders as the source. */
@@ -31,8 +31,9 @@ export const filesMatching = (root, pattern, exclude = []) =>
 export const sourceFiles = (root) =>
   filesMatching(root, '{sim,packages/*}/src/**/*.ts', ['packages/viewer', '**/*.d.ts']);
 
-/** Returns the name of each shared module in a manifest's `imports`, by its source file. */
-export function sharedModules({ imports }) {
+/** Returns the name of each shared module in `imports` of package.json, by its source file. */
+export function sharedModules(root) {
+  const { imports } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
   const shared = Object.entries(imports).filter(([, target]) => typeof target === 'string');
   return new Map(shared.map(([name, target]) => [sourceFile(target.slice(2)), name]));
 }

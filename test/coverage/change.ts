@@ -14,12 +14,12 @@ const DIFF = 'diff -U0 --inter-hunk-context=0 -M --no-prefix --no-color --no-ext
 const range = (first: number, length: number): number[] =>
   Array.from({ length }, (_, at) => first + at);
 
-const gitIn =
+export const gitIn =
   (root: string) =>
   (...args: string[]): string =>
     execFileSync('git', args, { cwd: root, encoding: 'utf8', stdio: 'pipe', maxBuffer: Infinity });
 
-function commonAncestor(root: string, revision: string): string {
+export function commonAncestor(root: string, revision: string): string {
   try {
     return gitIn(root)('merge-base', '--end-of-options', revision, 'HEAD').trim();
   } catch {

@@ -1,4 +1,4 @@
-/** What the commands for coverage and mutation testing share. */
+/** What the commands for changed tests, coverage and mutation testing share. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -8,7 +8,10 @@ import { ROOT } from '../mutants/root.ts';
 
 /** The source imports what the build does: shared modules by their names, and no whole packages. */
 const rewrite = importRewriter(ROOT, (file: string) => file);
-const SHARED = sharedModules(JSON.parse(readFileSync(path.join(ROOT, 'package.json'), 'utf8')));
+const SHARED = sharedModules(ROOT);
+const SHARED_IMPORT = new RegExp(
+  Array.from(SHARED.keys(), (file) => file.replace('packages', '')).join('|'),
+);
 const rewritten = new Map<string, string>();
 
 const nameOf = (file: string): string => path.relative(ROOT, file).replaceAll(path.sep, '/');
@@ -21,7 +24,7 @@ export function fromSource(
     name: 'from source',
     setup(build) {
       // This is for the files that are not rewritten below.
-      build.onResolve({ filter: /\/src\/.*\.ts$/ }, ({ path: name, resolveDir, kind }) => {
+      build.onResolve({ filter: SHARED_IMPORT }, ({ path: name, resolveDir, kind }) => {
         const shared = SHARED.get(nameOf(path.resolve(resolveDir, name)));
         return name.startsWith('.') && shared
           ? build.resolve(shared, { resolveDir, kind })

@@ -34,9 +34,7 @@ async function mutate(change: Change): Promise<FileMutation[]> {
 }
 
 function firstThatCompile(candidates: readonly FileMutation[], count: number): FileMutation[] {
-  // The widest library that any package declares.
-  const lib = ['lib.esnext.d.ts'];
-  const types = new TypeChecker(candidates, { ...LENIENT, types: ['node'], lib });
+  const types = new TypeChecker(candidates, { ...LENIENT, types: ['node'] });
   const sample: FileMutation[] = [];
   for (const one of candidates) if (sample.length < count && compiles(types, one)) sample.push(one);
   return sample;

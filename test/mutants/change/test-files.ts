@@ -1,7 +1,9 @@
 /** Lists the test files, and guesses without running them which ones test a source file. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import path, { posix } from 'node:path';
-import { sourceFiles } from '../../../scripts/link/paths.mjs';
+import { RECORDED, readCosts } from '../../../scripts/costs.mjs';
+import { importRewriter } from '../../../scripts/link/imports.mjs';
+import { filesMatching, sourceFiles } from '../../../scripts/link/paths.mjs';
 import { keysOf, prefixesOf } from './test-map.ts';
 
 export interface TestFile {
@@ -13,23 +15,21 @@ export interface TestFile {
 
 /** These tests check the repository and its tools, and not the product. */
 const OF_REPOSITORY =
-  /\.(ci|bookkeeping|smoke)\.test\.ts$|^test\/(coverage|mutants\/(change|generated)|tools)\//;
+  /\.(ci|bookkeeping|smoke)\.test\.ts$|^test\/(changed|coverage|mutants\/(change|generated)|tools)\//;
 
-const filesIn = (root: string, folder: string): string[] =>
-  readdirSync(path.join(root, folder), { recursive: true, encoding: 'utf8' })
-    .map((name) => `${folder}/${name}`)
-    .filter((name) => name.endsWith('.ts') && !/\/(dist|node_modules|runs)\//.test(name));
+const LEFT_OUT = ['**/{dist,node_modules,runs}'];
 
-export function testFiles(root: string): TestFile[] {
-  const costs = JSON.parse(readFileSync(path.join(root, 'test/costs.json'), 'utf8')) as Record<
-    string,
-    number
-  >;
-  return [...filesIn(root, 'test'), ...filesIn(root, 'examples')]
-    .filter((name) => name.endsWith('.test.ts') && !OF_REPOSITORY.test(name))
-    .sort()
-    .map((name) => ({ name, seconds: costs[name] ?? (/\.(sim|system)\./.test(name) ? 8 : 1) }));
+export function allTestFiles(root: string): TestFile[] {
+  const costs: Record<string, number> = readCosts(root, RECORDED);
+  return filesMatching(root, '{test,examples}/**/*.test.ts', LEFT_OUT).map((name: string) => ({
+    name,
+    seconds: costs[name] ?? (/\.(sim|system)\./.test(name) ? 8 : 1),
+  }));
 }
+
+/** Returns the tests of the product. */
+export const testFiles = (root: string): TestFile[] =>
+  allTestFiles(root).filter(({ name }) => !OF_REPOSITORY.test(name));
 
 /** How much each signal adds to a test's relevance to a source file. Only the ratios matter. */
 const WEIGHTS = {
@@ -39,7 +39,6 @@ const WEIGHTS = {
    * The test was changed in the same commit as the source file. All such tests share this weight.
    */
   sameCommit: 24,
-  changed: 1,
   /** The names of the test and of the source file have a word in common. */
   sameWord: 4,
   /**
@@ -50,6 +49,8 @@ const WEIGHTS = {
 };
 /** How many imports deep to look. Beyond that, most tests reach most of the source. */
 const MAX_DISTANCE = 3;
+/** A larger commit, such as a renaming, says nothing about which of its files belong together. */
+const MAX_COMMIT_FILES = 100;
 
 const wordsOf = (file: string): string[] =>
   posix
@@ -60,42 +61,55 @@ const wordsOf = (file: string): string[] =>
 
 /**
  * Returns a function that says how likely a test is to notice a mistake in a source file: 0 if
- * nothing relates them. `commits` lists the files of each commit of the change.
+ * nothing relates them. `commits` lists the files of each commit that counts.
  */
 export function relevanceIn(
   root: string,
   commits: readonly (readonly string[])[],
 ): (test: string, source: string) => number {
   const distancesFrom = importDistances(root);
-  const changed = new Set(commits.flat());
+  const together = sharedCommits(commits);
+  const prefixes = new Map<string, string[][]>();
   return (test, source) => {
     const distance = distancesFrom(test).get(source);
     const imported = distance === undefined ? 0 : WEIGHTS.imported / 4 ** (distance - 1);
-    const mapped = keysOf(source).map((key, depth) =>
-      prefixesOf(key).some((prefix) => test.startsWith(prefix)) ? WEIGHTS.mapped * 4 ** depth : 0,
-    );
-    const together = commits
-      .filter((files) => files.includes(test) && files.includes(source))
-      .map(
-        (files) => WEIGHTS.sameCommit / files.filter((name) => name.endsWith('.test.ts')).length,
-      );
+    const depth = prefixes
+      .getOrInsertComputed(source, () => keysOf(source).map(prefixesOf))
+      .findLastIndex((list) => list.some((prefix) => test.startsWith(prefix)));
+    const mapped = depth === -1 ? 0 : WEIGHTS.mapped * 4 ** depth;
 
-    const related = imported + Math.max(0, ...mapped) + Math.max(0, ...together);
-    const hasSameWord = wordsOf(source).some((word) => wordsOf(test).includes(word));
-    return (
-      related +
-      (related > 0 && hasSameWord ? WEIGHTS.sameWord : 0) +
-      (changed.has(test) ? WEIGHTS.changed : 0)
-    );
+    const related = imported + mapped + (together.get(source)?.get(test) ?? 0);
+    const hasSameWord = related > 0 && wordsOf(source).some((word) => wordsOf(test).includes(word));
+    return related + (hasSameWord ? WEIGHTS.sameWord : 0);
   };
 }
 
-/** Only relative imports are followed, since the name of a package stands for all of its files. */
+/** Returns, by file and then by test, the weight of the smallest commit that changed both. */
+function sharedCommits(commits: readonly (readonly string[])[]): Map<string, Map<string, number>> {
+  const weights = new Map<string, Map<string, number>>();
+  for (const files of commits.filter(({ length }) => length <= MAX_COMMIT_FILES)) {
+    const tests = files.filter((name) => name.endsWith('.test.ts'));
+    for (const file of files) {
+      const byTest = weights.getOrInsertComputed(file, () => new Map());
+      for (const test of tests)
+        byTest.set(test, Math.max(byTest.get(test) ?? 0, WEIGHTS.sameCommit / tests.length));
+    }
+  }
+  return weights;
+}
+
+/** An import of a package's entry counts for the modules that define the imported names. */
 function importDistances(root: string): (test: string) => ReadonlyMap<string, number> {
-  const files = [...sourceFiles(root), ...filesIn(root, 'test')];
+  const rewrite = importRewriter(root, (file: string) => file, new Map());
+  const files: string[] = [
+    ...sourceFiles(root),
+    ...filesMatching(root, '{test,examples}/**/*.ts', LEFT_OUT),
+  ];
   const imports = new Map(
     files.map((file) => {
-      const found = readFileSync(path.join(root, file), 'utf8').matchAll(/from '(\.[^']*\.ts)'/g);
+      const text = readFileSync(path.join(root, file), 'utf8');
+      const direct: string = text.includes('/index.ts') ? rewrite(text, file) : text;
+      const found = direct.matchAll(/from '(\.[^']*\.ts)'/g);
       return [file, Array.from(found, ([, name]) => posix.join(file, '..', name!))];
     }),
   );
