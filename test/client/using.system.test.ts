@@ -13,7 +13,7 @@ async function started() {
 
 const failure = new Error('the work has failed');
 
-async function failWith(resource, work = () => {}) {
+async function failWith(resource, work = async () => {}) {
   await using held = resource;
   await work(held);
   throw failure;

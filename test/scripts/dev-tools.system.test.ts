@@ -70,7 +70,9 @@ test('check runs the steps that it is asked for, and refuses a word that names n
     return [code, ...(stdout.match(/(?<=^.{5})\w+/gm) ?? [])].join(' ');
   };
   expect(await check()).toBe('1 format types imported typed boundaries dead bookkeeping tests');
-  expect(await check('--except', 'tests')).toBe('1 format types imported typed boundaries dead bookkeeping');
+  expect(await check('--except', 'tests')).toBe(
+    '1 format types imported typed boundaries dead bookkeeping',
+  );
   expect(await check('dead', 'tests')).toBe('0 dead tests');
   expect(await check('fromat')).toBe('64');
 });

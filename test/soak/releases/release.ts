@@ -45,8 +45,10 @@ function importsFrom(resolveDir: string): Plugin {
   return {
     name: 'release',
     setup: (build) =>
-      build.onResolve({ filter: /^seedraft\/(server|client)$/ }, ({ path: name, importer, kind }) =>
-        importer.startsWith(SOURCE) ? build.resolve(name, { resolveDir, kind }) : undefined,
+      build.onResolve(
+        { filter: /^seedraft\/(server|client)$/ },
+        ({ path: name, importer, kind }) =>
+          importer.startsWith(SOURCE) ? build.resolve(name, { resolveDir, kind }) : undefined,
       ),
   };
 }
