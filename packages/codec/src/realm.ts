@@ -53,7 +53,9 @@ function counterpartOf(prototype: object): object {
   if (typeof type !== 'function' || type.prototype !== prototype) return prototype;
   // A user's class may have the name of a built-in one.
   if (!/\[native code\]\s*\}$/.test(Function.prototype.toString.call(type))) return prototype;
-  const own = (globalThis as Record<string, { prototype?: object } | undefined>)[type.name];
+  const own = (globalThis as unknown as Record<string, { prototype?: object } | undefined>)[
+    type.name
+  ];
   return own?.prototype ?? prototype;
 }
 
