@@ -96,7 +96,7 @@ export class PieceReader {
       at += part.byteLength;
     }
     const view = new DataView(all.buffer);
-    for (at = 0; ; ) {
+    for (at = 0; ;) {
       this.#needed = FRAME + (this.#length >= FRAME ? view.getUint32(at + 1) : 0);
       if (this.#length < this.#needed) break;
       const from = at;

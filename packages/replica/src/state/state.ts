@@ -45,13 +45,7 @@ import type {
 } from '../contract/ports.ts';
 import type { Switch, SwitchRequest } from '../contract/request.ts';
 import type { Row } from '../contract/rows.ts';
-import {
-  HEADER,
-  MACHINE,
-  type Piece,
-  PieceReader,
-  SESSIONS,
-} from '../contract/snapshot-stream.ts';
+import { HEADER, MACHINE, type Piece, PieceReader, SESSIONS } from '../contract/snapshot-stream.ts';
 import { MemberStopped } from '../contract/stopped.ts';
 import { type Capacity, SnapshotMeter, UNLIMITED } from '../rows/capacity.ts';
 import { combineDigests } from '../rows/snapshot-digest.ts';
