@@ -2,7 +2,7 @@
 # receipts show that it moves, so the client must keep the connection.
 name: large write on a slow uplink
 story: A client sends values that each take five times its silence to arrive.
-seeds: [12]
+seeds: [18]
 cluster: { voters: 1 }
 network: { bandwidth: 1Mbit/s }
 workload:

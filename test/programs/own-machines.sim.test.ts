@@ -95,7 +95,7 @@ test('cluster() serves every form of machine over HTTP, and a seed repeats its r
   const scenario = { name: 'leaders', workload: { for: '5s', clients: 1, rate: 5 }, faults };
   const passed = withSomeSeed(
     'the leader of each cluster crashes',
-    1,
+    2,
     (seed) => {
       const result = simulate(config, scenario, seed);
       return result.rule !== 'each cluster has lost its leader' && { seed, ...result };

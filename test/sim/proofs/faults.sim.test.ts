@@ -83,7 +83,11 @@ describe.each(KINDS)('in a run of a %s', (kind) => {
     }
 
     // Where a fault lands depends on the seed: a flipped bit may hit a byte that nothing reads.
-    const seed = withSomeSeed('its effect', 1, (tried) => isSeen(kind, proof, tried) && tried);
+    const seed = withSomeSeed(
+      `the effect of ${name}`,
+      proof.seed ?? 1,
+      (tried) => isSeen(kind, proof, tried) && tried,
+    );
     expect(proof.effect(controlOf(kind, scenarioOf(proof), seed)), 'without the fault').toBe(false);
   });
 

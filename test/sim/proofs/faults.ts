@@ -5,6 +5,7 @@
  * - `fault`: the line of the scenario. `before`: other faults that prepare it.
  * - `with`: further parts of the scenario, by section.
  * - `effect`: must hold in the run with the fault, and must not hold in the same run without it.
+ * - `seed`: the seed to try first. Default: 1.
  * - `unlike`, `measure`: with these other parameters, the fault must leave another measure.
  * - `needsRows`: it needs a state on disk, which is refused for a machine without `disk`.
  * - `protocol`: what differs for a protocol, or REFUSED. The default is REFUSED for `raft(...)`.
@@ -327,13 +328,13 @@ export const FAULT_PROOFS = {
     protocol: { effect: (seen) => crashed(seen).name === 'n2' && slowestWrite(seen) === Infinity },
   },
   'disk-error:write': { fault: { 'disk-error': 'n2', restart: '50ms' }, effect: stoppedAtWrite },
-  'disk-error:read': raft(damage('disk-error', { operation: 'read' })),
+  'disk-error:read': raft({ ...damage('disk-error', { operation: 'read' }), seed: 7 }),
   'fsync-failure': { fault: { 'fsync-failure': 'n2', restart: '50ms' }, effect: stoppedAtWrite },
   'short-read': raft({
     ...damage('short-read'),
     effect: ({ events }) => has(events, 'wrong read'),
   }),
-  'bit-rot': damage('bit-rot'),
+  'bit-rot': { ...damage('bit-rot'), seed: 7 },
   'record-rot': raft(damage('record-rot')),
   'state-rot': raft({ ...damage('state-rot'), ...OF_ROWS }),
   'memory-rot': raft({

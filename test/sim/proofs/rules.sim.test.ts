@@ -53,7 +53,7 @@ function withBug(id, action) {
 function expectCaught(id, proof, own, changes = {}) {
   const scenario = { ...scenarioOf(proof), ...changes };
   const rules = [ruleOf(id), ...(proof.needs ?? [])];
-  withSomeSeed(`a violation of ${id}`, 1, (seed) => {
+  withSomeSeed(`a violation of ${id}`, proof.seed ?? 1, (seed) => {
     const result = withBug(bugOf(id, proof).id, () => lab.play(own, scenario, seed, { rules }));
     expect(['error', 'mistake'], result.reason).not.toContain(result.verdict);
     if ((result.check ?? result.rule) !== id) return false;

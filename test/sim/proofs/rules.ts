@@ -4,6 +4,7 @@
  *
  * - `bug`: the id of a mutant of test/mutants/planted, or `patch(file, find, replace)`.
  * - `in`: the name of a shipped scenario, or a scenario. Default: CALM.
+ * - `seed`: the seed to try first. Default: 1.
  * - `needs`: other rules that must be on, because this one uses their results.
  * - `onlyStore`: why the rule is not offered for the machines of users.
  */
@@ -183,7 +184,7 @@ export const RULE_PROOFS = {
     ),
     in: HEALED,
   },
-  L6: { bug: 'M34', in: scenario({ liveness: true, workload: { for: '300ms' } }) },
+  L6: { bug: 'M34', seed: 7, in: scenario({ liveness: true, workload: { for: '300ms' } }) },
   L7: {
     bug: patch(
       'replica/src/clients/admin-requests.ts',
@@ -193,7 +194,7 @@ export const RULE_PROOFS = {
     in: scenario({ liveness: true, faults: [{ at: '500ms', snapshot: 'all' }] }),
   },
 
-  L8: { bug: 'HANDOVER-IGNORED', in: drilled() },
+  L8: { bug: 'HANDOVER-IGNORED', seed: 2, in: drilled() },
   L9: {
     bug: 'AUTO-PROMOTE-DEAD',
     in: drilled({ voters: 1, raft: { autoPromote: true, maxAppendEntries: 8 } }),
@@ -250,6 +251,7 @@ export const RULE_PROOFS = {
     onlyStore: ITS_COMMANDS,
   },
   'S22.client-limit': {
+    seed: 3,
     bug: patch(
       'client/src/engine/connection.ts',
       'this.used < this.credits - Math.floor(this.credits / RESERVE)',
