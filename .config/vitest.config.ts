@@ -111,6 +111,11 @@ function afterAllOthers(tier: TestProjectInlineConfiguration): TestProjectInline
   return { ...tier, test: { ...tier.test, sequence: { groupOrder: 1 } } };
 }
 
+/** Campaigns take the problems of starved members for failures, so each needs the whole host. */
+function oneAtATime(tier: TestProjectInlineConfiguration): TestProjectInlineConfiguration {
+  return { ...tier, test: { ...tier.test, fileParallelism: false, sequence: { groupOrder: 2 } } };
+}
+
 /**
  * The longest files start first, so that no worker is left alone with one at the end. The others
  * follow by their tier, since a worker can only go on with a file of the same tier.
@@ -152,7 +157,7 @@ export default defineConfig({
       compiledTier('ci', ['test/**/*.ci.test.ts']),
       compiledTier('sim', ['test/**/*.sim.test.ts', 'examples/**/*.test.ts']),
       compiledTier('system', ['test/**/*.system.test.ts'], ['**/*.alone.system.test.ts']),
-      compiledTier('smoke', ['test/**/*.smoke.test.ts']),
+      oneAtATime(compiledTier('smoke', ['test/**/*.smoke.test.ts'])),
       afterAllOthers(compiledTier('alone', ['test/**/*.alone.system.test.ts'])),
     ],
     reporters: ['default', ...(usesBuild ? [] : [new CostReporter()]), new FailureReporter()],
