@@ -23,18 +23,18 @@ export function fixturesOf(writer) {
   return files.match(/^[^/]+(?=\/recorded\.json$)/gm);
 }
 
-const opened = new Map();
-process.once('exit', () => {
-  for (const folder of opened.values()) rmSync(folder, { recursive: true, force: true });
-});
+let opened = null;
+const close = () => opened && rmSync(opened.folder, { recursive: true, force: true });
+process.once('exit', close);
 
-/** Each archive is opened once in a process, since hundreds of tests take a copy from it. */
+/** The latest archive stays unpacked, since dozens of tests in a row take a copy from it. */
 function folderOf(writer) {
-  return opened.getOrInsertComputed(writer, () => {
-    const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-fixtures-'));
-    execFileSync('tar', ['-xzf', archiveOf(writer), '-C', folder]);
-    return folder;
-  });
+  if (opened?.writer !== writer) {
+    close();
+    opened = { writer, folder: mkdtempSync(path.join(tmpdir(), 'seedraft-fixtures-')) };
+    execFileSync('tar', ['-xzf', archiveOf(writer), '-C', opened.folder]);
+  }
+  return opened.folder;
 }
 
 /** Unpacks a fixture into `parent`. Returns what was recorded, and `file` to name its files. */
