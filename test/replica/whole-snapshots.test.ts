@@ -5,6 +5,7 @@ import { KvMachine } from '../../packages/kv/src/index.ts';
 import { encodeRequest } from '../../packages/machine/src/index.ts';
 import { encodePiece, MACHINE } from '../../packages/replica/src/contract/snapshot-stream.ts';
 import { ClusterTime, ReplicatedState } from '../../packages/replica/src/index.ts';
+import { BackupDigest } from '../../packages/server/src/backup-digest.ts';
 import { Counters } from '../node/rows/counters.mjs';
 import { RowsCluster } from './rows-cluster.ts';
 
@@ -145,4 +146,18 @@ describe.each([
     const { pieces, bytes, snapshot } = written();
     expectRefused({ ...snapshot, size: bytes.length - pieces[0].length }, pieces.slice(1));
   });
+});
+
+test('the state in a backup does not match its digest if it is cut short', () => {
+  const state = stateOf(keys, { inMemory: [1] });
+  const bytes = Buffer.concat(Array.from({ [Symbol.iterator]: () => state.freeze() }));
+  const digestOf = (part) => {
+    const digest = new BackupDigest();
+    digest.take(part);
+    return digest;
+  };
+  const whole = digestOf(bytes);
+  whole.end('');
+  expect(digestOf(bytes).end(whole.computed)).toBe('right');
+  expect(digestOf(bytes.subarray(0, -3)).end(whole.computed)).toBe('wrong');
 });

@@ -47,7 +47,6 @@ export class BackupDigest {
   /** `recorded` is the digest in the backup's header. */
   end(recorded: string): DigestVerdict {
     try {
-      this.#pieces.end();
       const { digest, firstChunk } = this.#digest!.end();
       this.computed = hex(digest);
       this.firstChunk = firstChunk;
