@@ -164,3 +164,8 @@ describe('hash64', () => {
     expect(h.reset(1, 2).text('x').digest()).toEqual(first);
   });
 });
+
+test('a plain list of numbers has the checksum and the hash of the same bytes', () => {
+  const bytes = Uint8Array.of(1, 2, 3, 4, 5);
+  expect([crc32c([...bytes]), hash64([...bytes])]).toEqual([crc32c(bytes), hash64(bytes)]);
+});

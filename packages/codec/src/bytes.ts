@@ -103,3 +103,10 @@ export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
   for (let i = 0; i < a.length; i += 1) if (a[i] !== b[i]) return false;
   return true;
 }
+
+/**
+ * Node 26 computes wrongly with the `length` of an array of 2 GiB or more, but not with its
+ * `byteLength`. Callers in JavaScript also pass other lists of numbers.
+ */
+export const lengthOf = (bytes: Uint8Array): number =>
+  bytes.BYTES_PER_ELEMENT === 1 ? bytes.byteLength : bytes.length;

@@ -5,6 +5,7 @@
  * sixteen with sixteen in WebAssembly (wasm.ts).
  */
 
+import { lengthOf } from './bytes.ts';
 import { POLYNOMIAL, tables } from './crc-tables.ts';
 import { MIN_WASM_BYTES, STEP, wasm } from './wasm.ts';
 
@@ -23,7 +24,7 @@ const [t0, t1, t2, t3, t4, t5, t6, t7] = tables as [
  * The CRC32C of bytes[from, to), an unsigned 32-bit integer. `seed` continues an earlier one:
  * crc32c(b, crc32c(a)) is the CRC of a followed by b.
  */
-export function crc32c(bytes: Uint8Array, seed = 0, from = 0, to = bytes.byteLength): number {
+export function crc32c(bytes: Uint8Array, seed = 0, from = 0, to = lengthOf(bytes)): number {
   let crc = ~seed;
   let i = from;
 

@@ -8,6 +8,7 @@
  * fold is a bijection, so a change of one word changes both lanes. The length of each part is
  * folded in at its end, so that the boundaries between parts matter.
  */
+import { lengthOf } from './bytes.ts';
 import { unitAt } from './text.ts';
 import { MIN_WASM_BYTES, wasm } from './wasm.ts';
 
@@ -77,7 +78,7 @@ export class Hash64 {
 
   /** Adds bytes: four per word, little-endian, then the length. */
   bytes(bytes: Uint8Array): this {
-    const length = bytes.byteLength;
+    const length = lengthOf(bytes);
     // Same as `word`, with the lanes in local variables, because inputs here are hundreds of bytes
     // long.
     let hi = this.#hi;
