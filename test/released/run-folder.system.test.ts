@@ -1,9 +1,13 @@
-/** Proves that a failed run which 0.9.0 has recorded can still be examined. */
-import { cpSync } from 'node:fs';
+/** Proves that a failed run which an earlier release has recorded can still be examined. */
+import { cpSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
+import { runProgram } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { temporaryFolder } from '../tools/members.ts';
+import { releasedBuild } from './build.ts';
+
+const build = await releasedBuild();
 
 function seedraft(...args) {
   const cwd = temporaryFolder();
@@ -26,3 +30,30 @@ test('replay names the build that it needs', async () => {
   expect(code).toBe(64);
   expect(stderr).toMatch(/old was recorded by .*seedraft 0\.9\.0/);
 });
+
+test.skipIf(build === null)(
+  'a plan of the previous release keeps its faults of the tail marker',
+  async () => {
+    const cwd = temporaryFolder();
+    const faults = ['old-store', 'lost-store'].map((name, at) => ({
+      at: `${at + 1}s`,
+      [name]: { store: 'witness' },
+    }));
+    writeFileSync(
+      path.join(cwd, 'old.yaml'),
+      JSON.stringify({ name: 'old', workload: { for: '4s' }, faults }),
+    );
+    const command = [
+      path.join(build, 'packages/seedraft/bin/seedraft.js'),
+      'run',
+      'old.yaml',
+      '--seed',
+      '1',
+      '--save',
+    ];
+    expect(await runProgram(process.execPath, command, { cwd })).toMatchObject({ code: 0 });
+
+    const { code, stderr } = await runInProcess({ cwd }, 'report', 'runs/old-seed-1');
+    expect(code, stderr).toBe(0);
+  },
+);

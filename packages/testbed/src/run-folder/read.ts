@@ -156,10 +156,18 @@ function readParts(folder: string, record: RunRecord): Pick<RunFolder, 'plan' | 
       `needs the secret ${name}. Set that variable to its value in the recorded run`,
     ),
   );
-  const value = parseJson(folder, 'plan.json', Buffer.from(planText));
+  const value = parseJson(folder, 'plan.json', Buffer.from(withCurrentNames(planText)));
   const read = readPlan(value);
   if (!read.ok) throw refusal(folder, 'plan.json', `is not a plan: ${read.problem}`);
   return { plan: read.plan, choices };
+}
+
+/** In the plans of 0.10.0, the faults of a store call its tail marker `witness`. */
+function withCurrentNames(planText: string): string {
+  return planText.replaceAll(
+    /("fault": "(?:old|lost)-store",[^}]*"store": )"witness"/g,
+    '$1"tail-marker"',
+  );
 }
 
 function refusal(folder: string, file: string, problem: string): UsageError {
