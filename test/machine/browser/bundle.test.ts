@@ -42,7 +42,6 @@ test.each([
     }`;
   const { outputFiles } = await build({
     stdin: { contents, resolveDir: import.meta.dirname },
-    conditions: ['@seedraft/source'],
     target: 'es2022',
     bundle: true,
     write: false,

@@ -23,15 +23,7 @@ const CHECKOUT = 'checkout';
  * Known regressions that are accepted, by baseline and measure. Each value is added to the
  * measure's margin, in the same unit.
  */
-const TRADE_OFFS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
-  // The initial send window is now smaller, so that a slow upload cannot delay a lock's renewal.
-  // The idle client's updates are written through the same connection as the large values.
-  '0.7.0': {
-    'high-latency, large write, longest outage': 1,
-    'high-latency, large write, failures': 4,
-    'high-latency, update of an idle client, longest outage': 0.6,
-  },
-};
+const TRADE_OFFS: Readonly<Record<string, Readonly<Record<string, number>>>> = {};
 const { values: flags } = parseArgs({
   options: {
     baseline: { type: 'string', default: PREVIOUS },

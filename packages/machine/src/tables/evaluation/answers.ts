@@ -32,7 +32,6 @@ export const STATE_LIMIT = reject(
 
 export const COMMANDS_PAUSED = reject('COMMANDS_PAUSED', refusalMessage('COMMANDS_PAUSED'));
 
-/** A leader of 0.9.0 would run a cancelled effect. */
 export const LEVEL_TOO_LOW = reject(
   'LEVEL_TOO_LOW',
   'cancelling an effect needs feature level 6. Once all members run this version and are connected, raise it with `npx seedraft level raise`',
