@@ -97,6 +97,20 @@ test('a written fault that belongs to no variant is counted under its name', () 
   expect(run(scenarioToPlan(scenario, '1')).faults).toMatchObject({ crash: 1, partition: 1 });
 });
 
+test('the end of a pause resumes all of its members', () => {
+  const scenario = defineScenario({
+    name: 'pause',
+    cluster: { voters: 3 },
+    workload: { rate: 50, for: '5s' },
+    faults: [{ at: '500ms', pause: 'all', for: '500ms' }],
+    liveness: false,
+  });
+  const { faults, operations } = run(scenarioToPlan(scenario, '1'));
+  expect(faults).toMatchObject({ pause: 1 });
+  // The first second has room for only 50.
+  expect(operations.acknowledged).toBeGreaterThan(100);
+});
+
 describe('each store can be old or missing by itself', () => {
   test.each([
     ['old-store', 'log', 'repairable'],
