@@ -110,6 +110,7 @@ test.each([
   [{ a: new Array(2) }, 'state.a[0]', /hole/],
   [{ a: 'a'.match(/a/) }, 'state.a', /properties/],
   [{ a: Buffer.from('a') }, 'state.a', /Buffer/],
+  [{ a: [1].values().take(1) }, 'state.a', /it is an iterator\. Use Array\.from/],
   [{ a: new Float16Array(1) }, 'state.a', /Use Float32Array\.from/],
   [{ a: new Date(Number.NaN) }, 'state.a', /invalid Date/],
   [{ a: 1n << 9000n }, 'state.a', /8192 bits/],

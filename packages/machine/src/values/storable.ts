@@ -277,6 +277,7 @@ function describeForeign(value: object): string {
   if (isPromise(value)) return 'it is a promise. Handlers must be synchronous';
   // Members and clients of 0.10.0 would decode it as another value.
   if (name === 'Float16Array') return 'it is a Float16Array. Use Float32Array.from(value)';
+  if (isTagged && name.includes('Iterator')) return 'it is an iterator. Use Array.from(value)';
   if (isBytes(value)) return `it is a ${name}. Use new Uint8Array(value)`;
   return `it is an instance of ${name}, and would lose its class. Use a plain object`;
 }
