@@ -160,7 +160,10 @@ export default defineConfig({
       oneAtATime(compiledTier('smoke', ['test/**/*.smoke.test.ts'])),
       afterAllOthers(compiledTier('alone', ['test/**/*.alone.system.test.ts'])),
     ],
-    reporters: ['default', ...(usesBuild ? [] : [new CostReporter()]), new FailureReporter()],
+    reporters: [
+      ...(usesBuild ? ['dot' as const] : ['default' as const, new CostReporter()]),
+      new FailureReporter(),
+    ],
     sequence: { sequencer: LongestFirst },
     // More workers than cores: files wait for processes, elections and disks a third of the time.
     maxWorkers: Math.ceil(1.5 * availableParallelism()),

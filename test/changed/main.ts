@@ -18,8 +18,8 @@ const USAGE = `npm run test:changed -- [options]
   --minutes N     the time for the tests (default 5)
   --list          list the tests, and run none`;
 
-/** The first round gets this share of the time, so that a likely failure shows soon. */
-const FIRST_ROUND = 0.2;
+/** Each round gets this share of the time that is left. The first is short, so that a likely failure shows soon. */
+const ROUNDS = [0.2, 0.5, 1];
 /** Tests also wait, and a round ends with some idle cores. */
 const BUSY_SHARE = 0.8;
 const SHOWN = 10;
@@ -85,26 +85,34 @@ await runCommand(async () => {
   );
   const others = all.length - failed.length - waiting.length;
 
-  const unit = await measureUnit();
+  const cores = availableParallelism();
+  /** The cost that a core gets through in a second. */
+  let speed = BUSY_SHARE / (await measureUnit());
   /** Takes the tests that should end within `time` seconds out of those that wait. */
   function take(time: number): TestFile[] {
-    const perCore = time / unit;
-    const taken = new Set(
-      testsWithin(waiting, perCore * availableParallelism() * BUSY_SHARE, perCore),
-    );
+    const taken = new Set(testsWithin(waiting, time * speed * cores, time * speed));
     waiting = waiting.filter((test) => !taken.has(test));
     return [...taken];
   }
 
   if (values.list) {
+    console.log('  cost  test file');
     for (const test of [...failed, ...take(seconds)])
       console.log(`${costOf(test).toFixed(1).padStart(6)}  ${test.name}`);
     return printLeftOut(waiting, others, 'for lack of time');
   }
-  const hasPassed =
-    passes('Failed last time', failed) &&
-    passes('Most likely to break', take(seconds * FIRST_ROUND)) &&
-    passes('The next most likely', take(seconds - process.uptime()));
+
+  let hasPassed = passes('Failed last time', failed);
+  for (const [at, share] of ROUNDS.entries()) {
+    if (!hasPassed) break;
+    const began = process.uptime();
+    const time = share * (seconds - began);
+    const tests = take(time);
+    hasPassed = passes(`Round ${at + 1}`, tests);
+    // Other programs may be using the cores too.
+    const took = process.uptime() - began;
+    if (took > time && tests.length > 0) speed *= time / took;
+  }
   printLeftOut(waiting, others, hasPassed ? 'for lack of time' : 'after the failure');
   console.log(
     hasPassed
