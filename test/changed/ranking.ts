@@ -37,7 +37,8 @@ const isBelow = (file: string, test: string): boolean => file.startsWith(`${posi
 
 /**
  * Returns the test files that have to do with the change. Those that promise most for their cost come
- * first. `npm run check` runs the bookkeeping tests, and so they are not among them.
+ * first. A costlier file also checks more, so only the root of its cost counts against it.
+ * `npm run check` runs the bookkeeping tests, and so they are not among them.
  */
 export function rankTests(root: string, { files, lostPhrases, history }: Change): TestFile[] {
   const relevance = relevanceIn(root, history);
@@ -67,7 +68,7 @@ export function rankTests(root: string, { files, lostPhrases, history }: Change)
 
   return allTestFiles(root)
     .filter(({ name }) => !name.endsWith('.bookkeeping.test.ts'))
-    .map((test) => ({ test, worth: likelihoodOf(test.name) / costOf(test) }))
+    .map((test) => ({ test, worth: likelihoodOf(test.name) / Math.sqrt(costOf(test)) }))
     .filter(({ worth }) => worth > 0)
     .sort((one, other) => other.worth - one.worth)
     .map(({ test }) => test);
