@@ -2,7 +2,7 @@
 FROM node:26-bookworm-slim AS build
 WORKDIR /app
 COPY package.json package-lock.json .npmrc tsconfig.json ./
-COPY .config/tsconfig.pure.json .config/tsconfig.node.json .config/
+COPY .config .config
 COPY packages packages
 COPY sim sim
 COPY scenarios scenarios
