@@ -148,7 +148,7 @@ describe.each([
   });
 });
 
-test('the state in a backup does not match its digest if it is cut short', () => {
+test('the state in a backup does not match its digest if it is cut short, or too long', () => {
   const state = stateOf(keys, { inMemory: [1] });
   const bytes = Buffer.concat(Array.from({ [Symbol.iterator]: () => state.freeze() }));
   const digestOf = (part) => {
@@ -160,4 +160,7 @@ test('the state in a backup does not match its digest if it is cut short', () =>
   whole.end('');
   expect(digestOf(bytes).end(whole.computed)).toBe('right');
   expect(digestOf(bytes.subarray(0, -3)).end(whole.computed)).toBe('wrong');
+  expect(digestOf(Buffer.concat([bytes, Uint8Array.of(MACHINE)])).end(whole.computed)).toBe(
+    'wrong',
+  );
 });

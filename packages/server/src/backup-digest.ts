@@ -50,6 +50,7 @@ export class BackupDigest {
       const { digest, firstChunk } = this.#digest!.end();
       this.computed = hex(digest);
       this.firstChunk = firstChunk;
+      if (!this.#pieces.isWhole) return 'wrong';
       if (this.computed === recorded) return firstChunk === undefined ? 'right' : 'wrong';
       // A class may wrap the key-value store and have no digest. An empty store records the same.
       const mayHaveNone = hex(this.#digest!.withoutMachine()) === recorded;

@@ -114,6 +114,10 @@ export class PieceReader {
     this.end();
   }
 
+  get isWhole(): boolean {
+    return this.#fault() === null;
+  }
+
   /** Throws MemberStopped (SNAPSHOT_UNREADABLE) unless the pieces so far are a whole snapshot. */
   end(): void {
     const fault = this.#fault();
