@@ -24,7 +24,10 @@ import { replaceableForks } from './vitest.pool.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-/** Coverage and mutation testing patch the build of a copy. All tiers then run on it as it is. */
+/**
+ * Set by a program that has made or patched the build itself, such as `test:changed` or `coverage`.
+ * All tiers then run on that build as it is, and print less.
+ */
 const usesBuild = process.env.USE_BUILD !== undefined;
 
 const part = process.env.TESTS_PART;

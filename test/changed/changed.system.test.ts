@@ -7,7 +7,8 @@ import { FailureReporter } from '../../.config/vitest.failures.ts';
 import { readFailures } from '../../scripts/failures.mjs';
 import { temporaryFolder } from '../tools/members.ts';
 import { readChange } from './change.ts';
-import { rankTests, testsWithin } from './ranking.ts';
+import { rankTests } from './ranking.ts';
+import { runRounds, totalCost } from './rounds.ts';
 
 const COSTS = { 'test/core/slow.sim.test.ts': 100 };
 const FILES = {
@@ -95,11 +96,53 @@ test('a removed module selects the tests of its package, and a removed test is n
   expect(ranked()).not.toContain('test/core/slow.sim.test.ts');
 });
 
-test('a test that does not fit leaves its time to later ones', () => {
-  const ranked = [5, 50, 8, 3].map((seconds) => ({ name: `${seconds}`, seconds }));
-  const taken = (...limits) => testsWithin(ranked, ...limits).map(({ seconds }) => seconds);
-  expect(taken(15)).toEqual([5, 8]);
-  expect(taken(100, 6)).toEqual([5, 3]);
+/** One core has 100 seconds, and each cost is a second, unless the host is `slowness` times slower. */
+async function roundsOf(tests, { slowness = 1, failing } = {}) {
+  const ranked = tests.map(([name, cost, isEdited]) => ({ name, seconds: cost - 0.3, isEdited }));
+  const rounds = [];
+  let left = 100;
+  const run = async (_, files) => {
+    rounds.push(files.map(({ name }) => name).join(''));
+    left -= slowness * totalCost(files);
+    return !rounds.at(-1).includes(failing);
+  };
+  const { hasPassed, leftOut } = await runRounds(ranked, {
+    cores: 1,
+    speed: 1,
+    secondsLeft: () => left,
+    run,
+  });
+  return { rounds, hasPassed, leftOut: leftOut.map(({ name }) => name).join('') };
+}
+
+test('rounds end with the time or a failure, and take less on a busy host', async () => {
+  const tests = [...'abcdefghijkl'].map((name) => [name, 11]);
+  expect(await roundsOf(tests)).toEqual({
+    rounds: ['ab', 'cdef', 'ghij'],
+    hasPassed: true,
+    leftOut: 'kl',
+  });
+  expect(await roundsOf(tests, { slowness: 2 })).toMatchObject({ rounds: ['ab', 'cd'] });
+  expect(await roundsOf(tests, { failing: 'c' })).toEqual({
+    rounds: ['ab', 'cdef'],
+    hasPassed: false,
+    leftOut: 'ghijkl',
+  });
+});
+
+test('a file that takes longer than all the time runs only if it was edited', async () => {
+  expect(
+    await roundsOf([
+      ['a', 200],
+      ['b', 1],
+    ]),
+  ).toMatchObject({ rounds: ['b'], leftOut: 'a' });
+  expect(
+    await roundsOf([
+      ['a', 200, true],
+      ['b', 1],
+    ]),
+  ).toMatchObject({ rounds: ['a'], leftOut: 'b' });
 });
 
 test('a file counts as failed until all of it has passed', () => {

@@ -1,5 +1,6 @@
 /** `npm run test:changed` runs the tests that a change most likely breaks. See test/README.md. */
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
@@ -9,7 +10,8 @@ import { allTestFiles, type TestFile } from '../mutants/change/test-files.ts';
 import { ROOT } from '../mutants/root.ts';
 import { positive, runCommand } from '../tools/developer-command.ts';
 import { type Change, readChange } from './change.ts';
-import { costOf, rankTests, testsWithin } from './ranking.ts';
+import { costOf, rankTests } from './ranking.ts';
+import { type Runner, runRounds, totalCost } from './rounds.ts';
 
 const USAGE = `npm run test:changed -- [options]
 
@@ -18,10 +20,10 @@ const USAGE = `npm run test:changed -- [options]
   --minutes N     the time for the tests (default 5)
   --list          list the tests, and run none`;
 
-/** Each round gets this share of the time that is left. The first is short, so that a likely failure shows soon. */
-const ROUNDS = [0.2, 0.5, 1];
 /** Tests also wait, and a round ends with some idle cores. */
 const BUSY_SHARE = 0.8;
+/** A round that takes this many times the whole time hangs. */
+const HANG_FACTOR = 6;
 const SHOWN = 10;
 
 const VITEST = [
@@ -42,18 +44,43 @@ function changeOf(since: string | undefined): Change {
   return readChange(ROOT, 'HEAD~1');
 }
 
-function passes(title: string, tests: readonly TestFile[]): boolean {
-  if (tests.length === 0) return true;
-  console.log(`\n${title}: ${filesIn(tests)}`);
-  // The npm script has built everything.
-  const env = { ...process.env, USE_BUILD: '1' };
-  return (
-    spawnSync(process.execPath, [...VITEST, ...namesOf(tests)], {
-      cwd: ROOT,
-      env,
-      stdio: 'inherit',
-    }).status === 0
-  );
+type Timing = Pick<Runner, 'secondsLeft' | 'run'>;
+
+function withVitest(seconds: number): Timing {
+  return {
+    secondsLeft: () => seconds - process.uptime(),
+    async run(title, tests) {
+      console.log(`\n${title}: ${filesIn(tests)}`);
+      // The npm script has built everything.
+      const env = { ...process.env, USE_BUILD: '1' };
+      const timeout = HANG_FACTOR * seconds * 1000;
+      const child = spawn(process.execPath, [...VITEST, ...namesOf(tests)], {
+        cwd: ROOT,
+        env,
+        stdio: 'inherit',
+        timeout,
+      });
+      process.once('exit', () => child.kill());
+      const [code] = await once(child, 'exit');
+      if (child.killed)
+        console.log(`${title} was ended after ${timeout / 60_000} minutes: a test hangs.`);
+      return code === 0 && !child.killed;
+    },
+  };
+}
+
+/** Prints the files, and counts the time that they should take. */
+function onlyListing(seconds: number, costPerSecond: number): Timing {
+  let left = seconds;
+  return {
+    secondsLeft: () => left,
+    async run(title, tests) {
+      console.log(`\n${title}, with the cost of each file:`);
+      for (const test of tests) console.log(`${costOf(test).toFixed(1).padStart(6)}  ${test.name}`);
+      left -= totalCost(tests) / costPerSecond;
+      return true;
+    },
+  };
 }
 
 function printLeftOut(related: readonly TestFile[], others: number, why: string): void {
@@ -80,44 +107,25 @@ await runCommand(async () => {
   const all = allTestFiles(ROOT);
   const lastFailures = new Set<string>(readFailures(ROOT));
   const failed = all.filter(({ name }) => lastFailures.has(name));
-  let waiting = rankTests(ROOT, changeOf(values.since)).filter(
+  const ranked = rankTests(ROOT, changeOf(values.since)).filter(
     ({ name }) => !lastFailures.has(name),
   );
-  const others = all.length - failed.length - waiting.length;
+  const others = all.length - failed.length - ranked.length;
 
   const cores = availableParallelism();
-  /** The cost that a core gets through in a second. */
-  let speed = BUSY_SHARE / (await measureUnit());
-  /** Takes the tests that should end within `time` seconds out of those that wait. */
-  function take(time: number): TestFile[] {
-    const taken = new Set(testsWithin(waiting, time * speed * cores, time * speed));
-    waiting = waiting.filter((test) => !taken.has(test));
-    return [...taken];
-  }
+  const speed = BUSY_SHARE / (await measureUnit());
+  const timing = values.list ? onlyListing(seconds, speed * cores) : withVitest(seconds);
+  const { hasPassed, leftOut } =
+    failed.length === 0 || (await timing.run('Failed last time', failed))
+      ? await runRounds(ranked, { ...timing, cores, speed })
+      : { hasPassed: false, leftOut: ranked };
+  printLeftOut(leftOut, others, hasPassed ? 'for lack of time' : 'after the failure');
+  if (values.list) return;
 
-  if (values.list) {
-    console.log('  cost  test file');
-    for (const test of [...failed, ...take(seconds)])
-      console.log(`${costOf(test).toFixed(1).padStart(6)}  ${test.name}`);
-    return printLeftOut(waiting, others, 'for lack of time');
-  }
-
-  let hasPassed = passes('Failed last time', failed);
-  for (const [at, share] of ROUNDS.entries()) {
-    if (!hasPassed) break;
-    const began = process.uptime();
-    const time = share * (seconds - began);
-    const tests = take(time);
-    hasPassed = passes(`Round ${at + 1}`, tests);
-    // Other programs may be using the cores too.
-    const took = process.uptime() - began;
-    if (took > time && tests.length > 0) speed *= time / took;
-  }
-  printLeftOut(waiting, others, hasPassed ? 'for lack of time' : 'after the failure');
-  console.log(
-    hasPassed
-      ? 'All tests that ran have passed.'
-      : 'Tests have failed (above). The next run begins with them.',
-  );
-  if (!hasPassed) process.exitCode = 1;
+  const count = ranked.length - leftOut.length;
+  if (!hasPassed) console.log('Tests have failed (above). The next run begins with them.');
+  else if (ranked.length === 0) console.log('No test is related to the change.');
+  else if (count === 0) console.log('No test of the change has run.');
+  else console.log(`${count} of the ${filesIn(ranked)} of the change have run, and passed.`);
+  if (!hasPassed || (count === 0 && ranked.length > 0)) process.exitCode = 1;
 });

@@ -35,12 +35,17 @@ const WEIGHT_OF_OTHER_FILES = 8;
 const isCode = (file: string): boolean => /^(packages|sim|test)\/.*\.[cm]?[jt]sx?$/.test(file);
 const isBelow = (file: string, test: string): boolean => file.startsWith(`${posix.dirname(test)}/`);
 
+export interface RankedTest extends TestFile {
+  /** Whether the file itself has changed, or the folder of a smoke run. */
+  readonly isEdited: boolean;
+}
+
 /**
  * Returns the test files that have to do with the change. Those that promise most for their cost come
- * first. A costlier file also checks more, so only the root of its cost counts against it.
+ * first. A costlier file also checks more, so only the square root of its cost counts against it.
  * `npm run check` runs the bookkeeping tests, and so they are not among them.
  */
-export function rankTests(root: string, { files, lostPhrases, history }: Change): TestFile[] {
+export function rankTests(root: string, { files, lostPhrases, history }: Change): RankedTest[] {
   const relevance = relevanceIn(root, history);
   const changed = new Set(files);
   const others = files.filter((file) => !file.endsWith('.test.ts'));
@@ -68,25 +73,11 @@ export function rankTests(root: string, { files, lostPhrases, history }: Change)
 
   return allTestFiles(root)
     .filter(({ name }) => !name.endsWith('.bookkeeping.test.ts'))
-    .map((test) => ({ test, worth: likelihoodOf(test.name) / Math.sqrt(costOf(test)) }))
-    .filter(({ worth }) => worth > 0)
-    .sort((one, other) => other.worth - one.worth)
-    .map(({ test }) => test);
+    .map((test) => ({ test, likelihood: likelihoodOf(test.name), weight: Math.sqrt(costOf(test)) }))
+    .filter(({ likelihood }) => likelihood > 0)
+    .sort((one, other) => other.likelihood / other.weight - one.likelihood / one.weight)
+    .map(({ test, likelihood }) => ({ ...test, isEdited: likelihood === WEIGHTS.edited }));
 }
 
 /** A recorded cost leaves out what Vitest itself spends on a file. */
 export const costOf = ({ seconds }: TestFile): number => seconds + 0.3;
-
-/** Takes each test in turn that still fits into `budget`, and costs no more than `largest`. */
-export function testsWithin(
-  ranked: readonly TestFile[],
-  budget: number,
-  largest = budget,
-): TestFile[] {
-  let left = budget;
-  return ranked.filter((test) => {
-    const fits = costOf(test) <= Math.min(left, largest);
-    if (fits) left -= costOf(test);
-    return fits;
-  });
-}
