@@ -132,7 +132,7 @@ export {
   readRecordedRun,
   readRunFolder,
 } from './run-folder/read.ts';
-export { RECORD_FILE, REPORT_FILE } from './run-folder/record.ts';
+export { RECORD_FILE, REPORT_FILE, SAVED_CONFIG_FILE } from './run-folder/record.ts';
 export { assertWritable, unwritable } from './run-folder/writable.ts';
 export {
   createFolder,

@@ -21,7 +21,6 @@ import {
 import { readPlan } from './plan-file.ts';
 import {
   CHOICE_BYTES,
-  CONFIG_FILE,
   checksumOf,
   RECORD_FILE,
   REPLIES_FILE,
@@ -30,6 +29,7 @@ import {
   RUN_FOLDER_FORMAT,
   type RunFile,
   type RunRecord,
+  SAVED_CONFIG_FILE,
   sha256,
 } from './record.ts';
 import { compareSecretFiles, decrypt } from './secret-files.ts';
@@ -336,7 +336,7 @@ function assertSameConfig(
   const other = isSame
     ? `version of ${changed}`
     : `seedraft.config, or another version of a file that it imports (hash ${config}; ${now})`;
-  const kept = withSlashes(path.join(folder, CONFIG_FILE));
+  const kept = withSlashes(path.join(folder, SAVED_CONFIG_FILE));
   throw new UsageError(
     `${folder} was recorded with another ${other}. ` +
       (existsSync(kept)

@@ -25,7 +25,7 @@ export const REPLIES_FILE = 'replies.bin';
 /** The page of a run, for a browser. */
 export const REPORT_FILE = 'report.html';
 /** The bundled config. */
-export const CONFIG_FILE = 'config.mjs';
+export const SAVED_CONFIG_FILE = 'config.mjs';
 
 /** Size of an event in the choice log, in bytes. */
 export const CHOICE_BYTES = 16;

@@ -18,7 +18,6 @@ import { secretFilesReadBy } from '../config/secret-reads.ts';
 import { historyEvents } from '../history-file.ts';
 import type { ShrunkRun } from '../shrink/shrink-run.ts';
 import {
-  CONFIG_FILE,
   choiceBytes,
   encodeRecord,
   RECORD_FILE,
@@ -26,6 +25,7 @@ import {
   RUN_FILES,
   RUN_FOLDER_FORMAT,
   type RunFile,
+  SAVED_CONFIG_FILE,
   sha256,
 } from './record.ts';
 import { encrypt, type Fingerprints, fingerprintsOf, repeatsEnvironment } from './secret-files.ts';
@@ -142,7 +142,7 @@ function ownParts(bundle: SavedBundle, plan: Plan, { hash }: RunResult): OwnPart
   const prints = secretFiles.size === 0 ? null : fingerprintsOf(secretFiles, hash, bundle.file);
   const { [REPLIES_FILE]: replies, ...others } = attached?.files ?? {};
   const parts: Record<string, string | Uint8Array> = {
-    ...(!holdsCredential(Buffer.from(bundle.text)) && { [CONFIG_FILE]: bundle.text }),
+    ...(!holdsCredential(Buffer.from(bundle.text)) && { [SAVED_CONFIG_FILE]: bundle.text }),
     ...others,
   };
   // Without the replies, a replay starts the real servers.

@@ -16,7 +16,7 @@ import {
 import { masked, safeName, withPlaceholders } from '../../../support/src/index.ts';
 import { recordFailure } from '../report/record-run.ts';
 import { testFile as unitTestFile } from '../reporters/search.ts';
-import { CONFIG_FILE } from '../run-folder/record.ts';
+import { SAVED_CONFIG_FILE } from '../run-folder/record.ts';
 import { parseScenario } from '../scenario-file.ts';
 import { regressionTest, searchTest } from './regression-test.ts';
 import { membersOf, planOptionsFor, scenarioOf } from './scenario.ts';
@@ -39,7 +39,7 @@ export interface Origin {
 }
 
 const WIDTH = 110;
-const RECORDED_CONFIG = `// A run folder's ${CONFIG_FILE} has the recorded code. To test a fix, load your own config instead.\n`;
+const RECORDED_CONFIG = `// A run folder's ${SAVED_CONFIG_FILE} has the recorded code. To test a fix, load your own config instead.\n`;
 
 /**
  * Generates both files. Throws if the scenario does not fail like `result`, which is a bug in
@@ -67,7 +67,7 @@ export function artifactsOf(
   const test = unitTest
     ? unitTestFile(unitTest, config, 'vitest', ['assertFixed']) + searchTest(result)
     : regressionTest({ plan, result, scenario: kept, sample, config });
-  const isRecorded = config.endsWith(`/${CONFIG_FILE}`);
+  const isRecorded = config.endsWith(`/${SAVED_CONFIG_FILE}`);
   return {
     scenario: withoutCredentials(scenario, '#'),
     testFile,

@@ -15,7 +15,6 @@ import {
 } from '../../../../support/src/index.ts';
 import {
   agreementOf,
-  CONFIG_FILE,
   configNeeded,
   lacksConfig,
   type RunFolder,
@@ -23,6 +22,7 @@ import {
   recordFailure,
   runJson,
   runText,
+  SAVED_CONFIG_FILE,
   subjectOf,
   systemOf,
   verdictExit,
@@ -110,9 +110,9 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
     out(runText(shown, isVerbose));
     if (!agrees) out(wrap(red(`NOT the recorded run: ${message}`)));
     else if (isVerbose || result.verdict !== 'pass') out(wrap(green(`replayed: ${message}`)));
-    if (!agrees && isChanged && CONFIG_FILE in kept.record.files)
+    if (!agrees && isChanged && SAVED_CONFIG_FILE in kept.record.files)
       out(
-        `The code has changed. To replay the run with the recorded code: ${commandLine('replay', folder, '--config', `${folder}/${CONFIG_FILE}`)}`,
+        `The code has changed. To replay the run with the recorded code: ${commandLine('replay', folder, '--config', `${folder}/${SAVED_CONFIG_FILE}`)}`,
       );
   }
   return agrees ? verdictExit(result) : EXIT.nondeterminism;
