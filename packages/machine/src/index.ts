@@ -72,9 +72,9 @@ export { errorOf, UNSUPERVISED } from './tables/evaluation/supervised.ts';
 export { deadlineTask } from './tables/evaluation/tasks.ts';
 export { DueTimers } from './tables/evaluation/timers/due-timers.ts';
 export {
+  keyedCall,
   MAX_IDEMPOTENCY_KEY_LENGTH,
   MIN_VISITOR_KEY_LENGTH,
-  scopeOfKey,
 } from './tables/keyed-calls.ts';
 export type { LiveProgress } from './tables/live/progress.ts';
 export { TableMachine } from './tables/machine.ts';
@@ -84,6 +84,7 @@ export {
   type EffectsRequest,
   isCall,
   onBehalfOf,
+  requesterOf,
   type User,
   VISITOR,
 } from './tables/operations.ts';

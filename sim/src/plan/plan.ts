@@ -76,6 +76,8 @@ export interface WrittenCall {
   readonly query?: unknown;
   /** The idempotency key of a command. */
   readonly key?: string | undefined;
+  /** Whether a call that has a key and no caller is a visitor's. Default: it is the server's. */
+  readonly visitor?: true | undefined;
   /** The consistency mode, if the call is a query. Default: random, by the weights in `reads`. */
   readonly mode?: keyof WorkloadPlan['reads'] | undefined;
 }

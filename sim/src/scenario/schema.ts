@@ -250,6 +250,7 @@ const workloadSchema = z.strictObject({
         command: z.unknown().optional(),
         query: z.unknown().optional(),
         key: z.string().optional(),
+        visitor: z.literal(true).optional(),
         mode: z.enum(['linearizable', 'lease', 'stale']).optional(),
       }),
     )

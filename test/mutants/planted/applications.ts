@@ -6,6 +6,7 @@ import type { ProgramMutant } from '../mutant.ts';
 
 const file = 'test/testbed/machine/applications.sim.test.ts';
 const CHANGING = { file, name: 'effects, keys and live queries hold while leaders change' };
+const RESTRICTING = { file, name: 'keys hold across the deployment that restricts visitors' };
 const CUT_OFF = {
   file,
   name: 'live queries leave a member that is cut off, and paused effects wait',
@@ -150,8 +151,8 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
     id: 'REJECTION-NOT-KEPT',
     title: 'an idempotency key is not kept for a rejection (S31.once)',
     file: KEYS,
-    find: '  time: number,\n): void {\n  keysIn(',
-    replace: '  time: number,\n): void {\n  if (answer[1] !== undefined) return;\n  keysIn(',
+    find: '  time: number,\n): void {\n  const row',
+    replace: '  time: number,\n): void {\n  if (answer[1] !== undefined) return;\n  const row',
     test: CHANGING,
   },
   {
@@ -163,11 +164,27 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
     also: [
       {
         file: KEYS,
-        find: 'keysIn(transaction).set(call.key, {',
-        replace: "keysIn(transaction).set(['', call.key[1]], {",
+        find: 'keysIn(transaction).set(call.key, ',
+        replace: "keysIn(transaction).set(['', call.key[1]], ",
       },
     ],
     test: CHANGING,
+  },
+  {
+    id: 'KEY-LOST-WITH-SCOPE',
+    title: "the server's keys are lost when a deployment restricts visitors (S31.once)",
+    file: KEYS,
+    find: 'return isVisitors ? undefined : shared;',
+    replace: 'return isVisitors || scope !== SHARED_SCOPE ? undefined : shared;',
+    test: RESTRICTING,
+  },
+  {
+    id: 'VISITOR-TAKES-KEY',
+    title: "a visitor's key counts for the server, although visitors are restricted (S31.answer)",
+    file: KEYS,
+    find: 'shared.isVisitor ?? shared.hash !== hashOf(call);',
+    replace: 'shared.hash !== hashOf(call);',
+    test: RESTRICTING,
   },
   {
     id: 'KEY-FOR-ANY-INPUT',

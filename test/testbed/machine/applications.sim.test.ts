@@ -113,6 +113,25 @@ test('effects wait across an upgrade and a rollback', () => {
   expect(result.rules.S30).toBeGreaterThan(20);
 });
 
+test('keys hold across the deployment that restricts visitors', () => {
+  const till = (version, access) =>
+    defineMachine({
+      version,
+      state: () => ({ payments: table(), count: 0 }),
+      commands: {
+        pay: { ...access, run: (state) => ++state.count },
+        refund: (state) => --state.count,
+      },
+    });
+  const config = { machine: till(2, { access: 'public' }), before: till(1) };
+  const scenario = { ...UPGRADE, workload: { clients: 6, rate: 150, for: '4s' } };
+  for (const seed of [1, 2, 3]) {
+    const result = simulate(config, scenario, seed);
+    expect(result).toMatchObject(PASS);
+    expect(result.rules.S31).toBeGreaterThan(20);
+  }
+});
+
 const SEAT = z.int().min(1).max(30);
 const SALE = z.object({ seat: SEAT, buyer: z.string() });
 const never = () => {

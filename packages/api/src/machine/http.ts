@@ -4,15 +4,15 @@
  */
 import {
   type Answer,
-  type Call,
   type Caller,
   callOperation,
   DefinedMachine,
+  keyedCall,
+  onBehalfOf,
   publicNames,
   type Request,
   type Requester,
   type Spec,
-  scopeOfKey,
   TableMachine,
 } from '../../../machine/src/index.ts';
 import type { Refusal, StateMachine } from '../../../replica/src/index.ts';
@@ -141,18 +141,11 @@ function definitionRoutes(
       const user = caller === null ? visitor : { caller: caller.bytes };
       const [input, mode] = [inputOf(request), modeOf(request)];
       const key = group === 'commands' ? kind.idempotencyKey(request) : undefined;
-      const scope = (): string =>
-        caller?.id ?? scopeOfKey(request.token, spec, request.token === '');
+      const owner = { caller, isVisitor: requester === 'visitor', token: request.token };
       let index: number | undefined;
       const send = async (plain: Request): Promise<unknown> => {
         const operation =
-          user === undefined && key === undefined
-            ? plain
-            : ({
-                call: plain,
-                ...user,
-                ...(key !== undefined && { key: [scope(), key] }),
-              } satisfies Call);
+          key === undefined ? onBehalfOf(user, plain) : keyedCall(spec, plain, key, owner);
         const reply = await ask(
           gateway,
           group === 'commands'

@@ -8,7 +8,7 @@ import type { Spec } from '../spec.ts';
 import { encodeRow } from '../values/cbor.ts';
 import { errorOf } from './evaluation/supervised.ts';
 import { Pacer } from './evaluation/time/pacer.ts';
-import { describeInvalidKey, scopeOfKey } from './keyed-calls.ts';
+import { describeInvalidKey, keyedCall } from './keyed-calls.ts';
 import { fieldsOf, VISITOR } from './operations.ts';
 import { traced } from './traced.ts';
 import { isSameBytes } from './transactions/stored-row.ts';
@@ -71,8 +71,8 @@ export class Callers {
 
   /** See `Evaluation.authenticate`. */
   authenticate(operation: unknown, operatorToken = ''): Promise<Authenticated> | null {
-    const { token, call, after, keyedCall } = fieldsOf(operation);
-    if (keyedCall !== undefined) return this.#withScopedKey(operation, operatorToken);
+    const { token, call, after, keyedCall: request } = fieldsOf(operation);
+    if (request !== undefined) return this.#withScopedKey(operation, operatorToken);
     if (token === undefined) return null;
     return this.of(token).then((found) =>
       'code' in found
@@ -92,13 +92,10 @@ export class Callers {
     const visitor = token === undefined && isVisitor !== undefined ? VISITOR : undefined;
     const reason = describeInvalidKey(idempotencyKey, this.#spec(), visitor);
     if (reason !== null) return { code: 'BAD_REQUEST', reason: `${reason}.` };
-    if (token === undefined) {
-      const scope = scopeOfKey(operatorToken, this.#spec(), visitor !== undefined);
-      return { operation: { call, ...visitor, key: [scope, idempotencyKey] } };
-    }
-    const found = await this.of(token);
-    if ('code' in found) return found;
-    return { operation: { call, caller: found.bytes, key: [found.id, idempotencyKey] } };
+    const caller = token === undefined ? null : await this.of(token);
+    if (caller !== null && 'code' in caller) return caller;
+    const owner = { caller, isVisitor: visitor !== undefined, token: operatorToken };
+    return { operation: keyedCall(this.#spec(), call!, idempotencyKey!, owner) };
   }
 
   /** Resolves to the token's caller or to a refusal. The promise never rejects. */

@@ -1,7 +1,9 @@
 /** Which idempotency keys a call may have, and the scope of each. */
 import { createHash } from 'node:crypto';
+import type { Request } from '../protocol.ts';
 import type { Spec } from '../spec.ts';
-import type { User } from './operations.ts';
+import type { Caller } from './callers.ts';
+import type { Call, User } from './operations.ts';
 
 export const MAX_IDEMPOTENCY_KEY_LENGTH = 255;
 /**
@@ -9,6 +11,14 @@ export const MAX_IDEMPOTENCY_KEY_LENGTH = 255;
  * This is the length of 128 random bits in base64.
  */
 export const MIN_VISITOR_KEY_LENGTH = 22;
+
+/** The scope of visitors' keys. The server shares it if the definition does not restrict them. */
+export const SHARED_SCOPE = '';
+export const SERVER_SCOPE = 'server';
+
+export type KeyedCall = Call & Required<Pick<Call, 'key'>>;
+
+export const hasKey = (call: Call | undefined): call is KeyedCall => call?.key !== undefined;
 
 /** Explains why a key cannot be used, or returns null. */
 export function describeInvalidKey(
@@ -23,13 +33,33 @@ export function describeInvalidKey(
   return null;
 }
 
-/**
- * The scope of a key that no caller owns. `token` is an operator's, or '' for none. The log must
- * not hold the token, and a part of its hash tells it from the few others.
- */
-export function scopeOfKey(token: string, spec: Spec, isVisitor: boolean): string {
-  if (isVisitor) return '';
-  if (token !== '') return createHash('sha256').update(token).digest('hex').slice(0, 12);
-  // A visitor must not be able to take a key that the application's server will use.
-  return spec.restrictsVisitors ? 'server' : '';
+/** Who sends a command with a key. `token` is an operator's, or '' for none. */
+export interface KeyOwner {
+  readonly caller?: Caller | null | undefined;
+  readonly isVisitor?: boolean | undefined;
+  readonly token?: string | undefined;
 }
+
+/** The call that a member passes to the leader for a command with a key. */
+export function keyedCall(spec: Spec, call: Request, key: string, owner: KeyOwner): KeyedCall {
+  const { caller, isVisitor, token = '' } = owner;
+  if (caller) return { call, caller: caller.bytes, key: [caller.id, key] };
+  if (isVisitor) return { call, isVisitor, key: [SHARED_SCOPE, key] };
+  if (token === '') return { call, key: [scopeOfServer(spec), key] };
+  // The log must not hold the token, and a part of its hash tells it from the few others.
+  return { call, key: [createHash('sha256').update(token).digest('hex').slice(0, 12), key] };
+}
+
+/** Whether this is a call of the application's server that has no operator's token. */
+export const isOfServer = ({ key: [scope], isVisitor }: KeyedCall): boolean =>
+  isVisitor === undefined && (scope === SHARED_SCOPE || scope === SERVER_SCOPE);
+
+/** The leader's definition decides the server's scope, since the member may have another version. */
+export function withScopeOf(spec: Spec, call: Call): Call {
+  if (!hasKey(call) || !isOfServer(call)) return call;
+  return { ...call, key: [scopeOfServer(spec), call.key[1]] };
+}
+
+/** Where visitors are restricted, they must not be able to take a key that the server will use. */
+const scopeOfServer = (spec: Spec): string =>
+  spec.restrictsVisitors ? SERVER_SCOPE : SHARED_SCOPE;

@@ -4,6 +4,7 @@
  * flight, be lost, or have been answered.
  */
 import type { UserDraw } from '../../../../sim/src/index.ts';
+import type { Requester } from '../../../machine/src/index.ts';
 import type { SimulatedCaller } from './callers.ts';
 
 export interface Sending {
@@ -11,6 +12,13 @@ export interface Sending {
   readonly input: unknown;
   readonly caller: SimulatedCaller | null;
   readonly key?: string;
+  /** A visitor differs from the server only in what it may call, and in the scope of its key. */
+  readonly isVisitor?: true | undefined;
+}
+
+export function requesterOfSending({ caller, isVisitor }: Sending): Requester {
+  if (caller !== null) return 'caller';
+  return isVisitor ? 'visitor' : 'server';
 }
 
 /** These thresholds divide a roll from 0 to 99: no key, a new key, and three kinds of reuse. */
@@ -18,6 +26,8 @@ const NEW_FROM = 84;
 const REPEAT_FROM = 92;
 const OTHER_INPUT_FROM = 97;
 const OTHER_CALLER_FROM = 98;
+/** Of the calls without a caller, one in this many is a visitor's. */
+const AS_VISITOR = 3;
 const MAX_RECENT = 8;
 
 export class KeyedCalls {
@@ -29,7 +39,7 @@ export class KeyedCalls {
     const roll = draw.integer(0, 99);
     if (roll < NEW_FROM) return drawn;
     if (roll < REPEAT_FROM || this.#recent.length === 0) {
-      const keyed = { ...drawn, key: `key${++this.#keys}` };
+      const keyed = { ...drawn, ...senderOf(drawn, draw), key: `key${++this.#keys}` };
       if (this.#recent.push(keyed) > MAX_RECENT) this.#recent.shift();
       return keyed;
     }
@@ -37,6 +47,10 @@ export class KeyedCalls {
     const first = draw.pick(this.#recent);
     if (roll < OTHER_INPUT_FROM) return first;
     if (roll < OTHER_CALLER_FROM) return { ...first, f: drawn.f, input: drawn.input };
-    return { ...first, caller: drawn.caller };
+    return { ...first, ...senderOf(drawn, draw) };
   }
+}
+
+function senderOf({ caller }: Sending, draw: UserDraw): Pick<Sending, 'caller' | 'isVisitor'> {
+  return { caller, isVisitor: (caller === null && draw.integer(1, AS_VISITOR) === 1) || undefined };
 }

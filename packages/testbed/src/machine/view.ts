@@ -33,11 +33,14 @@ export interface Sent {
   readonly input: unknown;
   readonly caller?: unknown;
   readonly key?: string | undefined;
+  /** The key is a visitor's. */
+  readonly visitor?: true | undefined;
 }
 
-export function sentToJson({ input, caller, key }: Sent): unknown {
+export function sentToJson({ input, caller, key, visitor }: Sent): unknown {
   if (caller === undefined && key === undefined) return input;
-  return { $call: { input, ...(caller !== undefined && { caller }), ...(key && { key }) } };
+  const sender = { ...(caller !== undefined && { caller }), ...(visitor && { visitor }) };
+  return { $call: { input, ...sender, ...(key && { key }) } };
 }
 
 export function sentFromJson(json: unknown): Sent {
@@ -82,14 +85,18 @@ export const effectLabel = (key: string): string => key.slice(0, 8);
 export const showEffect = ({ key, name, input }: Pick<Run, 'key' | 'name' | 'input'>): string =>
   `the effect ${effectLabel(key)}, ${showCall(name, input)}`;
 
-export function showSender(caller: unknown, key?: string): string {
-  return (caller ? ` by ${shown(caller)}` : '') + (key ? ` with the key ${shown(key)}` : '');
+export function showSender(caller: unknown, key?: string, isVisitor?: true): string {
+  const by = caller ? ` by ${shown(caller)}` : isVisitor && ' by a visitor';
+  return (by ?? '') + (key ? ` with the key ${shown(key)}` : '');
 }
 
 /** A request with what a member has added to it: `book({"seat":3}) by {"id":"ann"}`. */
-export function showSent(request: unknown, { caller, key, effect }: Partial<Call> = {}): string {
+export function showSent(request: unknown, call: Partial<Call> = {}): string {
+  const { caller, key, isVisitor, effect } = call;
   const origin = effect === undefined ? '' : ` for the effect ${effectLabel(effect)}`;
-  return showRequest(request) + showSender(caller && decodeWritten(caller), key?.[1]) + origin;
+  return (
+    showRequest(request) + showSender(caller && decodeWritten(caller), key?.[1], isVisitor) + origin
+  );
 }
 
 export function showReturned(returned: unknown): string {
@@ -101,8 +108,10 @@ export function showReturned(returned: unknown): string {
 export function viewOf(spec: Spec): MachineView {
   return {
     call(f, sent) {
-      const { caller, key } = sentFromJson(sent);
-      return showCall(f, inputFromJson(spec, f, sent)) + showSender(callerFromJson(caller), key);
+      const { caller, key, visitor } = sentFromJson(sent);
+      return (
+        showCall(f, inputFromJson(spec, f, sent)) + showSender(callerFromJson(caller), key, visitor)
+      );
     },
     result: (output) => showReturned(outputFromJson(output)),
     request: showRequest,

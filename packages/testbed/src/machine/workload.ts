@@ -6,11 +6,12 @@
 import type { UserClient, UserDraw, UserOperation } from '../../../../sim/src/index.ts';
 import { askInMix, isRecord, shown, UserMistake } from '../../../../sim/src/index.ts';
 import {
-  type Call,
   decodeAnswer,
   encodeRequest,
+  keyedCall,
   mayCall,
   type Operation,
+  onBehalfOf,
   parseInput,
   publicNames,
   Rejection,
@@ -27,7 +28,7 @@ import {
 import type { AnyClient } from './config.ts';
 import { DrawnCalls, type Menu } from './drawn-calls.ts';
 import { inputsFor } from './inputs/inputs.ts';
-import { KeyedCalls, type Sending } from './keyed-calls.ts';
+import { KeyedCalls, requesterOfSending, type Sending } from './keyed-calls.ts';
 import type { Progress } from './progress.ts';
 import type { GuidedCalls } from './tables/guided-calls.ts';
 import { hadNoTime } from './tables/slow-handlers.ts';
@@ -88,8 +89,7 @@ export function drawnWorkload(spec: Spec, before: Spec | undefined, hasKeys: boo
         const sent = keys && version.commands.has(drawn.f) ? keys.next(drawn, draw) : drawn;
         // A key that is used again may combine one call's command with another's caller.
         const isAllowed =
-          version.commands.has(sent.f) &&
-          mayCall(version, sent.f, sent.caller ? 'caller' : 'server');
+          version.commands.has(sent.f) && mayCall(version, sent.f, requesterOfSending(sent));
         return operationOf(version, isAllowed ? sent : drawn);
       };
       return { next, learn };
@@ -250,17 +250,16 @@ function dropsKeys(input: unknown, parsed: unknown): boolean {
 
 const outputOf = (answer: unknown): unknown => outputToJson(decodeAnswer(answer));
 
-/** Callers and keys are sent as a member passes them on. The scope of a key is its caller. */
+/** Callers and keys are sent as a member passes them on. */
 export function operationOf(spec: Spec, sending: Sending, mode?: ReadMode): UserOperation {
-  const { f, input: given, caller, key } = sending;
+  const { f, input: given, caller, key, isVisitor } = sending;
   const request = encodeRequest(f, given);
-  const input = sentToJson({ input: inputToJson(spec, f, given), caller: caller?.json, key });
-  const call: Call = {
-    call: request,
-    ...(caller && { caller: caller.bytes }),
-    ...(key !== undefined && { key: [caller?.id ?? '', key] }),
-  };
-  const sent = caller === null && key === undefined ? request : call;
+  const json = inputToJson(spec, f, given);
+  const input = sentToJson({ input: json, caller: caller?.json, key, visitor: isVisitor });
+  const sent =
+    key === undefined
+      ? onBehalfOf(caller === null ? undefined : { caller: caller.bytes }, request)
+      : keyedCall(spec, request, key, sending);
   if (spec.commands.has(f)) return { f, input, output: outputOf, command: sent, logged: request };
   const query = { f, input, output: outputOf, query: sent };
   return mode === undefined ? query : { ...query, mode };

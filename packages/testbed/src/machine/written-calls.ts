@@ -15,7 +15,7 @@ import {
 } from '../../../../sim/src/index.ts';
 import { fromJson, mayCall, parseInput, type Spec } from '../../../machine/src/index.ts';
 import { simulatedCaller } from './callers.ts';
-import type { Sending } from './keyed-calls.ts';
+import { requesterOfSending, type Sending } from './keyed-calls.ts';
 import { isReshaped, isReshapedCaller, strippedField } from './reshaped.ts';
 import type { CallStep } from './runner/steps.ts';
 import { callerFromJson, operationNamed } from './view.ts';
@@ -108,20 +108,21 @@ export function withWrittenCalls(
   return { ...run, workload, observed };
 }
 
-function sendingOf({ f, input, caller, key }: WrittenCall, place: string): Sending {
+function sendingOf({ f, input, caller, key, visitor }: WrittenCall, place: string): Sending {
   try {
     return {
       f,
       input: input === undefined ? undefined : fromJson(input, 'input'),
       caller: caller === undefined ? null : simulatedCaller(fromJson(caller, 'caller')),
-      ...(key !== undefined && { key }),
+      ...(key !== undefined && { key, isVisitor: caller === undefined ? visitor : undefined }),
     };
   } catch (thrown) {
     throw new UserMistake(`${place}: ${(thrown as Error).message}`);
   }
 }
 
-function senderRefusal(spec: Spec, { f, caller }: Sending): string | null {
-  const isAllowed = caller === null || mayCall(spec, f, 'caller');
-  return isAllowed ? null : `${f} is only for your own server`;
+function senderRefusal(spec: Spec, sending: Sending): string | null {
+  const [{ f }, requester] = [sending, requesterOfSending(sending)];
+  if (requester === 'server' || mayCall(spec, f, requester)) return null;
+  return requester === 'caller' ? `${f} is only for your own server` : `${f} is not for visitors`;
 }

@@ -37,7 +37,7 @@ export const inLogOrder = (operations: readonly ClientOperation[]): ClientOperat
     .toSorted((one, other) => (one.index || Infinity) - (other.index || Infinity) || 0);
 
 function callOf({ f, input: sent }: ClientOperation, own: UserSystem): Omit<WrittenCall, 'at'> {
-  const { input, caller, key } = sentFromJson(sent);
+  const { input, caller, key, visitor } = sentFromJson(sent);
   // The history records null for "no input", so check whether the operation takes an input.
   const hasInput = input !== null || own.view!.call(f, input) !== `${f}()`;
   return {
@@ -45,6 +45,7 @@ function callOf({ f, input: sent }: ClientOperation, own: UserSystem): Omit<Writ
     ...(hasInput && { input }),
     ...(caller !== undefined && { caller }),
     ...(key && { key }),
+    ...(visitor && { visitor }),
   };
 }
 
@@ -69,7 +70,7 @@ export function withoutCluster(
 
   let now = 0;
   const recorded = inLogOrder(operations).flatMap((operation): PlannedCall[] => {
-    const { key: _, ...call } = callOf(operation, own);
+    const { key: _, visitor: __, ...call } = callOf(operation, own);
     const wait = Math.max(0, Math.floor(operation.invokedAt / 1000) - now);
     now += wait;
     return wait === 0 ? [call] : [{ wait }, call];

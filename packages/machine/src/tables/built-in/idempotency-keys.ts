@@ -2,6 +2,8 @@
 import { Hash64 } from '../../../../codec/src/index.ts';
 import { type Answer, encodeAnswer } from '../../protocol.ts';
 import { reject } from '../../rejection.ts';
+import type { Spec } from '../../spec.ts';
+import { isOfServer, type KeyedCall, SERVER_SCOPE, SHARED_SCOPE } from '../keyed-calls.ts';
 import type { Call } from '../operations.ts';
 import { encodeKey } from '../rows/keys.ts';
 import type { RowView } from '../rows/layout.ts';
@@ -15,13 +17,13 @@ const MAX_KEYS_OF_CALLER = 100_000;
 /** Calls without a caller have a higher limit, since all servers may share one operator's token. */
 const MAX_KEYS_OF_OTHERS = 10_000_000;
 
-type KeyedCall = Call & Required<Pick<Call, 'key'>>;
-
 interface KeyRow {
   /** The hash of the command's name and input. */
   readonly hash: string;
   readonly answer: Answer;
   readonly expiresAt: number;
+  /** In the shared scope: whether a visitor or the server has used the key. 0.10.0 does not say. */
+  readonly isVisitor?: boolean;
 }
 
 export const keysIn = builtIn(
@@ -46,11 +48,14 @@ export const KEYS_FILL_STATE = reject(
   'the command was rejected, and the state has too many idempotency keys to keep that answer. Wait until some expire, or have --max-state raised on every member',
 );
 
-export const hasKey = (call: Call | undefined): call is KeyedCall => call?.key !== undefined;
-
 /** Returns the key's stored answer or a refusal, or undefined if the command should run. */
-export function answerForKey(transaction: Transaction, call: KeyedCall): Answer | undefined {
-  const row = keysIn(transaction).get(call.key);
+export function answerForKey(
+  spec: Spec,
+  transaction: Transaction,
+  call: KeyedCall,
+): Answer | undefined {
+  const row = isOfServer(call) ? rowOfServer(transaction, call) : keysIn(transaction).get(call.key);
+  if (call.isVisitor && spec.restrictsVisitors && row?.isVisitor === false) return KEY_REUSED;
   if (row !== undefined) return row.hash === hashOf(call) ? row.answer : KEY_REUSED;
 
   const limit = call.caller === undefined ? MAX_KEYS_OF_OTHERS : MAX_KEYS_OF_CALLER;
@@ -59,13 +64,29 @@ export function answerForKey(transaction: Transaction, call: KeyedCall): Answer 
   return encodeAnswer(reject('TOO_MANY_KEYS', message));
 }
 
+/**
+ * A deployment that restricts visitors changes the server's scope, and so does its rollback. So the
+ * server finds its keys in both, but a visitor's key only while they share their scope.
+ */
+function rowOfServer(transaction: Transaction, call: KeyedCall): KeyRow | undefined {
+  const [keys, [scope, key]] = [keysIn(transaction), call.key];
+  const own = keys.get([SERVER_SCOPE, key]);
+  if (own !== undefined) return own;
+  const shared = keys.get([SHARED_SCOPE, key]);
+  if (shared === undefined || scope === SHARED_SCOPE) return shared;
+  const isVisitors = shared.isVisitor ?? shared.hash !== hashOf(call);
+  return isVisitors ? undefined : shared;
+}
+
 export function storeAnswer(
   transaction: Transaction,
   call: KeyedCall,
   answer: Answer,
   time: number,
 ): void {
-  keysIn(transaction).set(call.key, { hash: hashOf(call), answer, expiresAt: time + KEY_LIFETIME });
+  const row = { hash: hashOf(call), answer, expiresAt: time + KEY_LIFETIME };
+  const isVisitor = call.isVisitor !== undefined;
+  keysIn(transaction).set(call.key, call.key[0] === SHARED_SCOPE ? { ...row, isVisitor } : row);
   countKey(transaction, call.key, answer, 1);
 }
 

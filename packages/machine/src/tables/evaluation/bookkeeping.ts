@@ -18,12 +18,12 @@ import {
 import {
   bytesOfKey,
   deleteExpired,
-  hasKey,
   KEYS_FILL_STATE,
   OWN_KEYS_TOO_LARGE,
   storeAnswer,
 } from '../built-in/idempotency-keys.ts';
 import { pauseAfterRestore, pauseByOperator, resume } from '../built-in/pause.ts';
+import { hasKey } from '../keyed-calls.ts';
 import type { Call, EffectsRequest, EndOfRun } from '../operations.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import {

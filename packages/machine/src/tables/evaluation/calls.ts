@@ -9,7 +9,8 @@ import { decodeWritten } from '../../values/cbor.ts';
 import { ownCopy } from '../../values/own-copy.ts';
 import { beginAttempt, expireEffect } from '../built-in/abandonment.ts';
 import { effectsIn } from '../built-in/effects.ts';
-import { answerForKey, hasKey } from '../built-in/idempotency-keys.ts';
+import { answerForKey } from '../built-in/idempotency-keys.ts';
+import { hasKey, withScopeOf } from '../keyed-calls.ts';
 import {
   type BuiltInOperation,
   type Call,
@@ -33,7 +34,7 @@ export function callTask(
   context: Context,
   isPaused = false,
 ): Task {
-  const call = isCall(operation) ? operation : undefined;
+  const call = isCall(operation) ? withScopeOf(spec, operation) : undefined;
   const request = call?.call ?? operation;
   const isCommand = kind === 'command';
   const given: unknown = Array.isArray(request) ? request[0] : undefined;
@@ -67,7 +68,7 @@ function runCommand(
   time: number,
   isPaused: boolean,
 ): unknown {
-  const stored = hasKey(call) ? answerForKey(transaction, call) : undefined;
+  const stored = hasKey(call) ? answerForKey(spec, transaction, call) : undefined;
   if (stored !== undefined) return new BuiltInAnswer(stored);
   const effect = call?.effect;
   // The effect is gone if its outcome has already been delivered, or an operator dropped it.

@@ -13,8 +13,9 @@ import { isRequest, tryAgain } from '../../protocol.ts';
 import { Rejection } from '../../rejection.ts';
 import { ROW_STAYS_DUE, STAYS_DUE } from '../../stays-due.ts';
 import { isWrittenByEmit } from '../built-in/effects.ts';
-import { answerForKey, hasKey } from '../built-in/idempotency-keys.ts';
+import { answerForKey } from '../built-in/idempotency-keys.ts';
 import { reading } from '../built-in/tables.ts';
+import { hasKey } from '../keyed-calls.ts';
 import { fieldsOf } from '../operations.ts';
 import { assertInvariant } from '../rows/invariant.ts';
 import { AFTER } from '../rows/keys.ts';
@@ -173,7 +174,8 @@ export class Draft {
    */
   #timedOut(task: Task, outcome: Outcome): Outcome {
     const { call } = task;
-    const isRepeat = hasKey(call) && answerForKey(reading(this.#context.view), call) !== undefined;
+    const { executor, view } = this.#context;
+    const isRepeat = hasKey(call) && answerForKey(executor.spec, reading(view), call) !== undefined;
     return isRepeat ? failed(ENTRY_FULL) : this.#enforceLimits(task, outcome);
   }
 

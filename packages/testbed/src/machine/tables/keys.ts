@@ -8,6 +8,9 @@ import {
   decodeAnswer,
   type Outcome,
   type Request,
+  type Requester,
+  requesterOf,
+  type Spec,
   type Task,
 } from '../../../../machine/src/index.ts';
 import { showReturned } from '../view.ts';
@@ -19,6 +22,8 @@ interface First {
   readonly answer: Answer;
   readonly index: number;
   readonly time: number;
+  /** Whether the definition let visitors share the server's keys then. */
+  readonly isShared: boolean;
 }
 
 /** The lifetime of an idempotency key that the manual promises, in ms. */
@@ -35,6 +40,7 @@ const BEFORE_HANDLER: readonly unknown[] = [
   'COMMANDS_PAUSED',
   'INVALID_INPUT',
   'UNKNOWN_OPERATION',
+  'UNAUTHORIZED',
   'TOO_MANY_KEYS',
 ];
 
@@ -44,12 +50,18 @@ export class Keys {
   readonly #firsts = new Map<string, First>();
 
   /** Call this when a command is applied. `text` describes the command. */
-  follow({ call, time }: Task, kept: Outcome, index: number, text: () => string): void {
+  follow(spec: Spec, { call, time }: Task, kept: Outcome, index: number, text: () => string): void {
     if (call?.key === undefined) return;
     const answer = answerOf(kept);
     if (kept.failure !== null && TRANSIENT.includes(answer[1])) return;
-    const id = JSON.stringify(call.key);
-    const first = this.#firsts.get(id);
+    const [scope, key] = call.key;
+    const requester = requesterOf(call);
+    // The server's keys are its own in every version, whatever scope a member gives them.
+    const id = idOf(requester === 'caller' ? scope : requester, key);
+    const isShared = !spec.restrictsVisitors;
+    const own = this.#firsts.get(id);
+    const other = this.#ofOther(requester, key, isShared);
+    const first = own && (time < own.time + LIFETIME || !other) ? own : other;
     const request = requestKey(call.call as Request);
     const at = (): ReturnType<typeof msg> => msg`${text()} at index ${ref.index(index)}`;
     if (first !== undefined) this.checks += 1;
@@ -59,11 +71,11 @@ export class Keys {
         const before = msg`its key was used at index ${ref.index(first.index)}`;
         throw new BrokenRule('S31.once', msg`${at()} runs, although ${before}`);
       }
-      this.#firsts.set(id, { request, answer, index, time });
+      this.#firsts.set(id, { request, answer, index, time, isShared });
       return;
     }
 
-    const isRepeat = first?.request === request;
+    const isRepeat = first?.request === request && (isShared || first === own);
     const isRight = isRepeat
       ? isSameAnswer(answer, first.answer)
       : first !== undefined && answer[1] === 'KEY_REUSED';
@@ -75,6 +87,19 @@ export class Keys {
         : msg`its key was used at index ${ref.index(first.index)} ${isRepeat ? `with the answer ${shown(first.answer)}` : 'for another command or input'}`;
     throw new BrokenRule('S31.answer', msg`${at()} gets ${shown(answer)}, but ${expected}`);
   }
+
+  /**
+   * Visitors and the server share their keys while the definition does not restrict visitors. Once
+   * it does, a visitor cannot have a key that the server has used before.
+   */
+  #ofOther(requester: Requester, key: string, isShared: boolean): First | undefined {
+    if (requester === 'server')
+      return isShared ? this.#firsts.get(idOf('visitor', key)) : undefined;
+    const first = requester === 'visitor' ? this.#firsts.get(idOf('server', key)) : undefined;
+    return first?.isShared ? first : undefined;
+  }
 }
+
+const idOf = (owner: string, key: string): string => JSON.stringify([owner, key]);
 
 const shown = (answer: Answer): string => showReturned(decodeAnswer(answer));

@@ -165,7 +165,7 @@ export class TableReference {
       this.#note(ran, kept);
       const text = (): string => named(taskText(task), version);
       if (!isDeferred(kept)) {
-        keys.follow(task, kept, index, text);
+        keys.follow(version.spec, task, kept, index, text);
         effects.follow(task, kept, { host, version, index, date }, text);
       }
       judge.checkTimer(version, task, kept);

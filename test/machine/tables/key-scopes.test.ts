@@ -1,0 +1,51 @@
+/** Proves: the server keeps its idempotency keys when visitors are restricted, and from them. */
+import { defineMachine, table } from 'seedraft';
+import { expect, test } from 'vitest';
+import { z } from 'zod';
+import { encodeRequest, keyedCall } from '../../../packages/machine/src/index.ts';
+import { Alone } from './alone.ts';
+
+const till = (version, access) =>
+  defineMachine({
+    version,
+    state: () => ({ rows: table(), count: 0 }),
+    commands: { pay: { ...access, input: z.int(), run: (state) => ++state.count } },
+  });
+const [OPEN, RESTRICTED, OPEN_AGAIN] = [till(1), till(2, { access: 'public' }), till(3)];
+const REUSED = { rejected: 'KEY_REUSED' };
+
+/** A call as a member with this version of the definition passes it on. */
+const sentBy = (version, owner, amount = 5) =>
+  keyedCall(version().spec, encodeRequest('pay', amount), 'order-17', owner);
+const [SERVER, VISITOR] = [{}, { isVisitor: true }];
+
+test("the server's key runs once when visitors become restricted, through either version", () => {
+  const machine = new Alone(OPEN);
+  expect(machine.send(sentBy(OPEN, SERVER))).toBe(1);
+  machine.restart(RESTRICTED);
+  expect([OPEN, RESTRICTED].map((one) => machine.send(sentBy(one, SERVER)))).toEqual([1, 1]);
+  expect(machine.send(sentBy(RESTRICTED, SERVER, 6))).toMatchObject(REUSED);
+  expect(machine.send(sentBy(RESTRICTED, VISITOR))).toMatchObject(REUSED);
+});
+
+test("the server's key runs once when the restriction is taken back", () => {
+  const machine = new Alone(RESTRICTED);
+  expect(machine.send(sentBy(OPEN, SERVER))).toBe(1);
+  expect(machine.send(sentBy(RESTRICTED, VISITOR))).toBe(2);
+  machine.restart(OPEN_AGAIN);
+  expect(machine.send(sentBy(OPEN_AGAIN, SERVER))).toBe(1);
+  expect(machine.send(sentBy(OPEN_AGAIN, VISITOR))).toBe(2);
+});
+
+test.for([OPEN, RESTRICTED])("a visitor cannot take the server's key in advance (%#)", (first) => {
+  const machine = new Alone(first);
+  expect(machine.send(sentBy(first, VISITOR))).toBe(1);
+  machine.restart(RESTRICTED);
+  expect([OPEN, RESTRICTED].map((one) => machine.send(sentBy(one, SERVER)))).toEqual([2, 2]);
+  expect(machine.send(sentBy(RESTRICTED, VISITOR))).toBe(1);
+});
+
+test('visitors and the server share their keys while visitors are not restricted', () => {
+  const machine = new Alone(OPEN);
+  expect([SERVER, VISITOR].map((one) => machine.send(sentBy(OPEN, one)))).toEqual([1, 1]);
+});
