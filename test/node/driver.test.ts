@@ -3,12 +3,12 @@
  * that they do not wait for ever.
  */
 
-import { defaultConfig } from 'seedraft/core';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { ReplicaDriver } from '../../packages/node/src/driver/driver.ts';
 import { StoreInbox } from '../../packages/node/src/driver/store-inbox.ts';
 import { HostClock } from '../../packages/node/src/runtime/clock.ts';
 import { RunningClock } from '../../packages/node/src/runtime/running-clock.ts';
+import { PRODUCTION } from '../../packages/replica/src/index.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
 afterEach(() => void vi.useRealTimers());
@@ -27,9 +27,14 @@ function leader() {
   const members = [{ id: 1, name: 'n1', role: 'voter', address: '', clientAddress: '' }];
   const driver = new ReplicaDriver({
     id: 1,
-    raft: defaultConfig,
+    raft: PRODUCTION.raft,
     seed: [1, 2, 3, 4],
-    snapshot: { everyEntries: 1000, everyBytes: 1e6, keep: 0 },
+    snapshot: PRODUCTION.snapshot,
+    isDiskNearlyFull: () => false,
+    facts: () => ({}),
+    verdicts: { kept: [] },
+    openReplayLog: () => ({ take: () => [], add: ignore, flush: ignore, close: ignore }),
+    skipEntries: [],
     recovered: {
       incarnation: 'first',
       core: {

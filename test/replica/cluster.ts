@@ -12,6 +12,7 @@ import {
   type ClientRequest,
   HIGHEST_LEVEL,
   type MemberMessage,
+  PRODUCTION,
   Replica,
   type ReplicaOptions,
   type StateMachine,
@@ -48,7 +49,7 @@ export const NEVER = { everyEntries: 1e9, everyBytes: 1e12, keep: 0 };
 export interface ClusterOptions {
   readonly members?: number;
   readonly raft?: Partial<RaftConfig>;
-  readonly snapshot?: ReplicaOptions['snapshot'];
+  readonly snapshot?: Partial<ReplicaOptions['snapshot']>;
   readonly maxStateBytes?: number;
   readonly maxHeapBytes?: number;
   readonly maxOpenRequests?: number;
@@ -177,16 +178,18 @@ export class TestCluster {
     const member = this.member(id);
     member.machine = (this.options.machine ?? (() => new Ledger()))();
     const boot = ++member.boots;
+    const { snapshot = NEVER } = this.options;
     const options: ReplicaOptions = {
       id,
       raft: { ...CONFIG, ...this.options.raft },
-      snapshot: this.options.snapshot ?? NEVER,
+      snapshot: { ...PRODUCTION.snapshot, mostBytes: 0, storedBytes: 0, ...snapshot },
       recovered: member.disk.recover(),
       seed: [id, boot, this.options.seed ?? 7, 0x9e3779b9],
       at: this.clockOf(member),
       machine: member.machine,
       transport: {
         send: (message) => this.#send(id, boot, message),
+        discard: () => {},
         reply: (requestId, reply) => {
           if (this.replies.has(requestId)) this.surplus.push(requestId);
           this.replies.set(requestId, reply);
@@ -197,6 +200,14 @@ export class TestCluster {
       maxStateBytes: this.options.maxStateBytes ?? 1e9,
       maxHeapBytes: this.options.maxHeapBytes ?? 1e9,
       maxOpenRequests: this.options.maxOpenRequests ?? 1000,
+      isDiskNearlyFull: () => false,
+      capacity: { bytes: Infinity, heapBytes: Infinity },
+      facts: () => ({ process: '', version: '', name: '', peerAddress: '', clientAddress: '' }),
+      wallClock: () => this.now,
+      stopwatch: () => 0,
+      verdicts: { kept: [], keep: () => true },
+      openReplayLog: () => ({ take: () => [], add: () => {} }),
+      skipEntries: [],
       highestLevel: member.build,
       raiseLevel: { after: this.options.raiseLevelAfter ?? Infinity, ...this.options.raiseLevel },
     };

@@ -71,7 +71,6 @@ function clusterOf(drawn, { classes = {}, ...options } = {}) {
         );
       return {
         machine: machines[id],
-        comparesStates: true,
         transport: { ...transport, send },
         verdicts: {
           kept: verdicts[id] ?? [],

@@ -42,7 +42,7 @@ function clusterOf(code, { members = 3, ...options } = {}) {
       records[id] ??= [];
       machines[id] = (code[id] ?? code.all)();
       const replayLog = { take: () => records[id], add: (one) => records[id].push(one) };
-      return { machine: machines[id], comparesStates: true, replayLog, ...settings };
+      return { machine: machines[id], openReplayLog: () => replayLog, ...settings };
     },
   });
   cluster.introduce();

@@ -8,7 +8,7 @@ test('each refusal names what is wrong', () => {
   const leader = cluster.leader();
   const change = (...changes) => {
     cluster.settle();
-    return cluster.call(leader, { type: 'ChangeMembership', changes, mode: 'single' });
+    return cluster.call(leader, { type: 'ChangeMembership', changes, mode: 'single', force: true });
   };
   const refused = (reason) => ({ type: 'Refused', code: 'INVALID_CHANGE', reason });
   const [one, other] = cluster.members.map(({ id }) => id).filter((id) => id !== leader);

@@ -1,10 +1,10 @@
 /** Proves which changes of members a leader refuses because they would end its majority. */
 import { newMember } from 'seedraft/core';
 import { expect, test } from 'vitest';
-import { TestCluster } from './cluster.ts';
+import { CONFIG, TestCluster } from './cluster.ts';
 
-function start(members = 3, guardsMajority = true) {
-  const cluster = new TestCluster({ members, own: () => ({ guardsMajority }) });
+function start(members = 3) {
+  const cluster = new TestCluster({ members });
   cluster.settle();
   const leader = cluster.leader();
   const followers = cluster.members.map(({ id }) => id).filter((id) => id !== leader);
@@ -116,7 +116,7 @@ test('a new leader waits for a follower that it has not heard yet', () => {
   expect(cluster.call(leader, { type: 'TransferLeadership', target: next }).type).toBe('Ok');
   const changes = [{ type: 'remove', id: leader }];
   const asked = cluster.ask(next, { type: 'ChangeMembership', changes, mode: 'single' });
-  cluster.run(1500);
+  cluster.run(2 * CONFIG.electionTimeoutMin);
   expect(cluster.replies.has(asked)).toBe(false);
   cluster.heal();
   cluster.run(100);
@@ -134,12 +134,9 @@ test('an unknown member keeps its own code', () => {
   expect(start().change([{ type: 'remove', id: 9 }]).code).toBe('UNKNOWN_MEMBER');
 });
 
-test.each([
-  ['with force', true, { force: true }],
-  ['without the guard, as in scenario files', false, {}],
-])('%s, the change is made', (_, isGuarded, more) => {
-  const { cluster, followers, change, voters } = start(3, isGuarded);
+test('with force, the change is made', () => {
+  const { cluster, followers, change, voters } = start();
   cluster.crash(followers[0]);
-  expect(change([{ type: 'remove', id: followers[1] }], more).type).toBe('Unknown');
+  expect(change([{ type: 'remove', id: followers[1] }], { force: true }).type).toBe('Unknown');
   expect(voters()).toBe(2);
 });

@@ -86,7 +86,6 @@ export class RowsCluster extends TestCluster {
       ...options,
       raft: { forwardProposals: true, snapshotChunkBytes: 512, ...options.raft },
       own: (id, given) => ({
-        comparesStates: true,
         verdicts: {
           kept: engines[id].verdicts,
           keep: (verdicts) => Boolean(Object.assign(engines[id], { verdicts })),

@@ -2,7 +2,11 @@
 
 import { randomBytes } from 'node:crypto';
 import { type Event, isVoterIn, type MemberId, memberOf } from '../../core/src/index.ts';
-import type { DataDirectory, ReplicaOptions } from '../../replica/src/index.ts';
+import {
+  type DataDirectory,
+  type ReplicaOptions,
+  replaysUsersCode,
+} from '../../replica/src/index.ts';
 import type { MemberStatus, PeerRefusal } from '../../wire/src/index.ts';
 import { ClientConnections } from './clients/clients.ts';
 import { archiveOptions, watchArchive } from './driver/archive-driver.ts';
@@ -163,25 +167,17 @@ export class Wiring {
     });
   }
 
-  #guardsOfUsersMachine({
-    environment,
-    storage: { identity, recovered },
-  }: WiringContext): Pick<ReplicaDriverOptions, 'replayLog' | 'watched'> {
-    if (environment.machine.isKeyValueStore || environment.machine.evaluation) return {};
+  #watchForStuckCode({ environment }: WiringContext): Pick<ReplicaDriverOptions, 'watched'> {
+    if (!replaysUsersCode(environment.machine)) return {};
     startWatchdog();
-    const snapshotIndex = recovered.core.snapshot?.lastIncludedIndex ?? 0;
-    return {
-      replayLog: new ReplayFile(environment.options.directory, identity, snapshotIndex),
-      watched: stuckWatch(environment, () => this.driver.replica),
-    };
+    return { watched: stuckWatch(environment, () => this.driver.replica) };
   }
 
   #createDriver(context: WiringContext): ReplicaDriver {
     const { clock, runningClock, inbox, log, turn } = context.environment;
     return new ReplicaDriver({
       ...replicaOptions(context),
-      ...this.#guardsOfUsersMachine(context),
-      guardsMajority: true,
+      ...this.#watchForStuckCode(context),
       clock,
       runningClock,
       inbox,
@@ -213,7 +209,7 @@ export class Wiring {
 
 function replicaOptions(
   context: WiringContext,
-): Omit<ReplicaOptions, 'at' | 'transport' | 'replayLog'> {
+): Pick<ReplicaDriverOptions, keyof ReplicaOptions & keyof ReplicaDriverOptions> {
   const { environment, leasePromise, seed } = context;
   const { options, settings } = environment;
   const { identity, recovered, store, rows } = context.storage;
@@ -225,7 +221,8 @@ function replicaOptions(
     recovered: leasePromise.recall(recovered),
     seed,
     machine: servedMachine(environment, environment.options.codeTracer?.around),
-    comparesStates: true,
+    openReplayLog: () =>
+      new ReplayFile(options.directory, identity, recovered.core.snapshot?.lastIncludedIndex ?? 0),
     verdicts: new VerdictFiles(options.directory, identity),
     wallClock: () => Date.now(),
     skipEntries: options.skipEntries ?? [],
@@ -251,10 +248,6 @@ function replicaOptions(
     facts: (configuration) => ({
       process: randomBytes(16).toString('hex'),
       version: VERSION,
-      limit: {
-        bytes: encodableLimit(settings.maxStateBytes),
-        heapBytes: encodableLimit(isOnDisk ? Infinity : settings.maxHeapBytes),
-      },
       ...announcedFacts(options, environment, memberOf(configuration, identity.id)),
     }),
   };
@@ -267,9 +260,4 @@ function isNewCluster({ identity, recovered: { core } }: WiringContext['storage'
     core.snapshot === null &&
     core.entries.every(({ kind }) => kind === 'configuration')
   );
-}
-
-/** Rounds a limit to a safe integer for the wire. NaN, like Infinity, means no limit. */
-function encodableLimit(limit: number): number {
-  return limit < Number.MAX_SAFE_INTEGER ? Math.max(0, Math.floor(limit)) : Number.MAX_SAFE_INTEGER;
 }

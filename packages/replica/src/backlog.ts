@@ -71,6 +71,6 @@ export class Backlog {
     if (this.#asked !== 0) return;
     this.#asked = from;
     const { store, config } = this.#member;
-    store.readEntries!(from, MAX_ENTRIES, config.maxInflightBytes);
+    store.readEntries(from, MAX_ENTRIES, config.maxInflightBytes);
   }
 }

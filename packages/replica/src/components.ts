@@ -1,21 +1,23 @@
 /** Builds the components of a replica from its options. */
 
-import { type Configuration, type MemberId, Raft, type RaftConfig } from '../../core/src/index.ts';
+import { type Configuration, type MemberId, Raft } from '../../core/src/index.ts';
 import { Archiver } from './archive/archiver.ts';
-import { type ClientLimits, Clients } from './clients/clients.ts';
+import { type ClientOptions, Clients } from './clients/clients.ts';
 import { StateLimits } from './clients/state-limits.ts';
 import type { ArchiveOptions } from './contract/archive.ts';
+import { replaysUsersCode } from './contract/classes.ts';
 import { HIGHEST_LEVEL } from './contract/levels.ts';
-import type { ProcessFacts } from './contract/messages.ts';
+import type { ProcessFacts, StateLimit } from './contract/messages.ts';
 import type {
   RecoveredMember,
+  ReplayLog,
   RowStore,
-  StateMachine,
   Store,
   Tracer,
   Transport,
   VerdictStore,
 } from './contract/ports.ts';
+import type { ReplicaSettings, RowsPolicy } from './contract/settings.ts';
 import { Tables } from './evaluation/tables.ts';
 import { hasCheckableRows } from './guards/comparable.ts';
 import { Replacement } from './guards/replacement.ts';
@@ -31,9 +33,8 @@ import { KnownPeers } from './membership/known-peers.ts';
 import { RaiseLevel, type RaisePolicy } from './membership/raise-level.ts';
 import { PeriodicTasks } from './periodic-tasks.ts';
 import type { Capacity } from './rows/capacity.ts';
-import { type RowsPolicy, StateOnDisk } from './rows/state-on-disk.ts';
+import { StateOnDisk } from './rows/state-on-disk.ts';
 import { ClusterTime } from './sessions/cluster-time.ts';
-import type { SnapshotPolicy } from './snapshots/own-snapshots.ts';
 import { Snapshots } from './snapshots/snapshots.ts';
 import { ReplicatedState } from './state/state.ts';
 
@@ -42,10 +43,12 @@ export interface RowsOptions extends Partial<RowsPolicy> {
   readonly isUsed: boolean;
 }
 
-export interface ReplicaOptions extends ClientLimits {
+/**
+ * Everything that a driver gives to a replica. No option turns a mechanism off, so a member behaves
+ * alike in every driver.
+ */
+export interface ReplicaOptions extends ClientOptions, Omit<ReplicaSettings, 'rows'> {
   readonly id: MemberId;
-  readonly raft: RaftConfig;
-  readonly snapshot: SnapshotPolicy;
   readonly recovered: RecoveredMember;
   /**
    * Four 32-bit words, new at each boot. The core draws random numbers from them, and snapshots are
@@ -53,7 +56,6 @@ export interface ReplicaOptions extends ClientLimits {
    */
   readonly seed: readonly [number, number, number, number];
   readonly at: number;
-  readonly machine: StateMachine;
   readonly transport: Transport;
   readonly store: Store;
   /**
@@ -63,26 +65,37 @@ export interface ReplicaOptions extends ClientLimits {
    */
   readonly rows?: RowsOptions;
   readonly tracer?: Tracer;
-  /** The member stops (STATE_TOO_LARGE) instead of loading a larger state. Default: no limit. */
-  readonly capacity?: Capacity;
+  /**
+   * Above this size of the state (`machine.size`, bytes), commands that may make it larger are
+   * refused.
+   */
+  readonly maxStateBytes: number;
+  /** The same limit for `machine.heapBytes`. */
+  readonly maxHeapBytes: number;
+  /** While this returns true, a leader treats the state as being at its limit. */
+  readonly isDiskNearlyFull: () => boolean;
+  /** The member stops (STATE_TOO_LARGE) instead of loading a larger state. */
+  readonly capacity: Capacity;
   /**
    * Returns the facts that this member announces to its peers, given the configuration in the log
-   * at the start.
+   * at the start. The replica adds its limit and its machine.
    */
-  readonly facts?: (logged: Configuration) => ProcessFacts;
+  readonly facts: (logged: Configuration) => Omit<ProcessFacts, 'limit' | 'machine'>;
   /** When the feature level rises by itself. Default: only on request. */
   readonly raiseLevel?: Partial<RaisePolicy>;
   /** The highest feature level of this build; lower values simulate an older one. */
   readonly highestLevel?: number;
-  /** @internal The date in ms since 1970. A definition with tables needs it. */
-  readonly wallClock?: () => number;
-  /** @internal Members compare the digests of their states. Default: false. */
-  readonly comparesStates?: boolean;
-  /** @internal Without it, a restart forgets that the state is wrong. */
-  readonly verdicts?: VerdictStore;
-  /** @internal The ids of entries whose commands are not run. */
-  readonly skipEntries?: readonly string[];
-  /** @internal Archives the log. This needs `wallClock`, and raises the feature level to 5. */
+  /** The date in ms since 1970. */
+  readonly wallClock: () => number;
+  readonly verdicts: VerdictStore;
+  /**
+   * Called once, if a replay runs the user's code. The member stops if a replay differs from what
+   * it has recorded there.
+   */
+  readonly openReplayLog: () => ReplayLog;
+  /** The ids of entries whose commands are not run. */
+  readonly skipEntries: readonly string[];
+  /** Archives the log, and raises the feature level to 5. */
   readonly archive?: ArchiveOptions | undefined;
 }
 
@@ -112,9 +125,9 @@ export function createComponents(options: ReplicaOptions): Components {
   const { highestLevel = HIGHEST_LEVEL } = options;
 
   const raft = new Raft({ id, config, recovered: recovered.core, seed, at });
-  const facts = options.facts?.(raft.configuration);
+  const facts = { ...options.facts(raft.configuration), limit: announcedLimit(options) };
   const peers = new KnownPeers(id, highestLevel, facts, () => raft.configuration);
-  const { machine, replayLog } = options;
+  const { machine } = options;
   if (machine.machineInfo !== undefined) peers.setMachine(machine.machineInfo);
   const member = createMember(options, raft, highestLevel);
 
@@ -126,7 +139,7 @@ export function createComponents(options: ReplicaOptions): Components {
   const policy = { after: Infinity, atOnceUpTo: 1, isFounder: false, ...options.raiseLevel };
   const raiseLevel = new RaiseLevel(member, peers, policy, archiver);
   raiseLevel.reconsider(at);
-  const limit = { bytes: options.maxStateBytes, heapBytes: options.maxHeapBytes ?? Infinity };
+  const limit = { bytes: options.maxStateBytes, heapBytes: options.maxHeapBytes };
   const limits = new StateLimits(member, peers, limit, options.isDiskNearlyFull);
   const tables = createTables(options, { member, peers, snapshots, jump, limits });
   const clients = new Clients(member, snapshots, options, raiseLevel, limits, jump, peers, tables);
@@ -135,9 +148,9 @@ export function createComponents(options: ReplicaOptions): Components {
   const { incarnation } = recovered;
   const tasks = new PeriodicTasks(member, snapshots, bootstrap, incarnation, raiseLevel, jump);
 
-  const replay =
-    replayLog === undefined || tables !== null ? null : new ReplayCheck(member, machine, replayLog);
-  const isComparing = options.comparesStates === true;
+  const replay = replaysUsersCode(machine)
+    ? new ReplayCheck(member, machine, options.openReplayLog())
+    : null;
   const { disk } = member.state;
   const replacement = new Replacement(member, snapshots, jump);
   const repair = disk?.isCheckable ? new RowRepair(member, snapshots, replacement) : null;
@@ -147,7 +160,6 @@ export function createComponents(options: ReplicaOptions): Components {
     peers,
     snapshots,
     replay,
-    isComparing,
     repair,
     replacement,
   );
@@ -180,10 +192,22 @@ export function createComponents(options: ReplicaOptions): Components {
   };
 }
 
+/** A state on disk takes little of the heap, whatever the same state takes of a peer's. */
+function announcedLimit({ maxStateBytes, maxHeapBytes, rows }: ReplicaOptions): StateLimit {
+  return {
+    bytes: encodableLimit(maxStateBytes),
+    heapBytes: encodableLimit(rows?.isUsed ? Infinity : maxHeapBytes),
+  };
+}
+
+/** Rounds a limit to a safe integer for the wire. NaN, like Infinity, means no limit. */
+function encodableLimit(limit: number): number {
+  return limit < Number.MAX_SAFE_INTEGER ? Math.max(0, Math.floor(limit)) : Number.MAX_SAFE_INTEGER;
+}
+
 function createArchiver(options: ReplicaOptions, member: Member, jump: IndexJump): Archiver | null {
   const { archive, machine, wallClock, recovered } = options;
   if (archive === undefined) return null;
-  if (wallClock === undefined) throw new TypeError('the archive needs wallClock');
   const { incarnation } = recovered;
   const base = recovered.core.snapshot?.lastIncludedIndex ?? 0;
   const kept = recovered.core.entries.filter(({ index }) => index <= base);
@@ -211,8 +235,8 @@ function createMember(options: ReplicaOptions, raft: Raft, highestLevel: number)
   const member = new Member(raft, config, state, transport, store, tracer, at);
   member.seed = options.seed;
 
-  if (options.capacity !== undefined) state.capacity = options.capacity;
-  state.skipped = options.skipEntries ?? [];
+  state.capacity = options.capacity;
+  state.skipped = options.skipEntries;
   state.isBootstrapDoubted = snapshot === null && !member.hasInitialConfiguration;
   if (disk !== null && saved !== null) state.resume(recovered.rows!, at);
   return member;
@@ -229,8 +253,6 @@ function createTables(
   }: Pick<Components, 'member' | 'peers' | 'snapshots' | 'jump' | 'limits'>,
 ): Tables | null {
   if (machine === undefined || info === undefined) return null;
-  if (wallClock === undefined)
-    throw new TypeError('a definition with tables needs createNode or the simulator');
   const isFull = (): boolean => limits.fullMember !== 0;
   const freeBytes = (): number => limits.freeBytes;
   return new Tables(member, {

@@ -50,6 +50,7 @@ export {
   isThenable,
   isUsersClass,
   ownsDirectory,
+  replaysUsersCode,
   streamsRestore,
   unwrapped,
   WRAPPED,
@@ -118,6 +119,7 @@ export {
   type SwitchRequest,
 } from './contract/request.ts';
 export type * from './contract/rows.ts';
+export { PRODUCTION, type ReplicaSettings, timeoutsFor } from './contract/settings.ts';
 export {
   headerOfSnapshot,
   levelOfSnapshot,

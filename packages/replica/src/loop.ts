@@ -181,7 +181,7 @@ export class Loop {
     this.#step(input);
     this.#applier.runDue();
     tasks.runDue(input.at);
-    this.#components.clients.admin.guard?.runDue(input.at);
+    this.#components.clients.admin.guard.runDue(input.at);
     comparison.runDue(input.at);
     replacement.runDue(input.at);
     tables?.runDue(input.at);
@@ -206,7 +206,7 @@ export class Loop {
     const { persist, messages, snapshotChunk, replies, commits, events } = effects;
     if (persist !== null) this.#persist(persist, message.at);
     if (events.length > 0 && events.some(({ type }) => type === 'LinksOverloaded'))
-      member.transport.discard?.();
+      member.transport.discard();
     for (let i = 0; i < messages.length; i += 1) this.#send(messages[i]!);
     if (snapshotChunk !== null) snapshots.receiver.store(snapshotChunk);
     for (let i = 0; i < replies.length; i += 1) this.#onReply(replies[i]!);

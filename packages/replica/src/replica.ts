@@ -134,7 +134,7 @@ export class Replica {
       readsAt,
       this.raft.deadline,
       tasks.dueAt,
-      this.#components.clients.admin.guard?.dueAt ?? Infinity,
+      this.#components.clients.admin.guard.dueAt,
       comparison.dueAt,
       replacement.dueAt,
       archiver?.dueAt ?? Infinity,

@@ -78,9 +78,6 @@ async function startNodeAndApis(
       return machine;
     },
     servesHttp: (options.apis ?? []).some(({ protocol }) => protocol === 'http'),
-    // Some clients cannot contact the leader themselves: those of other protocols, and those that
-    // cannot reach it.
-    raft: { forwardProposals: true, ...options.raft },
     advertise: { ...options.advertise, ...(probes && { http: probes.address }) },
     log: (event) => {
       options.log(event);

@@ -13,7 +13,7 @@ import type { Clock, Micros } from '../time/clock.ts';
 import type { Randomness, Stream } from '../time/random.ts';
 import type { Flight } from './link.ts';
 import type { Network } from './network.ts';
-import { isRequest, requestsFrom, sortForTurn, type Waiting } from './turn.ts';
+import { groupFrom, isRequest, sortForTurn, type Waiting } from './turn.ts';
 
 /**
  * The functions of the simulated world that a process needs: a world with time (engine.ts), or one
@@ -82,8 +82,13 @@ export abstract class Process {
   abstract get deadline(): number;
   /** Handles one input, including a due tick. Called only while the process runs. */
   protected abstract take(kind: number, a: number, ordinal: number, item: unknown): void;
-  /** Handles the requests of a turn together, and counts each as an event. */
+  /** Handles the requests or the messages of a turn together, and counts each as an event. */
   protected abstract takeTogether(inputs: readonly Waiting[]): void;
+
+  /** Whether a turn passes inputs of this kind to `takeTogether`. */
+  protected takesTogether(kind: number): boolean {
+    return isRequest(kind);
+  }
 
   /** Number of requests that wait. */
   protected get waitingRequests(): number {
@@ -174,10 +179,10 @@ export abstract class Process {
     let done = 0;
     while (done < count && this.pauses === 0) {
       const { kind, a, ordinal, item } = inbox[done]!;
-      const requests = isRequest(kind) ? requestsFrom(inbox as Waiting[], done, count) : null;
-      for (let left = requests?.length ?? 1; left > 0; left -= 1) inbox[done++] = null;
+      const group = this.takesTogether(kind) ? groupFrom(inbox as Waiting[], done, count) : null;
+      for (let left = group?.length ?? 1; left > 0; left -= 1) inbox[done++] = null;
       if (done === inbox.length) this.#inbox = [];
-      if (requests !== null) this.#performTogether(requests);
+      if (group !== null) this.#performTogether(group);
       else if (kind !== EventKind.Tick) this.#perform(kind, a, ordinal, item);
       if (this.epoch !== epoch) return;
     }
@@ -229,7 +234,7 @@ export abstract class Process {
     this.#performed();
   }
 
-  /** Handles the requests of a turn as one step, in which each is an event. */
+  /** Handles several inputs of a turn as one step, in which each is an event. */
   #performTogether(inputs: readonly Waiting[]): void {
     this.takeTogether(inputs);
     this.#performed();

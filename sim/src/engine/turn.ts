@@ -1,6 +1,7 @@
 /**
  * A turn, as in the production node (`Driver.turn`): inputs that arrived since the last turn are
- * handled together. Disk completions come first, then messages of peers, each as a separate step.
+ * handled together. Disk completions come first, then messages of peers. Each is a separate step,
+ * unless the member evaluates the commands in them together (`Replica.receiveTogether`).
  * Then all requests follow in one call (`Replica.requestAll`), so that their commands share one
  * write and one message to each follower. The tick comes last, if it is due. Inputs of the same
  * kind keep their order. The node's group commit only delays requests, as the network does here.
@@ -20,15 +21,20 @@ export function isRequest(kind: number): boolean {
   return kind === EventKind.ClientRequest || kind === EventKind.Operator;
 }
 
-function rankOf(kind: number): number {
-  if (kind === EventKind.Tick) return 3;
-  if (isRequest(kind)) return 2;
-  const isMessage =
+/** Whether it comes from a peer's connection. */
+export function isMessage(kind: number): boolean {
+  return (
     kind === EventKind.Deliver ||
     kind === EventKind.Arriving ||
     kind === EventKind.Campaign ||
-    kind === EventKind.PeerDown;
-  return isMessage ? 1 : 0;
+    kind === EventKind.PeerDown
+  );
+}
+
+function rankOf(kind: number): number {
+  if (kind === EventKind.Tick) return 3;
+  if (isRequest(kind)) return 2;
+  return isMessage(kind) ? 1 : 0;
 }
 
 /** Sorts inputs into a turn's order, in place. */
@@ -42,9 +48,10 @@ export function sortForTurn(inputs: Waiting[]): void {
   }
 }
 
-/** The requests that begin at `from` in sorted inputs, and are handled together. */
-export function requestsFrom(inputs: readonly Waiting[], from: number, limit: number): Waiting[] {
+/** The requests, or the messages, that begin at `from` in sorted inputs. */
+export function groupFrom(inputs: readonly Waiting[], from: number, limit: number): Waiting[] {
+  const rank = rankOf(inputs[from]!.kind);
   let to = from;
-  while (to < limit && isRequest(inputs[to]!.kind)) to += 1;
+  while (to < limit && rankOf(inputs[to]!.kind) === rank) to += 1;
   return inputs.slice(from, to);
 }

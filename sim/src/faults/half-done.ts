@@ -29,7 +29,8 @@ export const beginChange: Begin = (world, leader, draw, isUncommitted) => {
   const { subject, changes } = drawChange(world, leader, draw);
   if (!keepsQuorum(world, changes)) return null;
   const mode = changes.length > 1 || draw.chance('joint', 300_000) ? 'joint' : 'single';
-  world.ask(leader.id, { type: 'ChangeMembership', changes, mode });
+  const { force } = world.plan;
+  world.ask(leader.id, { type: 'ChangeMembership', changes, mode, ...(force && { force }) });
 
   const raft = leader.raft!;
   const before = raft.configurationIndex;

@@ -78,7 +78,8 @@ function strandWithChange(world: RaftFaultWorld, leader: MemberView, draw: Draw)
   const planned = planJointChange(world, wanted, draw);
   if (planned === null) return null;
   const heal = cutOff(world, leader);
-  world.ask(leader.id, { type: 'ChangeMembership', changes: planned.changes, mode: 'joint' });
+  const { changes } = planned;
+  world.ask(leader.id, { type: 'ChangeMembership', changes, mode: 'joint', force: true });
   return {
     ...described(
       msg`${leader} is cut off, and then asked for this change of members: ${planned.description}`,

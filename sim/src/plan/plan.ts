@@ -5,6 +5,7 @@
  */
 
 import type { RaftConfig } from '../../../packages/core/src/index.ts';
+import type { ReplicaSettings } from '../../../packages/replica/src/index.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
 import type { PlannedCall } from './search.ts';
 import type { TableLimits } from './table-limits.ts';
@@ -301,14 +302,7 @@ export interface Plan {
    * addition to `raft`.
    */
   readonly mixed?: readonly MixedSettings[];
-  readonly snapshot: {
-    readonly everyEntries: number;
-    readonly everyBytes: number;
-    readonly keep: number;
-    readonly mostBytes?: number;
-    readonly keepBytes?: number;
-    readonly storedBytes?: number;
-  };
+  readonly snapshot: ReplicaSettings['snapshot'];
   /** What each member accepts from clients. Default: more than any run needs. */
   readonly memberLimits?: { readonly maxStateBytes?: number; readonly maxOpenRequests?: number };
   /** With tables: the sizes of pages, caches and steps of work. Default: those of a real member. */
@@ -326,6 +320,8 @@ export interface Plan {
   readonly state?: 'disk' | 'mixed';
   /** The first configuration binds no id to a disk, so the first leader has to. */
   readonly unbound?: boolean;
+  /** Operators add `force` to their changes of members, so the leader begins unsafe ones too. */
+  readonly force?: boolean;
   readonly archive?: ArchivePlan;
   /** Encodes messages as frames and stores bytes on simulated disks, instead of passing objects. */
   readonly bytes: boolean;

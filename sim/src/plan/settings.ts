@@ -3,11 +3,23 @@
  * each boot while they are changed member by member. Time limits use the longest of them.
  */
 import type { MemberId, RaftConfig } from '../../../packages/core/src/index.ts';
-import { HIGHEST_LEVEL } from '../../../packages/replica/src/index.ts';
+import { HIGHEST_LEVEL, type ReplicaOptions } from '../../../packages/replica/src/index.ts';
 import type { MixedSettings, Plan } from './plan.ts';
+import { SIMULATED, SIMULATED_HOST } from './simulated.ts';
 
-export function memberLimits(plan: Plan): Required<NonNullable<Plan['memberLimits']>> {
-  return { maxStateBytes: 256 * 1024 * 1024, maxOpenRequests: 10_000, ...plan.memberLimits };
+type MemberLimits = Pick<
+  ReplicaOptions,
+  'maxStateBytes' | 'maxHeapBytes' | 'capacity' | 'isDiskNearlyFull' | 'maxOpenRequests'
+>;
+
+export function memberLimits(plan: Plan): MemberLimits {
+  const { maxOpenRequests } = SIMULATED;
+  return {
+    ...SIMULATED_HOST,
+    isDiskNearlyFull: () => false,
+    maxOpenRequests,
+    ...plan.memberLimits,
+  };
 }
 
 type Settings = Pick<Plan, 'raft' | 'mixed'>;

@@ -3,12 +3,9 @@ import type {
   ReplayLog,
   ReplayRecord,
   ReplicaOptions,
-  StateMachine,
   Verdict,
   VerdictStore,
 } from '../../../packages/replica/src/index.ts';
-import type { Plan } from '../plan/plan.ts';
-import { hasVersions } from '../plan/settings.ts';
 
 /** No fault of a disk excuses these. */
 export const GUARD_CODES: readonly string[] = [
@@ -17,20 +14,11 @@ export const GUARD_CODES: readonly string[] = [
   'ENTRY_UNREADABLE',
 ];
 
-/**
- * Members compare their states only if they know each other's versions. Guards send messages, so
- * sampled checks have them too: a run that fails must have the same events with every check.
- */
-export function hasGuards(plan: Plan): boolean {
-  const isMisled = plan.faults.some(({ fault }) => fault === 'wrong-state');
-  return plan.workload.kind === 'own' || hasVersions(plan) || isMisled;
-}
-
 /** `member` holds what a real one has in files. */
-export function guardsOf(
-  machine: StateMachine,
-  member: { readonly replayRecords: ReplayRecord[]; verdicts: readonly Verdict[] },
-): Pick<ReplicaOptions, 'comparesStates' | 'replayLog' | 'verdicts'> {
+export function guardsOf(member: {
+  readonly replayRecords: ReplayRecord[];
+  verdicts: readonly Verdict[];
+}): Pick<ReplicaOptions, 'openReplayLog' | 'verdicts'> {
   const verdicts: VerdictStore = {
     kept: member.verdicts,
     keep(current) {
@@ -38,8 +26,7 @@ export function guardsOf(
       return true;
     },
   };
-  if (machine.isKeyValueStore) return { comparesStates: true, verdicts };
   const records = member.replayRecords;
   const replayLog: ReplayLog = { take: () => records, add: (record) => void records.push(record) };
-  return { comparesStates: true, replayLog, verdicts };
+  return { openReplayLog: () => replayLog, verdicts };
 }

@@ -37,7 +37,7 @@ import type { HandlerFault } from '../engine/fault.ts';
 import type { Flight, Part } from '../engine/link.ts';
 import type { Network } from '../engine/network.ts';
 import { Process, type ProcessWorld } from '../engine/process.ts';
-import type { Waiting } from '../engine/turn.ts';
+import { isMessage, isRequest, type Waiting } from '../engine/turn.ts';
 import type { HostedMachine } from '../machine/application.ts';
 import { closeMachine } from '../machine/checked-class.ts';
 import type { Digest, MemberView, RowStep, StoreStep } from '../plan/observer.ts';
@@ -239,19 +239,10 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
 
   protected take(kind: number, _from: number, ordinal: number, item: unknown): void {
     const replica = this.replica!;
-    const world = this.#world;
-    const at = this.time.millis(world.now);
+    const at = this.clock();
     this.checks.beforeInput(at, kind, ordinal, item);
-    if (kind === EventKind.Deliver) {
-      const flight = item as Flight;
-      const message = flight.message as MemberMessage;
-      const { incarnation } = flight;
-      world.network.recycle(flight);
-      this.checks.onReceive(message);
-      this.#noteConnection(replica, at, message.from);
-      const isDigest = message.type === 'StateDigest';
-      replica.receive(at, incarnation, isDigest ? this.checks.wrongState.hear(message) : message);
-      if (message.type === 'About') this.#host?.noteAnnouncement(message, at);
+    if (isMessage(kind)) {
+      replica.receiveTogether(() => this.#takeMessage(replica, at, kind, ordinal, item));
     } else if (kind === EventKind.Tick) {
       this.#host?.runDue(at);
       replica.tick(at);
@@ -264,6 +255,22 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
     }
     this.checks.afterInput(kind, ordinal);
     this.#endInput(at);
+  }
+
+  #takeMessage(replica: Replica, at: number, kind: number, ordinal: number, item: unknown): void {
+    if (kind !== EventKind.Deliver) {
+      this.#takeRare(replica, at, kind, ordinal, item);
+      return;
+    }
+    const flight = item as Flight;
+    const message = flight.message as MemberMessage;
+    const { incarnation } = flight;
+    this.#world.network.recycle(flight);
+    this.checks.onReceive(message);
+    this.#noteConnection(replica, at, message.from);
+    const isDigest = message.type === 'StateDigest';
+    replica.receive(at, incarnation, isDigest ? this.checks.wrongState.hear(message) : message);
+    if (message.type === 'About') this.#host?.noteAnnouncement(message, at);
   }
 
   /** Simulated members have no connections, so the first message of a boot stands for one. */
@@ -283,7 +290,31 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
     this.checks.onIdle(at);
   }
 
+  /** Without tables, nothing waits for a turn's last message, so rules can check after each. */
+  protected override takesTogether(kind: number): boolean {
+    return isRequest(kind) || (this.#host !== null && isMessage(kind));
+  }
+
   protected takeTogether(inputs: readonly Waiting[]): void {
+    if (isRequest(inputs[0]!.kind)) this.#takeRequests(inputs);
+    else this.#takeMessages(inputs);
+  }
+
+  #takeMessages(inputs: readonly Waiting[]): void {
+    const replica = this.replica!;
+    const world = this.#world;
+    const at = this.clock();
+    replica.receiveTogether(() => {
+      for (const { kind, a, ordinal, item } of inputs) {
+        world.executed(kind, a, this.id, ordinal);
+        world.acting = this;
+        this.#takeMessage(replica, at, kind, ordinal, item);
+      }
+    });
+    this.#endInput(at);
+  }
+
+  #takeRequests(inputs: readonly Waiting[]): void {
     const world = this.#world;
     const asked: ClientsRequest[] = [];
     for (let n = 0; n < inputs.length; n += 1) {

@@ -65,7 +65,13 @@ export class Operators {
    */
   changeMembership(changes: readonly MemberChange[], mode: 'single' | 'joint' | 'explicit'): void {
     const isSafe = () => keepsQuorum(this.#faults, changes);
-    const request: ClientRequest = { type: 'ChangeMembership', changes, mode };
+    const { force } = this.#world.plan;
+    const request: ClientRequest = {
+      type: 'ChangeMembership',
+      changes,
+      mode,
+      ...(force && { force }),
+    };
     // An explicitly requested change is made even if it is unsafe from the beginning.
     this.#retry(request, this.#world.now + TIMEOUT, isSafe() ? isSafe : () => true);
   }

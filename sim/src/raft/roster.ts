@@ -20,12 +20,12 @@ import {
   type ReplicaOptions,
   type StateMachine,
 } from '../../../packages/replica/src/index.ts';
-import { hasBandwidth } from '../clients/flows.ts';
 import type { Disk, DiskOptions } from '../disk/disk.ts';
 import type { Network } from '../engine/network.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import type { CrashFate, DiskFault } from '../plan/observer.ts';
 import { hasVersions, memberLimits, newestLevel, settingsAt } from '../plan/settings.ts';
+import { SIMULATED } from '../plan/simulated.ts';
 import { WallClocks } from '../plan/wall-clocks.ts';
 import { EventKind } from '../time/choices.ts';
 import { Clock, type Micros } from '../time/clock.ts';
@@ -34,7 +34,7 @@ import { Violation } from '../violations/violation.ts';
 import { bootstrapConfiguration, bootstrapMember, incarnationOf } from './bootstrap.ts';
 import { CheckedRows } from './checkers/checked-rows.ts';
 import { CheckedStore } from './checkers/checked-store.ts';
-import { GUARD_CODES, guardsOf, hasGuards } from './guards.ts';
+import { GUARD_CODES, guardsOf } from './guards.ts';
 import { type MemberWorld, SimMember } from './member.ts';
 import type { Rollout } from './rollout.ts';
 import { Versions } from './versions.ts';
@@ -53,15 +53,6 @@ function isOnlyVoter({ id, raft }: SimMember): boolean {
 
 /** The log and term of a disk to which nothing was ever written. */
 const BLANK = { log: null, term: 0 };
-/** Small limits, so that batches, full caches and waiting entries are frequent. */
-const ROWS = {
-  batchBytes: 3072,
-  batchAfter: 200,
-  mostBytes: 8192,
-  cacheBytes: 4096,
-  pageRows: 10,
-  fewestPrefetched: 1,
-};
 
 /**
  * Faults that may destroy the disk's content; the others only delay operations, or are reported in
@@ -100,7 +91,7 @@ export class Roster {
   readonly #disk: (options: DiskOptions) => Disk;
   readonly #byId: (SimMember | undefined)[] = [];
   readonly #clockOrigin: Micros;
-  readonly #versions: Versions | null;
+  readonly #versions: Versions;
 
   constructor(
     world: RosterWorld,
@@ -116,8 +107,7 @@ export class Roster {
     for (const { clock } of world.plan.members) earliest = Math.min(earliest, clock.offset);
     this.#clockOrigin = -earliest;
     this.bootstrap = bootstrapConfiguration(world.plan, world.randomness);
-    const isAnnounced = hasVersions(world.plan) || hasGuards(world.plan);
-    this.#versions = isAnnounced ? new Versions(world, this.members) : null;
+    this.#versions = new Versions(world, this.members);
   }
 
   /** Boots the planned members. */
@@ -277,7 +267,7 @@ export class Roster {
     member.startedAt = this.#world.now;
     member.store = new CheckedStore(member.disk, member, this.#world.plan);
 
-    const steady = this.#world.plan.steady && { slowCheckBytes: ROWS.mostBytes };
+    const steady = this.#world.plan.steady && { slowCheckBytes: SIMULATED.rows.mostBytes };
     const replica = new Replica({
       id: member.id,
       raft,
@@ -286,20 +276,19 @@ export class Roster {
       seed: this.#world.randomness.words('boot', member.id, member.boots),
       at: member.clock(),
       machine,
-      ...(machine.evaluation && this.#forTables(member)),
-      ...(this.archive && {
-        archive: this.archive.optionsOf(member),
-        wallClock: this.wallClockOf(member),
-      }),
-      stopwatch: hasBandwidth(this.#world.plan) ? member.checks.readWork.stopwatch : undefined,
+      facts: this.#factsOf(member),
+      wallClock: this.wallClockOf(member),
+      stopwatch: member.checks.readWork.stopwatch,
+      archive: this.archive?.optionsOf(member),
+      skipEntries: [],
       transport: member,
       store: member.store,
-      ...(member.rows && { rows: { store: member.rows, isUsed, ...ROWS, ...steady } }),
+      ...(member.rows && { rows: { store: member.rows, isUsed, ...SIMULATED.rows, ...steady } }),
       tracer: member,
       ...memberLimits(this.#world.plan),
       highestLevel: member.level,
       raiseLevel: { after: this.#raiseLevelAfter(member) },
-      ...(hasGuards(this.#world.plan) && guardsOf(machine, member)),
+      ...guardsOf(member),
     });
     this.#world.acting = null;
     if (!member.hasAmnesia) {
@@ -325,16 +314,13 @@ export class Roster {
     return randomness.draw('raise', id).pick(`${boots}`, delays);
   }
 
-  /** Members with tables announce themselves over the network, with their date. */
-  #forTables(member: SimMember): Pick<ReplicaOptions, 'facts' | 'wallClock'> {
+  /** A simulated member has no addresses, and its name is in the log. */
+  #factsOf(member: SimMember): ReplicaOptions['facts'] {
     const process = this.#world.randomness
       .words('process', member.id, member.boots)
       .map(hexOf)
       .join('');
-    return {
-      facts: () => ({ process, version: '', name: '', peerAddress: '', clientAddress: '' }),
-      wallClock: this.wallClockOf(member),
-    };
+    return () => ({ process, version: '', name: '', peerAddress: '', clientAddress: '' });
   }
 
   wallClockOf(member: SimMember): () => number {
@@ -366,7 +352,7 @@ export class Roster {
     }
     if (GUARD_CODES.includes(thrown.code)) return false;
     if (this.rollout?.excuses(member, thrown)) return true;
-    if (!this.#versions?.isOutdated(member, thrown)) return member.diskFaultState.allowsStop;
+    if (!this.#versions.isOutdated(member, thrown)) return member.diskFaultState.allowsStop;
     member.isUpgraded = true;
     return true;
   }
@@ -383,7 +369,7 @@ export class Roster {
   #halt(member: SimMember, how: CrashFate): void {
     member.stopped();
     member.disk?.crash(how);
-    this.#versions?.disconnect(member);
+    this.#versions.disconnect(member);
   }
 
   /**

@@ -5,6 +5,7 @@
  */
 import type { RaftConfig } from '../../../packages/core/src/index.ts';
 import type { DiskKnobs, NetworkKnobs, Plan, WorkloadPlan } from '../plan/plan.ts';
+import { SIMULATED } from '../plan/simulated.ts';
 
 export const DEFAULTS = {
   voters: 5,
@@ -87,7 +88,6 @@ export const CALM_WORKLOAD: WorkloadPlan = {
 };
 
 export const CALM_SNAPSHOT: Plan['snapshot'] = {
-  everyEntries: 1_000,
-  everyBytes: 16_777_216,
-  keep: 100,
+  ...SIMULATED.snapshot,
+  storedBytes: 0,
 };

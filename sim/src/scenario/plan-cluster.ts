@@ -50,6 +50,7 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
   // use up the few steps of a search's short runs, so it is not drawn with `search: steps`.
   const mayBeUnbound = isDrawn('cluster') && scenario.search !== 'steps';
   const unbound = scenario.cluster.unbound ?? (mayBeUnbound && switches.has('unbound'));
+  const force = scenario.cluster.force ?? (isDrawn('membership') && draw.chance('force', FORCED));
   const turn = scenario.cluster.turn ?? (isDrawn('raft') ? drawTurn(draw, switches) : 0);
   const raft = planRaft(
     scenario,
@@ -100,6 +101,7 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
     turn,
     ...(state !== 'memory' && { state }),
     ...(unbound && { unbound }),
+    ...(force && { force }),
     ...(scenario.archive && { archive: planArchive(scenario, head.root) }),
     bytes:
       scenario.bytes ??
@@ -180,6 +182,8 @@ function planSituations(
   return { ...situated, faults, bytes: situated.bytes || (scenario.bytes ?? touchesDisk(faults)) };
 }
 
+/** The share of the seeds whose operators force their changes of members, in ppm. */
+const FORCED = 300_000;
 /** The share of the seeds that end with a drill, beside those whose situation has one, in ppm. */
 const DRILLS = 250_000;
 

@@ -8,7 +8,7 @@ import type { TemporaryStateName } from '../../../packages/replica/src/index.ts'
 import type { Plan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
-import { CALM_DISK, CALM_NETWORK, CALM_WORKLOAD } from './defaults.ts';
+import { CALM_DISK, CALM_NETWORK, CALM_SNAPSHOT, CALM_WORKLOAD } from './defaults.ts';
 import { TIMEOUT, withLongFault } from './long-fault.ts';
 import { CAUSES, type Load } from './state-causes.ts';
 import {
@@ -50,6 +50,7 @@ export function withLastingState(drawn: Plan, draw: Draw, given: Load | undefine
     blackBox: false,
     raft: { ...long.raft, snapshotChunkBytes: draw.pick('chunk', [512, 65_536]) },
     snapshot: {
+      ...CALM_SNAPSHOT,
       everyEntries: draw.pick('every', steady === 'writes' ? [30, 60] : [10, 1_000]),
       everyBytes: 1_000_000,
       keep: draw.pick('keep', [0, 0, 10]),

@@ -57,6 +57,7 @@ export function planToScenario(plan: Plan, story?: string): ScenarioInput {
       turn: plan.turn,
       ...(plan.state !== undefined && { state: plan.state }),
       ...(plan.unbound === true && { unbound: true }),
+      ...(plan.force === true && { force: true }),
       ...(logs.length === 0 ? {} : { logs: Object.fromEntries(logs) }),
       terms: Object.fromEntries(terms),
       ...(priorities.length > 0 && { priorities: Object.fromEntries(priorities) }),

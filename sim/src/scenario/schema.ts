@@ -121,6 +121,8 @@ const clusterSchema = z.strictObject({
    * binds each member when it hears from it.
    */
   unbound: z.boolean().optional(),
+  /** Operators add `force` to their changes of members. */
+  force: z.boolean().optional(),
   /** Terms of the entries in a member's initial log: `n1: [1, 1, 4]`. */
   logs: z.record(name, terms).optional(),
   /** A member's initial currentTerm; default: the term of its last entry. */

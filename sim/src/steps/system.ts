@@ -208,6 +208,8 @@ export class StepsSystem implements System {
       type: 'ChangeMembership',
       changes: changes.map((change) => this.#changeOf(change)),
       mode,
+      // A step takes effect at once, and does not wait for the voters' answers.
+      force: true,
     });
   }
 

@@ -164,6 +164,9 @@ const DEFINITIONS = {
   'S23.change': safety(
     'Exactly the invalid membership changes are refused as invalid. A change does what was asked and nothing else, and is answered once fully committed.',
   ),
+  'S23.majority': safety(
+    'Without `force`, a leader begins no change of members after which the working voters would be no majority.',
+  ),
   'S23.transfer': safety(
     'A leadership transfer succeeds only if its target leads, and is refused only for a true reason.',
   ),

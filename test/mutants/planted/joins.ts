@@ -55,9 +55,9 @@ export const JOINS: readonly ProgramMutant[] = [
   {
     id: 'MAJORITY-UNGUARDED',
     title: 'a healthy member can be removed while another is down',
-    file: 'packages/node/src/wiring.ts',
-    find: 'guardsMajority: true,',
-    replace: 'guardsMajority: false,',
+    file: 'packages/replica/src/clients/admin-requests.ts',
+    find: 'if (request.force === true) this.#propose(',
+    replace: 'if (request.force !== null) this.#propose(',
     rule: routine,
     test: { file, name: 'a mistyped id does not stop the cluster' },
   },

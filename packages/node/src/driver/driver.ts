@@ -90,7 +90,10 @@ export interface DriverMetrics {
   overloadHandovers: number;
 }
 
-export type ReplicaDriverOptions = Omit<ReplicaOptions, 'at' | 'transport' | 'tracer'> & {
+export type ReplicaDriverOptions = Omit<
+  ReplicaOptions,
+  'at' | 'stopwatch' | 'transport' | 'tracer' | 'openReplayLog'
+> & {
   readonly clock: HostClock;
   readonly runningClock: RunningClock;
   readonly inbox: StoreInbox;
@@ -98,8 +101,8 @@ export type ReplicaDriverOptions = Omit<ReplicaOptions, 'at' | 'transport' | 'tr
   readonly log: EventLog;
   /** Requests a turn. */
   readonly wake: () => void;
-  /** Both are present for a user's machine. */
-  readonly replayLog?: ReplayFile;
+  readonly openReplayLog: () => ReplayFile;
+  /** Present if the member replays the user's code. */
   readonly watched?: Watched;
 };
 
@@ -126,7 +129,7 @@ export class ReplicaDriver implements Transport, Tracer {
   readonly #host: ReplicaDriverHost;
   readonly #log: EventLog;
   readonly #wake: () => void;
-  readonly #replayLog: ReplayFile | undefined;
+  #replayLog: ReplayFile | undefined;
   readonly #watched: Watched | undefined;
   readonly #pending = new Map<number, Pending>();
   readonly #issued: IssuedWrite[] = [];
@@ -156,7 +159,6 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#host = host;
     this.#log = log;
     this.#wake = wake;
-    this.#replayLog = options.replayLog;
     this.#watched = options.watched;
 
     const { electionTimeoutMin, electionTimeoutMax } = options.raft;
@@ -174,6 +176,10 @@ export class ReplicaDriver implements Transport, Tracer {
       ...options,
       at: clock.now(),
       stopwatch: () => performance.now(),
+      openReplayLog: () => {
+        this.#replayLog = options.openReplayLog();
+        return this.#replayLog;
+      },
       transport: this,
       store: this.#disk.store,
       tracer: this,

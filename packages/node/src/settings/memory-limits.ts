@@ -7,6 +7,7 @@
 import { constants } from 'node:buffer';
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
+import { PRODUCTION } from '../../../replica/src/index.ts';
 
 const MIB = 1024 * 1024;
 const HEAP_RESERVE = 128 * MIB;
@@ -23,7 +24,6 @@ const BASE_MEMORY = 200 * MIB;
  * A start reads the whole log, which takes up to three times its size in memory, and about 10 s per
  * gigabyte.
  */
-const MIN_STORED = 256 * MIB;
 const STORED_SHARE = 1 / 16;
 
 export interface StateLimits {
@@ -43,7 +43,7 @@ export function stateLimits(heapLimit = usableHeap(), memory = memoryOfProcess()
   return {
     maxStateBytes: Math.floor(Math.min(heapLimit, memoryAvailable)),
     maxHeapBytes: Math.floor(heapAvailable * HEAP_SHARE),
-    storedBytes: Math.max(MIN_STORED, Math.floor(memory * STORED_SHARE)),
+    storedBytes: Math.max(PRODUCTION.snapshot.storedBytes, Math.floor(memory * STORED_SHARE)),
   };
 }
 

@@ -1,15 +1,11 @@
 /** A node's options, their defaults and their validation. */
 
-import {
-  defaultConfig,
-  type MemberId,
-  type RaftConfig,
-  validateConfig,
-} from '../../../core/src/index.ts';
+import { type MemberId, type RaftConfig, validateConfig } from '../../../core/src/index.ts';
 import {
   type BackupProblem,
   type BackupScheduleStatus,
   type BackupSource,
+  PRODUCTION,
   type ReplicaOptions,
   ROLLBACK_LEVEL,
   type StateMachine,
@@ -287,14 +283,10 @@ export function validateSecret(secret: string): string | null {
 
 /** Applies the defaults. Returns the settings, or one message for each invalid option. */
 export function resolveOptions(options: NodeOptions): Settings | readonly string[] {
-  const raft = { ...defaultConfig, ...options.raft };
+  const raft = { ...PRODUCTION.raft, ...options.raft };
   const fallback = stateLimits();
   const snapshot = {
-    everyEntries: 200_000,
-    everyBytes: 16 * 1024 * 1024,
-    mostBytes: 64 * 1024 * 1024,
-    keep: 1000,
-    keepBytes: 4 * 1024 * 1024,
+    ...PRODUCTION.snapshot,
     storedBytes: fallback.storedBytes,
     ...options.snapshot,
   };
@@ -310,10 +302,10 @@ export function resolveOptions(options: NodeOptions): Settings | readonly string
   }
   if (errors.length > 0) return errors;
 
-  const { stateCacheBytes = 128 * 1024 * 1024 } = options;
+  const { stateCacheBytes = PRODUCTION.rows.cacheBytes } = options;
   const maxStateBytes = maxStateBytesOf(options, fallback);
   const { maxHeapBytes } = fallback;
-  const { maxOpenRequests = 65_536, raiseLevelAfter } = options;
+  const { maxOpenRequests = PRODUCTION.maxOpenRequests, raiseLevelAfter } = options;
   return {
     raft,
     snapshot,

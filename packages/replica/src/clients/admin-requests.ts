@@ -30,7 +30,7 @@ const UNSTORABLE = {
 };
 
 export class AdminRequests {
-  readonly guard: MajorityGuard | null;
+  readonly guard: MajorityGuard;
   readonly #member: Member;
   readonly #proposals: Proposals;
   readonly #snapshots: Snapshots;
@@ -52,10 +52,9 @@ export class AdminRequests {
     raiseLevel: RaiseLevel,
     peers: KnownPeers,
     checksReplay: boolean,
-    guardsMajority: boolean,
     answer: SendReply,
   ) {
-    this.guard = guardsMajority ? new MajorityGuard(member) : null;
+    this.guard = new MajorityGuard(member);
     this.#member = member;
     this.#proposals = proposals;
     this.#snapshots = snapshots;
@@ -68,7 +67,7 @@ export class AdminRequests {
   changeMembership(at: number, requestId: number, request: ChangeRequest): ClientReply | null {
     const reason = whyMalformed(request.changes, request.mode);
     if (reason !== null) return { type: 'Refused', code: 'BAD_REQUEST', leader: 0, reason };
-    if (this.guard === null || request.force === true) this.#propose(at, requestId, request);
+    if (request.force === true) this.#propose(at, requestId, request);
     else {
       this.guard.check(at, request.changes, (refused) => {
         if (refused === null) this.#propose(this.#member.now, requestId, request);

@@ -3,8 +3,10 @@
  * core and the state machine back to it. Every request gets exactly one reply.
  */
 import type { Entry, Proposal, ProposalOutcome, Reply } from '../../../core/src/index.ts';
-import type { ReplayLog } from '../contract/ports.ts';
+import { replaysUsersCode } from '../contract/classes.ts';
+import type { StateMachine } from '../contract/ports.ts';
 import type { AskedRequest, ClientReply } from '../contract/request.ts';
+import type { ReplicaSettings } from '../contract/settings.ts';
 import type { Tables } from '../evaluation/tables.ts';
 import { wrongStateRefusal } from '../guards/wrong-state.ts';
 import type { Member } from '../member.ts';
@@ -23,27 +25,10 @@ import { WHOLE_STATE } from './reads.ts';
 import { refusal, type SendReply } from './reply.ts';
 import type { StateLimits } from './state-limits.ts';
 
-export interface ClientLimits {
-  /**
-   * Above this size of the state (`machine.size`, bytes), commands that may make it larger are
-   * refused.
-   */
-  readonly maxStateBytes: number;
-  /** The same limit for `machine.heapBytes`. Default: none. */
-  readonly maxHeapBytes?: number;
-  /** While this returns true, a leader treats the state as being at its limit. */
-  readonly isDiskNearlyFull?: () => boolean;
-  /** Above this number of open requests, new ones are refused (`OVERLOADED`). */
-  readonly maxOpenRequests: number;
-  /** @internal With it, the member stops if a replay differs from what it has recorded. */
-  readonly replayLog?: ReplayLog;
-  /**
-   * @internal A clock in ms that advances while an input is handled. If given, it limits the time
-   * spent on reads.
-   */
-  readonly stopwatch?: (() => number) | undefined;
-  /** @internal Refuses changes of members that would end the majority. Default: false. */
-  readonly guardsMajority?: boolean;
+export interface ClientOptions extends Pick<ReplicaSettings, 'maxOpenRequests'> {
+  readonly machine: StateMachine;
+  /** A clock in ms that advances while an input is handled. It limits the time spent on reads. */
+  readonly stopwatch: () => number;
 }
 
 const BEHIND =
@@ -60,7 +45,7 @@ export class Clients {
   readonly #commands: Commands;
   readonly #member: Member;
   readonly #snapshots: Snapshots;
-  readonly #limits: ClientLimits;
+  readonly #maxOpenRequests: number;
   readonly #jump: IndexJump;
   readonly #window: CommandWindow | null;
   readonly #proposals = new Proposals();
@@ -69,7 +54,7 @@ export class Clients {
   constructor(
     member: Member,
     snapshots: Snapshots,
-    limits: ClientLimits,
+    options: ClientOptions,
     raiseLevel: RaiseLevel,
     stateLimits: StateLimits,
     jump: IndexJump,
@@ -78,12 +63,12 @@ export class Clients {
   ) {
     this.#member = member;
     this.#snapshots = snapshots;
-    this.#limits = limits;
+    this.#maxOpenRequests = options.maxOpenRequests;
     this.#jump = jump;
     const proposals = this.#proposals;
     const answer: SendReply = (requestId, reply) => this.#answer(requestId, reply);
-    const checksReplay = limits.replayLog !== undefined;
-    this.queries = new Queries(member, snapshots, jump, answer, tables, limits.stopwatch);
+    const checksReplay = replaysUsersCode(options.machine);
+    this.queries = new Queries(member, snapshots, jump, answer, tables, options.stopwatch);
     this.admin = new AdminRequests(
       member,
       proposals,
@@ -91,7 +76,6 @@ export class Clients {
       raiseLevel,
       peers,
       checksReplay,
-      limits.guardsMajority === true,
       answer,
     );
     this.#commands = new Commands(member, proposals, raiseLevel, stateLimits, peers);
@@ -111,7 +95,7 @@ export class Clients {
     const proposals: Proposal[] = [];
     for (const one of asked) {
       this.#open += 1;
-      if (this.#open > this.#limits.maxOpenRequests) {
+      if (this.#open > this.#maxOpenRequests) {
         this.#answer(one.requestId, refusal(this.#member, 'OVERLOADED'));
       } else if (this.#window?.admits(one) !== false) this.#start(at, one, proposals);
     }

@@ -65,7 +65,7 @@ export class Queries {
     jump: IndexJump,
     answer: SendReply,
     tables: Tables | null,
-    stopwatch: () => number = () => 0,
+    stopwatch: () => number,
   ) {
     this.#budget = new Budget(member.config, { now: stopwatch, isReloading: () => false });
     this.#member = member;

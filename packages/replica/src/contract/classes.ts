@@ -14,6 +14,11 @@ export function isUsersClass(machine: StateMachine): boolean {
   return typeof machine?.apply === 'function' && !isBuiltIn;
 }
 
+/** Whether each member runs the user's code on each entry, and so again when it replays its log. */
+export function replaysUsersCode({ isKeyValueStore, evaluation }: StateMachine): boolean {
+  return !isKeyValueStore && evaluation === undefined;
+}
+
 export function ownsDirectory(machine: StateMachine): boolean {
   return typeof unwrapped(machine).ownDirectory?.open === 'function';
 }

@@ -32,7 +32,7 @@ export interface Transport {
   /**
    * Discards all undelivered messages to peers, so that later messages do not queue behind them.
    */
-  discard?(): void;
+  discard(): void;
   /** Sends the one final answer to `request(at, requestId, …)`. */
   reply(requestId: number, reply: ClientReply): void;
 }
@@ -74,9 +74,9 @@ export interface Store {
   /**
    * Reads entries that are no longer in memory: at least two, and more within the limits. The
    * driver answers with `entriesRead(at, from, entries)`, which is empty if the first cannot be
-   * read. Without this method, followers that need compacted entries always get a snapshot.
+   * read.
    */
-  readEntries?(from: Index, maxEntries: number, maxBytes: number): void;
+  readEntries(from: Index, maxEntries: number, maxBytes: number): void;
   /** Deletes the bytes of a snapshot that was replaced, or whose transfer was abandoned. */
   dropSnapshot(id: string): void;
   /**
@@ -119,7 +119,7 @@ export interface RowStore {
   /** The value that was written last. */
   get(name: string): Uint8Array | undefined;
   /** Begins to read rows for which `get` will soon be called. There is no answer. */
-  prefetch?(names: readonly string[]): void;
+  prefetch(names: readonly string[]): void;
   /** The content that was written with the value. */
   content(name: string): Uint8Array | undefined;
   /**
@@ -150,7 +150,7 @@ export interface RowStore {
   freeze(): number;
   release(view: number): void;
   /** @internal See `Rows.damaged`. */
-  damaged?(name: string): MemberStopped;
+  damaged(name: string): MemberStopped;
 }
 
 /**

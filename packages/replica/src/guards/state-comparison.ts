@@ -52,7 +52,7 @@ export class StateComparison {
   readonly #repair: RowRepair | null;
   readonly #replacement: Replacement;
   readonly #hasRows: boolean;
-  readonly #isEnabled: boolean;
+  readonly #hasDigest: boolean;
   readonly #version: number;
   /** The digests that should equal this member's, by index. */
   readonly #rounds = new Map<Index, Map<MemberId, Report>>();
@@ -75,7 +75,6 @@ export class StateComparison {
     peers: KnownPeers,
     snapshots: Snapshots,
     replay: ReplayCheck | null,
-    isEnabled: boolean,
     repair: RowRepair | null,
     replacement: Replacement,
   ) {
@@ -88,8 +87,8 @@ export class StateComparison {
     this.#replacement = replacement;
     this.dispute = new Dispute(member, replacement, (report) => this.#counts(report));
     this.#hasRows = hasCheckableRows(machine);
-    this.#isEnabled = isEnabled && machine.digest !== undefined;
-    this.#version = this.#isEnabled ? versionOf(machine) : 0;
+    this.#hasDigest = machine.digest !== undefined;
+    this.#version = this.#hasDigest ? versionOf(machine) : 0;
     this.#busyAt = member.now + MIN_INTERVAL;
     this.#idleAt = this.#busyAt;
   }
@@ -103,7 +102,7 @@ export class StateComparison {
   /** On the local clock; Infinity if nothing is due. */
   get dueAt(): number {
     if (this.#stop !== null) return this.#stop.at;
-    if (!this.#isEnabled || !this.#member.isLeader) return Infinity;
+    if (!this.#hasDigest || !this.#member.isLeader) return Infinity;
     return this.#member.raft.log.lastIndex === this.#askedIndex ? this.#idleAt : this.#busyAt;
   }
 
@@ -123,7 +122,7 @@ export class StateComparison {
   }
 
   receive(message: StateDigest): void {
-    if (!this.#isEnabled) return;
+    if (!this.#hasDigest) return;
     const { from, index, version, digest } = message;
     if (message.isAccepted) this.dispute.onAccepted(from);
     if (digest === '') this.#onRequest(index);
@@ -158,7 +157,7 @@ export class StateComparison {
   /** Lets a disputed state serve, and tells the others before any of them can have copied it. */
   accept(): void {
     if (!this.dispute.accept()) return;
-    if (this.#isEnabled) this.#await(this.#member.state.index);
+    if (this.#hasDigest) this.#await(this.#member.state.index);
     // A replay of the entries so far might give yet another state.
     this.#snapshots.compaction.dropApplied();
     this.#snapshots.takeIfDue();
@@ -269,7 +268,7 @@ export class StateComparison {
   /** Tells the others, so that they check their rows. */
   onCorruption(): void {
     this.#differences.clear();
-    if (this.#isEnabled) this.#send(this.#member.state.index, NO_DIGEST);
+    if (this.#hasDigest) this.#send(this.#member.state.index, NO_DIGEST);
   }
 
   /** Only members with the same code count: other code of a class may mean another digest. */

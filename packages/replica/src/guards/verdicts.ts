@@ -7,17 +7,17 @@ import type { RowRepair } from './row-repair.ts';
 export class Verdicts {
   readonly #member: Member;
   readonly #dispute: Dispute;
-  readonly #store: VerdictStore | undefined;
+  readonly #store: VerdictStore;
   #kept: readonly Verdict[];
   #wasWrong = false;
   /** When a failed write may be repeated, on the local clock. */
   #retryAt = 0;
 
-  constructor(member: Member, dispute: Dispute, repair: RowRepair | null, store?: VerdictStore) {
+  constructor(member: Member, dispute: Dispute, repair: RowRepair | null, store: VerdictStore) {
     this.#member = member;
     this.#dispute = dispute;
     this.#store = store;
-    this.#kept = store?.kept ?? [];
+    this.#kept = store.kept;
     // A crash in the middle of a change may leave both.
     if (this.#kept.includes('disputed')) dispute.condemn(0);
     else dispute.isAccepted = this.#kept.includes('accepted');
@@ -37,7 +37,7 @@ export class Verdicts {
     if (state.isDisputed) verdicts.push('disputed');
     if (this.#dispute.isAccepted) verdicts.push('accepted');
     if (`${verdicts}` === `${this.#kept}` || now < this.#retryAt) return;
-    if (this.#store?.keep(verdicts) === false) this.#retryAt = now + config.electionTimeoutMax;
+    if (!this.#store.keep(verdicts)) this.#retryAt = now + config.electionTimeoutMax;
     else this.#kept = verdicts;
   }
 }

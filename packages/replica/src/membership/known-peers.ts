@@ -12,14 +12,6 @@ import {
 } from '../../../core/src/index.ts';
 import type { About, ProcessFacts, StateLimit, TableFacts } from '../contract/messages.ts';
 
-const NO_FACTS: ProcessFacts = {
-  process: '',
-  version: '',
-  name: '',
-  peerAddress: '',
-  clientAddress: '',
-};
-
 interface Announcement {
   readonly incarnation: string;
   readonly about: About;
@@ -40,7 +32,7 @@ export class KnownPeers {
   constructor(
     id: MemberId,
     highestLevel: number,
-    facts: ProcessFacts = NO_FACTS,
+    facts: ProcessFacts,
     configuration: () => Configuration,
   ) {
     this.#id = id;

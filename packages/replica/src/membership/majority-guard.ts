@@ -17,8 +17,8 @@ import {
 import type { ClientReply } from '../contract/request.ts';
 import type { Member } from '../member.ts';
 
-/** The shortest time that a follower gets to answer, in ms. Calls time out after 5 s or more. */
-const MIN_WAIT_MS = 3000;
+/** How many of the shortest election timeouts a follower gets to answer. */
+const WAITED_TIMEOUTS = 3;
 
 /** The refusal, or null if the change may be proposed. */
 type Verdict = ClientReply | null;
@@ -40,7 +40,7 @@ export class MajorityGuard {
 
   constructor(member: Member) {
     this.#member = member;
-    this.#wait = Math.max(MIN_WAIT_MS, member.config.electionTimeoutMin);
+    this.#wait = WAITED_TIMEOUTS * member.config.electionTimeoutMin;
   }
 
   /** Calls `onVerdict` once, and at once unless it must wait for a follower. */

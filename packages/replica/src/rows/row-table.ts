@@ -122,7 +122,7 @@ export class RowTable implements Rows {
   }
 
   damaged(key: string): MemberStopped | undefined {
-    return this.#store.damaged?.(MACHINE_ROWS + key);
+    return this.#store.damaged(MACHINE_ROWS + key);
   }
 
   clearCache(): void {
@@ -147,7 +147,7 @@ export class RowTable implements Rows {
 
   prefetch(keys: readonly string[]): void {
     const names = keys.map((key) => MACHINE_ROWS + key).filter((name) => !this.#cache.has(name));
-    if (names.length > 0) this.#store.prefetch?.(names.sort());
+    if (names.length > 0) this.#store.prefetch(names.sort());
   }
 
   get dropped(): readonly string[] {

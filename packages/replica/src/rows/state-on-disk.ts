@@ -17,6 +17,7 @@ import { encode } from '../../../codec/src/index.ts';
 import type { Index, MemberId } from '../../../core/src/index.ts';
 import type { RowBatch, RowStore, SavedState } from '../contract/ports.ts';
 import type { MachineOnDisk, Row } from '../contract/rows.ts';
+import { PRODUCTION, type RowsPolicy } from '../contract/settings.ts';
 import { rowsUnreadable, writeFailed } from '../contract/stopped.ts';
 import type { Sessions } from '../sessions/sessions.ts';
 import { FrozenRows } from './frozen-rows.ts';
@@ -26,41 +27,6 @@ import { RowReads } from './row-reads.ts';
 import { RowSnapshot } from './row-snapshot.ts';
 import { RowTable, SESSION_ROWS } from './row-table.ts';
 import { UnsavedRows } from './unsaved-rows.ts';
-
-export interface RowsPolicy {
-  /**
-   * A batch is written when the unwritten rows reach `batchBytes`, or `batchAfter` ms after the
-   * first change.
-   */
-  readonly batchBytes: number;
-  readonly batchAfter: number;
-  /**
-   * Applying pauses when the unwritten rows reach this size while a batch is being written. It also
-   * pauses when one input has added twice `batchBytes`.
-   */
-  readonly mostBytes: number;
-  readonly cacheBytes: number;
-  /** The maximum number of rows read at once. */
-  readonly pageRows: number;
-  /** The fewest rows worth prefetching. Fewer are read faster than another thread can be asked. */
-  readonly fewestPrefetched: number;
-  /**
-   * The slow check goes on at full speed once this much was written since it began, because no
-   * overwritten value is freed while its view is open.
-   */
-  readonly slowCheckBytes: number;
-}
-
-const DEFAULTS: RowsPolicy = {
-  // Larger ones would keep the member busy for more than some tens of milliseconds.
-  batchBytes: 1 << 20,
-  batchAfter: 1000,
-  mostBytes: 32 << 20,
-  cacheBytes: 128 << 20,
-  pageRows: 512,
-  fewestPrefetched: 12,
-  slowCheckBytes: 256 << 20,
-};
 
 /**
  * While a snapshot is loaded into the rows, a batch may grow to this many times `batchBytes`. More
@@ -120,8 +86,8 @@ export class StateOnDisk {
   ) {
     this.#store = store;
     this.#machine = machine;
-    const { batchAfter = DEFAULTS.batchAfter } = machine;
-    this.#policy = Object.assign({}, DEFAULTS, { batchAfter }, policy);
+    const { batchAfter = PRODUCTION.rows.batchAfter } = machine;
+    this.#policy = Object.assign({}, PRODUCTION.rows, { batchAfter }, policy);
     this.#reads = new RowReads(store, this.#policy.pageRows);
     this.rows = new RowTable(
       store,

@@ -9,8 +9,9 @@ import {
   type Index,
   type SnapshotMetadata,
 } from '../../../core/src/index.ts';
+import type { SnapshotPolicy } from '../contract/settings.ts';
 import type { Member } from '../member.ts';
-import type { OwnSnapshots, SnapshotPolicy } from './own-snapshots.ts';
+import type { OwnSnapshots } from './own-snapshots.ts';
 import { OutgoingEntries } from './transfer.ts';
 
 export class Compaction {
@@ -69,7 +70,7 @@ export class Compaction {
     // A snapshot of a state on disk ends with the rows that were saved last.
     const unsaved = state.index - (state.disk?.saved?.snapshot.lastIncludedIndex ?? state.index);
     const unarchived = this.archiver ? Math.min(this.archiver.entriesToKeep - unsaved, since) : 0;
-    if (keepBytes === undefined || unarchived >= keep) return Math.max(keep, unarchived);
+    if (unarchived >= keep) return Math.max(keep, unarchived);
     let bytes = 0;
     for (let kept = 0; kept < keep; kept += 1) {
       bytes += raft.log.entryAt(state.index - kept)?.data.length ?? Infinity;

@@ -5,33 +5,12 @@
  */
 import type { Configuration, Index, SnapshotMetadata, Term } from '../../../core/src/index.ts';
 import type { Store } from '../contract/ports.ts';
+import type { SnapshotPolicy } from '../contract/settings.ts';
 import { SnapshotWriter } from '../contract/snapshot-stream.ts';
 import { FrozenRows } from '../rows/frozen-rows.ts';
 import type { RowCheck } from '../rows/row-check.ts';
 import type { RowSnapshot } from '../rows/row-snapshot.ts';
 import type { ReplicatedState } from '../state/state.ts';
-
-export interface SnapshotPolicy {
-  /** Takes a snapshot after this many applied entries, or bytes of log, since the last one. */
-  readonly everyEntries: number;
-  readonly everyBytes: number;
-  /**
-   * If the state is larger than `everyBytes`, the next snapshot waits until the log has grown by
-   * the size of the state, but at most by this many bytes, since a start must apply them again.
-   * Default: `everyBytes`.
-   */
-  readonly mostBytes?: number;
-  /** Entries kept in the log before the snapshot, for followers that are slightly behind. */
-  readonly keep: number;
-  /** Limits the kept entries to this many bytes. Default: no limit. */
-  readonly keepBytes?: number;
-  /**
-   * While a follower receives a snapshot, the log after it stays on the leader's disk, at most this
-   * many bytes of entries, and is sent from there. Otherwise a follower could never catch up with a
-   * large state while clients write. Default: 0.
-   */
-  readonly storedBytes?: number;
-}
 
 /**
  * The snapshot being taken. It holds the state as of its beginning, while later entries are
@@ -163,7 +142,7 @@ export class OwnSnapshots {
   /** Whether the policy calls for a snapshot. `stateBytes` is its approximate size. */
   isDue(stateBytes: number): boolean {
     if (this.#taking !== null) return false;
-    const { everyEntries, everyBytes, mostBytes = everyBytes } = this.#policy;
+    const { everyEntries, everyBytes, mostBytes } = this.#policy;
     if (this.#entries >= everyEntries) return true;
     return (
       this.#bytes - this.#marks.at(-1)!.bytes >=
@@ -417,11 +396,11 @@ export class OwnSnapshots {
   }
 
   #isStoring(): boolean {
-    return (this.#policy.storedBytes ?? 0) > 0 && this.#store.readEntries !== undefined;
+    return this.#policy.storedBytes > 0;
   }
 
   #firstToStore(index: Index): Index {
-    const { storedBytes = 0 } = this.#policy;
+    const { storedBytes } = this.#policy;
     this.#marks = this.#marks.filter(
       (mark) => mark.index === index || this.#bytes - mark.bytes <= storedBytes,
     );

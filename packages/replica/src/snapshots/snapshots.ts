@@ -9,12 +9,13 @@
  */
 import type { Entry, InstallSnapshot, SnapshotMetadata } from '../../../core/src/index.ts';
 import type { FetchSnapshot } from '../contract/messages.ts';
+import type { SnapshotPolicy } from '../contract/settings.ts';
 import { writeFailed } from '../contract/stopped.ts';
 import type { Member } from '../member.ts';
 import type { IndexJump } from '../membership/index-jump.ts';
 import { Compaction } from './compaction.ts';
 import { SnapshotLoader } from './loader.ts';
-import { type LatePieces, OwnSnapshots, type SnapshotPolicy } from './own-snapshots.ts';
+import { type LatePieces, OwnSnapshots } from './own-snapshots.ts';
 import { SnapshotReceiver } from './receiver.ts';
 import { RETAIN_ELECTION_TIMEOUTS, SnapshotSender } from './sender.ts';
 import { SnapshotTaker } from './taker.ts';

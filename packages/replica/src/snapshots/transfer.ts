@@ -83,7 +83,7 @@ export class OutgoingEntries {
     const { maxAppendEntries, maxAppendBytes } = this.#limits;
     this.#waiting.add(message);
     // The entry before the first gives prevLogTerm.
-    this.#store.readEntries!(message.prevLogIndex, maxAppendEntries + 1, maxAppendBytes);
+    this.#store.readEntries(message.prevLogIndex, maxAppendEntries + 1, maxAppendBytes);
   }
 
   /**

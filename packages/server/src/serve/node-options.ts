@@ -2,6 +2,7 @@
  * Converts the settings of `serve` to the options of a member: reads files and checks combinations.
  * Does not access the data directory or the network.
  */
+
 import {
   type ClientRole,
   type ClientSecurity,
@@ -15,6 +16,7 @@ import {
   type TlsMaterial,
   validateTls,
 } from '../../../node/src/index.ts';
+import { timeoutsFor } from '../../../replica/src/index.ts';
 import { readInput, readText, UsageError } from '../../../support/src/index.ts';
 import type { MemberOptions, SettingNames } from '../member-options.ts';
 import { parseApi, parseFirstMember, parsePeer, ROLES } from './setting-kinds.ts';
@@ -59,8 +61,7 @@ export function nodeOptions(settings: ServeSettings, given: Given): Omit<MemberO
     peers: settings.peers.map((one) => parsePeer(one)!),
     start: startOf(settings, given),
     raft: {
-      electionTimeoutMin: settings['election-timeout'],
-      electionTimeoutMax: 2 * settings['election-timeout'],
+      ...timeoutsFor(settings['election-timeout']),
       heartbeatInterval: settings['heartbeat-interval'],
       leaseReads: settings['lease-reads'],
     },

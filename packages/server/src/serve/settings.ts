@@ -7,6 +7,7 @@
 
 import { didYouMean } from '../../../basics/src/index.ts';
 import { type Address, DEFAULT_RAISE_LEVEL_AFTER } from '../../../node/src/index.ts';
+import { PRODUCTION } from '../../../replica/src/index.ts';
 import { UsageError } from '../../../support/src/index.ts';
 import { ENCRYPTION_FORM } from '../s3/encryption.ts';
 import {
@@ -130,13 +131,17 @@ const TABLE = {
   ),
   'election-timeout': setting(
     duration,
-    1000,
+    PRODUCTION.raft.electionTimeoutMin,
     'time without a leader before an election; each wait is 1 to 2 times this',
   ),
-  'heartbeat-interval': setting(duration, 200, 'time between two heartbeats of the leader'),
+  'heartbeat-interval': setting(
+    duration,
+    PRODUCTION.raft.heartbeatInterval,
+    'time between two heartbeats of the leader',
+  ),
   'lease-reads': setting(
     toggle,
-    false,
+    PRODUCTION.raft.leaseReads,
     'serve `lease` reads without asking other members, if a majority enables this; like --election-timeout, it can be changed one member at a time',
   ),
   durability: setting(
@@ -151,18 +156,22 @@ const TABLE = {
   ),
   'state-cache': setting(
     size,
-    128 << 20,
+    PRODUCTION.rows.cacheBytes,
     'with tables or --state disk: size of the cache for recently used state',
   ),
-  'snapshot-entries': setting(whole, 200_000, 'take a snapshot after this many entries'),
+  'snapshot-entries': setting(
+    whole,
+    PRODUCTION.snapshot.everyEntries,
+    'take a snapshot after this many entries',
+  ),
   'snapshot-bytes': setting(
     size,
-    16 << 20,
+    PRODUCTION.snapshot.everyBytes,
     'take a snapshot after this many bytes of entries, or the size of the state if that is larger',
   ),
   'snapshot-bytes-max': setting(
     size,
-    64 << 20,
+    PRODUCTION.snapshot.mostBytes,
     'take a snapshot after this many bytes of entries, whatever the size of the state',
   ),
   'max-state': setting(

@@ -161,11 +161,11 @@ export class CheckedRows implements RowStore {
   }
 
   prefetch(names: readonly string[]): void {
-    this.#rows.prefetch?.(names);
+    this.#rows.prefetch(names);
   }
 
   damaged(name: string): MemberStopped {
-    return this.#rows.damaged!(name);
+    return this.#rows.damaged(name);
   }
 
   #violation(check: CheckId, what: Part): Violation {

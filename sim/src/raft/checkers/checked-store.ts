@@ -33,7 +33,6 @@ export class CheckedStore implements Store {
   readonly #store: Store;
   readonly #user: User;
   readonly #keep: number;
-  readonly readEntries?: NonNullable<Store['readEntries']>;
   /** The ids of the snapshots that the member has not dropped. */
   readonly snapshots = new Set<string>();
   /** Whether the last chunk that was given to the disk followed another one. */
@@ -57,11 +56,11 @@ export class CheckedStore implements Store {
     this.#user = user;
     this.#keep = plan.snapshot.keep;
     this.#heartbeat = plan.raft.heartbeatInterval * 1000;
-    if (store.readEntries === undefined) return;
-    this.readEntries = (...asked) => {
-      this.#reads.push(null);
-      store.readEntries!(...asked);
-    };
+  }
+
+  readEntries(from: Index, maxEntries: number, maxBytes: number): void {
+    this.#reads.push(null);
+    this.#store.readEntries(from, maxEntries, maxBytes);
   }
 
   get isReading(): boolean {

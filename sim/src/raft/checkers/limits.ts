@@ -126,7 +126,7 @@ export class Limits {
 
   #checkRefusal(names: readonly unknown[], stateBytes: number): void {
     const { maxStateBytes } = this.#limits;
-    if (stateBytes <= maxStateBytes) {
+    if (stateBytes <= maxStateBytes && !this.#knowsFullPeer()) {
       const what = msg`refuses a request with STATE_LIMIT, although its state has only ${stateBytes} of the allowed ${maxStateBytes} bytes`;
       throw this.#violation('S27', what);
     }
@@ -135,6 +135,12 @@ export class Limits {
       'S27',
       'refuses a request with STATE_LIMIT, although the request adds no data',
     );
+  }
+
+  /** A peer that lags, or keeps its state in another place, can be full while this member is not. */
+  #knowsFullPeer(): boolean {
+    const { raft, peers } = this.#member.replica!;
+    return raft.configuration.members.some(({ id }) => peers.get(id)?.limit?.isFull);
   }
 
   #checkAccepted(names: readonly unknown[], stateBytes: number): void {

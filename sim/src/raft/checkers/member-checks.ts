@@ -16,6 +16,7 @@ import { msg } from '../../violations/text.ts';
 import { Violation, violated } from '../../violations/violation.ts';
 import type { MemberWorld, Order, SimMember } from '../member.ts';
 import type { MemberHost } from '../member-host.ts';
+import { GuardedChanges } from './guarded-changes.ts';
 import { checkHandshakeFrames } from './handshake.ts';
 import { Limits } from './limits.ts';
 import { MemberProgressRules } from './member-progress-rules.ts';
@@ -35,11 +36,12 @@ export class MemberChecks {
   readonly #requests: ReadonlyMap<number, Submission | Order>;
   readonly readWork: ReadWork;
   readonly wrongState: WrongState;
-  // Each boot gets new ones of these. The last three stay null in a run that does not need them.
+  // Each boot gets new ones of these. The last four stay null in a run that does not need them.
   #progressRules: MemberProgressRules | null = null;
   #limits: Limits | null = null;
   #snapshotAudit: SnapshotAudit | null = null;
   #stateAudit: StateAudit | null = null;
+  #guardedChanges: GuardedChanges | null = null;
   #wakeUps: WakeUps | null = null;
   #watchAge: WatchAge | null = null;
 
@@ -74,7 +76,8 @@ export class MemberChecks {
     this.#limits = new Limits(member, plan);
     this.#snapshotAudit = new SnapshotAudit(member, plan);
     this.#stateAudit = isOn('S22') ? new StateAudit(member) : null;
-    this.#wakeUps = isOn('S23') ? new WakeUps(member, host) : null;
+    this.#guardedChanges = isOn('S23') ? new GuardedChanges(member) : null;
+    this.#wakeUps = this.#guardedChanges && new WakeUps(member, host, this.#guardedChanges);
     this.#watchAge = isOn('S23') && isWatched ? new WatchAge(member) : null;
   }
 
@@ -159,6 +162,8 @@ export class MemberChecks {
   /** Called when a request has been added to the open ones. */
   onRequest(requestId: number, asked: Submission | Order): void {
     this.#wakeUps?.asked(requestId, asked);
+    if (asked.request.type === 'ChangeMembership')
+      this.#guardedChanges?.asked(requestId, asked.request);
     this.#limits!.asked(requestId, asked.request, this.#requests.size);
     if (!('client' in asked) && asked.request.type === 'Capture') this.#member.rows?.wanted();
   }
@@ -187,6 +192,7 @@ export class MemberChecks {
     this.wrongState.onReply(asked.request as AskedRequest['request'], reply);
     this.#limits!.answered(requestId, reply, this.#requests.size);
     this.#wakeUps?.answered(requestId);
+    this.#guardedChanges?.answered(requestId);
     if (member.rows?.isUsed && reply.type === 'Ok' && asked.request.type === 'Capture')
       member.rows.backupBegan();
   }
@@ -203,6 +209,7 @@ export class MemberChecks {
     this.#snapshotAudit?.onStep(effects);
     this.#wakeUps?.onStep(message, effects);
     this.#watchAge?.onStep(message);
+    this.#guardedChanges?.onStep(message);
     this.wrongState.onStep(message, effects);
     if (message.type === 'ChangeMembership') this.#checkChange(message);
     else if (message.type === 'Receive' && message.rpc.type === 'ForwardProposal')

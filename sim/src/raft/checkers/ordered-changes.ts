@@ -15,26 +15,32 @@ import { msg } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
 import type { SimMember } from '../member.ts';
 
-type Order = Extract<ClientRequest, { type: 'ChangeMembership' }>;
+export type ChangeOrder = Extract<ClientRequest, { type: 'ChangeMembership' }>;
 
 export function checkOrderedChange(
   member: SimMember,
   change: ChangeMembership,
-  orders: readonly Order[],
+  orders: readonly ChangeOrder[],
 ): void {
   const replica = member.replica!;
-  const isAskedFor = ({ mode, changes }: Order): boolean =>
-    mode === change.mode &&
-    Array.isArray(changes) &&
-    isSame(
-      changes.map((one: MemberChange) => forCore(replica, one)),
-      change.changes,
-    );
   const binds = change.changes.length > 0 && change.changes.every((one) => onlyBinds(replica, one));
-  if (binds || orders.some(isAskedFor)) return;
+  if (binds || orders.some((order) => isOrderOf(replica, order, change))) return;
   throw violated(
     'S23.change',
     msg`${member} begins a change of members that nobody asked for: ${JSON.stringify(change.changes)}`,
+  );
+}
+
+/** Whether this order asks for that change. */
+export function isOrderOf(
+  replica: Replica,
+  { mode, changes }: ChangeOrder,
+  change: ChangeMembership,
+): boolean {
+  if (mode !== change.mode || !Array.isArray(changes)) return false;
+  return isSame(
+    changes.map((one: MemberChange) => forCore(replica, one)),
+    change.changes,
   );
 }
 

@@ -16,6 +16,7 @@ import { violated } from '../../violations/violation.ts';
 import type { Order, SimMember } from '../member.ts';
 import type { MemberHost } from '../member-host.ts';
 import { CoreWork } from './core-work.ts';
+import type { GuardedChanges } from './guarded-changes.ts';
 import { mayLackMemory } from './request-memory.ts';
 
 interface OpenRead {
@@ -34,6 +35,7 @@ export class WakeUps {
   readonly #host: MemberHost | null;
   readonly #tables: Partial<HostedMachine> | null;
   readonly #core: CoreWork;
+  readonly #changes: GuardedChanges;
   /** The open requests, by their ids. */
   readonly #reads = new Map<number, OpenRead>();
   readonly #switches = new Set<number>();
@@ -51,7 +53,8 @@ export class WakeUps {
   #appliedAt = Infinity;
   #hasChunks = false;
 
-  constructor(member: SimMember, host: MemberHost | null) {
+  constructor(member: SimMember, host: MemberHost | null, changes: GuardedChanges) {
+    this.#changes = changes;
     this.#member = member;
     this.#replica = member.replica!;
     this.#host = host;
@@ -177,7 +180,7 @@ export class WakeUps {
       return own;
     }
     const isTicking = this.#isTicking();
-    const request = this.#ofWrites() ?? this.#ofReads(isTicking, false);
+    const request = this.#ofWrites(now) ?? this.#ofReads(isTicking, false);
     return own ?? request ?? (isLeader ? this.#ofLeader(now, isTicking) : null);
   }
 
@@ -203,13 +206,16 @@ export class WakeUps {
     return ticks;
   }
 
-  #ofWrites(): string | null {
+  #ofWrites(now: number): string | null {
     const { appliedIndex } = this.#replica;
     if (this.#committed.length > 0)
       this.#committed = this.#committed.filter((index) => index > appliedIndex);
     const { proposals, transfers } = this.#core;
     const underWay = proposals.size - this.#openTicks() + transfers.size + this.#committed.length;
     if (this.#writes.size <= underWay) return null;
+    // A change of members waits for the answers to a heartbeat.
+    const isTimed = this.#replica.deadline <= now + this.#member.settings.heartbeatInterval;
+    if (isTimed && this.#writes.size <= underWay + this.#changes.held) return null;
     return underWay > 0 && mayLackMemory(this.#member, this.#writes.values())
       ? null
       : "a write or an operator's request";
