@@ -55,7 +55,7 @@ export {
   specOf,
 } from './spec.ts';
 export { STAYS_DUE } from './stays-due.ts';
-export type { EffectRow } from './tables/built-in/effects.ts';
+export { type EffectRow, type Owner, SHARED_OWNER } from './tables/built-in/effects.ts';
 export { nextExpiry } from './tables/built-in/idempotency-keys.ts';
 export { isBuiltInName } from './tables/built-in/tables.ts';
 export { type Caller, callerOf } from './tables/callers.ts';
@@ -65,7 +65,7 @@ export type { ListedEffect } from './tables/evaluation/bookkeeping.ts';
 export { callTask } from './tables/evaluation/calls.ts';
 export type { EntryWithSteps } from './tables/evaluation/draft.ts';
 export type { DroppedRows } from './tables/evaluation/drop-table.ts';
-export { handleOf } from './tables/evaluation/effect-labels.ts';
+export { handleOf, namedOwner, storedOwner } from './tables/evaluation/effect-labels.ts';
 export { BuiltInAnswer, Executor, type Outcome, type Task } from './tables/evaluation/executor.ts';
 export type { Failure } from './tables/evaluation/failure.ts';
 export { errorOf, UNSUPERVISED } from './tables/evaluation/supervised.ts';

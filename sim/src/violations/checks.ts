@@ -267,6 +267,9 @@ const DEFINITIONS = {
     `After a member has given up leadership because its links were overloaded, it waits at least ${BOUNDS.backoffTimeouts} maximum election timeouts. Until then, it neither gives up leadership for that reason again, nor uses its priority to become leader.`,
   ),
 
+  'S30.emit': safety(
+    'An effect has the owner, the key for `cancel` and the bounds that its definition gives it.',
+  ),
   'S30.commit': safety(
     'A member runs an effect only if the effect is pending in the rows that it has applied, and runs it with the key and input of its commit.',
   ),

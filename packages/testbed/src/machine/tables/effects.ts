@@ -24,6 +24,7 @@ import {
   type Ending,
   layoutOf,
   type Outcome,
+  type Owner,
   Rejection,
   type Run,
   type Task,
@@ -33,6 +34,7 @@ import { fixedDraw } from '../inputs/inputs.ts';
 import type { Progress } from '../progress.ts';
 import { effectLabel, showEffect, showReturned } from '../view.ts';
 import { abandonmentIn, Terms } from './abandonment.ts';
+import { checkEmission } from './emission.ts';
 import { planFailure, planFaultyRun, planQuickRun, type RunPlan } from './endings.ts';
 import { discardsResult } from './step-effects.ts';
 import { isBuiltIn } from './tasks.ts';
@@ -42,7 +44,7 @@ interface Effect {
   readonly key: string;
   readonly name: string;
   readonly input: unknown;
-  readonly owner: EffectRow['owner'];
+  readonly owner: Owner;
   readonly isOfEarlier: boolean;
   /** The log indexes at which the effect was emitted and completed. */
   readonly from: number;
@@ -148,7 +150,7 @@ export class Effects {
       const known = this.#all.get(key);
       const row = bytes && (decodeWritten(decodeStored(bytes).value) as EffectRow);
       if (row === null) this.#onEnd(known!, index);
-      else this.#onWrite(known ?? this.#add(key, row, place, text), row, task, place, text);
+      else this.#onWrite(known ?? this.#add(key, row, task, place, text), row, task, place, text);
     }
   }
 
@@ -156,6 +158,7 @@ export class Effects {
     const { index, host, version } = place;
     effect.dueAt = row.dueAt;
     if (row.attempts === undefined) return;
+    // A later version may bound an effect that an earlier one has emitted without bounds.
     effect.terms ??= new Terms(
       showEffect(effect),
       version.spec.effects.get(row.name)!,
@@ -172,12 +175,18 @@ export class Effects {
     effect.terms.follow(row, index, task.time, !isBuiltIn(task));
   }
 
-  #add(key: string, row: EffectRow, { index, version, host }: Place, text: () => string): Effect {
-    const { name, input, owner = '', dueAt } = row;
+  #add(key: string, row: EffectRow, task: Task, place: Place, text: () => string): Effect {
+    const { index, version, host } = place;
+    const { name, dueAt } = row;
+    const input = decodeWritten(row.input);
+    const spec = version.spec.effects.get(name)!;
+    const inherited = this.#all.get(task.call?.effect ?? '')?.owner;
+    const show = (): string => showEffect({ key, name, input });
+    const owner = checkEmission(row, { spec, task, inherited, index }, show);
     const effect: Effect = {
       key,
       name,
-      input: decodeWritten(input),
+      input,
       owner,
       isOfEarlier: version.isEarlier,
       from: index,
@@ -187,6 +196,7 @@ export class Effects {
       resultAt: 0,
       failedResults: 0,
     };
+    if (spec.onAbandoned !== undefined) effect.terms = new Terms(show(), spec, task.time);
     this.#all.set(key, effect);
     this.#unfinished.add(effect);
     this.#parts.progress.emitted(name, version.isEarlier);
