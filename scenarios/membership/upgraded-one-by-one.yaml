@@ -7,12 +7,12 @@ cluster:
   raft: { leaseReads: true }
   snapshot: { everyEntries: 100 }
   mixed:
-    - {}
-    - { level: 1 }
-    - {}
-    - {}
-    - {}
-    - { level: 1 }
+    - { level: 7 }
+    - { level: 6 }
+    - { level: 7 }
+    - { level: 7 }
+    - { level: 7 }
+    - { level: 6 }
 workload:
   { kind: kv, clients: 6, rate: 60, keys: 4, reads: { linearizable: 1, lease: 2 }, for: 30s }
 faults:

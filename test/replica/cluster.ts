@@ -59,7 +59,6 @@ export interface ClusterOptions {
   readonly tracer?: (id: number) => Tracer;
   readonly seed?: number;
   readonly raiseLevelAfter?: number;
-  readonly raiseLevel?: ReplicaOptions['raiseLevel'];
   /** Options in which members differ. */
   readonly own?: (id: number, options: ReplicaOptions) => Partial<ReplicaOptions>;
   /**
@@ -209,7 +208,7 @@ export class TestCluster {
       openReplayLog: () => ({ take: () => [], add: () => {} }),
       skipEntries: [],
       highestLevel: member.build,
-      raiseLevel: { after: this.options.raiseLevelAfter ?? Infinity, ...this.options.raiseLevel },
+      raiseLevelAfter: this.options.raiseLevelAfter ?? Infinity,
     };
     const { earlier = Replica } = this.options;
     member.replica = new (member.build < HIGHEST_LEVEL ? earlier : Replica)({

@@ -12,8 +12,6 @@ export type SeedraftErrorCode =
   | KvRefusalCode
   /** A step of a transaction met a conflict, so no step was applied. */
   | 'STEP_CONFLICT'
-  /** A step of a transaction failed below feature level 6, and the other steps were applied. */
-  | 'PARTLY_APPLIED'
   | 'NO_TICKET'
   | 'ADDRESS_IN_USE'
   /** Another process held the lock until the timeout. */

@@ -33,8 +33,7 @@ export function transactionOf(
 /**
  * Returns the keys of a transaction that may share a log entry with commands on other keys, or null
  * if it needs its own entry. The commands of an entry share one limit for the items in their answers.
- * Below feature level 6, a step over that limit fails while the other steps are applied. So only
- * steps that succeed without returning an item may share.
+ * So only steps that succeed without returning an item may share.
  */
 export function keysToShareBy(transaction: KvTransact): string[] | null {
   const [, guards, steps] = transaction;
@@ -53,16 +52,13 @@ export function doneOrUnmet(answer: Answered): KvDone | KvUnmet {
   if (outcome.status === 'undone') throw nothingApplied(outcome.step, outcome.result);
   if (outcome.status === 'unmet') return outcome;
 
-  // Only a cluster below feature level 6 goes on after a failed step.
-  const { results } = outcome;
-  const step = results.findIndex(isStepFailure);
+  // Only a leader of 0.10.0 that is held below feature level 6 goes on after a failed step.
+  const step = outcome.results.findIndex(isStepFailure);
   if (step < 0) return outcome;
-  const result = results[step] as KvStepFailure;
-  if (results.every(isStepFailure)) throw nothingApplied(step, result);
-  const failed = results.flatMap((one, at) => (isStepFailure(one) ? [at] : []));
+  const cause = describeFailure(step, outcome.results[step] as KvStepFailure);
   throw new SeedraftError(
-    'PARTLY_APPLIED',
-    `PARTLY_APPLIED: ${describeFailure(step, result)}. All steps except ${failed.join(', ')} were applied, because the cluster is below feature level 6. Correct the keys that the applied steps have changed, and do not repeat the call. Transactions are all or nothing once all members are upgraded and the level has risen: see \`npx seedraft status\``,
+    'UNKNOWN_OUTCOME',
+    `UNKNOWN_OUTCOME: ${cause}. The other steps were not undone, because the leader runs seedraft 0.10.0 below feature level 6. Check their keys, and upgrade the leader or run \`npx seedraft level raise\``,
     'unknown',
   );
 }

@@ -65,7 +65,6 @@ export type TableRejection =
   | Rejection<'COMMANDS_PAUSED', string>
   | Rejection<'TRY_AGAIN', string | undefined>
   | Rejection<'TOO_MANY_EFFECTS', string>
-  | Rejection<'LEVEL_TOO_LOW', string>
   | Rejection<'TOO_MANY_LIVE_QUERIES', string>;
 
 /** An operation was rejected, and has changed nothing. */

@@ -42,7 +42,6 @@ export { stateLimits } from './settings/memory-limits.ts';
 export {
   type ClientRole,
   type ClientSecurity,
-  DEFAULT_RAISE_LEVEL_AFTER,
   type FirstMember,
   type JoinRequest,
   type NodeOptions,

@@ -1,7 +1,7 @@
 /** Builds a member's peer connections, client connections and driver, and connects them. */
 
 import { randomBytes } from 'node:crypto';
-import { type Event, isVoterIn, type MemberId, memberOf } from '../../core/src/index.ts';
+import { type Event, type MemberId, memberOf } from '../../core/src/index.ts';
 import {
   type DataDirectory,
   type ReplicaOptions,
@@ -244,20 +244,11 @@ function replicaOptions(
     maxHeapBytes: settings.maxHeapBytes,
     capacity: stateCapacity(),
     maxOpenRequests: settings.maxOpenRequests,
-    raiseLevel: { ...settings.raiseLevel, isFounder: isNewCluster(context.storage) },
+    raiseLevelAfter: settings.raiseLevelAfter,
     facts: (configuration) => ({
       process: randomBytes(16).toString('hex'),
       version: VERSION,
       ...announcedFacts(options, environment, memberOf(configuration, identity.id)),
     }),
   };
-}
-
-/** Whether this member founds a cluster, which has never had a leader. */
-function isNewCluster({ identity, recovered: { core } }: WiringContext['storage']): boolean {
-  return (
-    isVoterIn(core.configuration, identity.id) &&
-    core.snapshot === null &&
-    core.entries.every(({ kind }) => kind === 'configuration')
-  );
 }

@@ -28,9 +28,10 @@ import { Verdicts } from './guards/verdicts.ts';
 import { Lag } from './lag.ts';
 import { Member } from './member.ts';
 import { Bootstrap } from './membership/bootstrap.ts';
+import { EarlyProposals } from './membership/early-proposals.ts';
 import { IndexJump } from './membership/index-jump.ts';
 import { KnownPeers } from './membership/known-peers.ts';
-import { RaiseLevel, type RaisePolicy } from './membership/raise-level.ts';
+import { RaiseLevel } from './membership/raise-level.ts';
 import { PeriodicTasks } from './periodic-tasks.ts';
 import type { Capacity } from './rows/capacity.ts';
 import { StateOnDisk } from './rows/state-on-disk.ts';
@@ -81,9 +82,7 @@ export interface ReplicaOptions extends ClientOptions, Omit<ReplicaSettings, 'ro
    * at the start. The replica adds its limit and its machine.
    */
   readonly facts: (logged: Configuration) => Omit<ProcessFacts, 'limit' | 'machine'>;
-  /** When the feature level rises by itself. Default: only on request. */
-  readonly raiseLevel?: Partial<RaisePolicy>;
-  /** The highest feature level of this build; lower values simulate an older one. */
+  /** The highest feature level of this build; other values simulate an older or a newer one. */
   readonly highestLevel?: number;
   /** The date in ms since 1970. */
   readonly wallClock: () => number;
@@ -95,7 +94,7 @@ export interface ReplicaOptions extends ClientOptions, Omit<ReplicaSettings, 'ro
   readonly openReplayLog: () => ReplayLog;
   /** The ids of entries whose commands are not run. */
   readonly skipEntries: readonly string[];
-  /** Archives the log, and raises the feature level to 5. */
+  /** Archives the log. */
   readonly archive?: ArchiveOptions | undefined;
 }
 
@@ -105,6 +104,7 @@ export interface Components {
   readonly jump: IndexJump;
   readonly snapshots: Snapshots;
   readonly raiseLevel: RaiseLevel;
+  readonly early: EarlyProposals;
   readonly limits: StateLimits;
   readonly tables: Tables | null;
   readonly clients: Clients;
@@ -136,8 +136,7 @@ export function createComponents(options: ReplicaOptions): Components {
   const archiver = createArchiver(options, member, jump);
   snapshots.compaction.archiver = archiver;
 
-  const policy = { after: Infinity, atOnceUpTo: 1, isFounder: false, ...options.raiseLevel };
-  const raiseLevel = new RaiseLevel(member, peers, policy, archiver);
+  const raiseLevel = new RaiseLevel(member, peers, options.raiseLevelAfter, archiver);
   raiseLevel.reconsider(at);
   const limit = { bytes: options.maxStateBytes, heapBytes: options.maxHeapBytes };
   const limits = new StateLimits(member, peers, limit, options.isDiskNearlyFull);
@@ -177,6 +176,7 @@ export function createComponents(options: ReplicaOptions): Components {
     jump,
     snapshots,
     raiseLevel,
+    early: new EarlyProposals(member, raiseLevel, jump),
     limits,
     tables,
     clients,

@@ -97,12 +97,12 @@ export {
   whySchemasRefused,
 } from './contract/input-schemas.ts';
 export {
-  EFFECT_OWNERS_LEVEL,
   EVALUATION_LEVEL,
+  FLOOR_LEVEL,
   HIGHEST_LEVEL,
   HISTORY_LEVEL,
   ISOLATION_LEVEL,
-  ROLLBACK_LEVEL,
+  VALIDATION_LEVEL,
 } from './contract/levels.ts';
 export type { Received, Sent } from './contract/machine-types.ts';
 export type { About, Meet, ProcessFacts } from './contract/messages.ts';

@@ -11,12 +11,13 @@ import type {
   Message,
   PeerMessage,
   Persist,
+  Propose,
   Receive,
   Reply,
   Tick,
 } from '../../core/src/index.ts';
 import type { Applier } from './applier.ts';
-import { followLeadersTime, restampForwarded } from './clients/timestamps.ts';
+import { followLeadersTime, restampForwarded, restampOwn } from './clients/timestamps.ts';
 import type { Components } from './components.ts';
 import { stoppedBefore, writeFailed } from './contract/stopped.ts';
 import type { Input, Member } from './member.ts';
@@ -74,16 +75,34 @@ export class Loop {
   }
 
   #handle(input: Input): void {
-    const { member, tables, lag, verdicts } = this.#components;
+    const { member, tables, lag, verdicts, early } = this.#components;
     if (input.at > member.now) member.now = input.at;
-    const isTaken =
-      tables !== null &&
-      (input.type === 'Propose' || input.type === 'Receive') &&
-      tables.takes(input);
+    const isTaken = (input.type === 'Propose' || input.type === 'Receive') && this.#defers(input);
     if (!isTaken) this.#dispatch(input);
     tables?.afterInput();
     lag.afterInput(input);
     verdicts.afterInput();
+    if (!early.areReleased()) return;
+    for (const one of early.takeAll())
+      this.#handle(one.type === 'Propose' ? restampOwn(member, one) : { ...one, at: member.now });
+  }
+
+  /** Whether the input is a proposal that now waits, for the raise of the level or its evaluation. */
+  #defers(input: Propose | Receive): boolean {
+    const { early, raiseLevel, tables } = this.#components;
+    if (input.type === 'Propose' && raiseLevel.isOwn(input)) return false;
+    return early.takes(input) || tables?.takes(input) === true;
+  }
+
+  #refuseOverdue(at: number): void {
+    const { member, early } = this.#components;
+    const result = { outcome: 'rejected', code: 'NOT_READY', leader: member.id } as const;
+    for (const overdue of early.takeOverdue(at)) {
+      if (overdue.type === 'Propose')
+        for (const { id } of overdue.proposals)
+          this.#onReply({ type: 'ProposalReply', id, result });
+      else this.#step({ type: 'Receive', at, rpc: { ...overdue.rpc, refusal: result.code } });
+    }
   }
 
   #dispatch(input: Input): void {
@@ -181,6 +200,7 @@ export class Loop {
     this.#step(input);
     this.#applier.runDue();
     tasks.runDue(input.at);
+    this.#refuseOverdue(input.at);
     this.#components.clients.admin.guard.runDue(input.at);
     comparison.runDue(input.at);
     replacement.runDue(input.at);

@@ -134,6 +134,7 @@ export class Replica {
       readsAt,
       this.raft.deadline,
       tasks.dueAt,
+      this.#components.early.dueAt,
       this.#components.clients.admin.guard.dueAt,
       comparison.dueAt,
       replacement.dueAt,

@@ -13,6 +13,7 @@ import {
   ReplicatedState,
   type StateMachine,
 } from '../../../packages/replica/src/index.ts';
+import { FUTURE_LEVEL } from '../plan/settings.ts';
 
 export class Replay<Machine extends StateMachine = StateMachine> {
   readonly machine: Machine;
@@ -20,7 +21,13 @@ export class Replay<Machine extends StateMachine = StateMachine> {
 
   constructor(machine: Machine, bootstrap: Configuration = EMPTY_CONFIGURATION) {
     this.machine = machine;
-    this.#state = new ReplicatedState(machine, new ClusterTime(0), bootstrap, undefined);
+    this.#state = new ReplicatedState(
+      machine,
+      new ClusterTime(0),
+      bootstrap,
+      undefined,
+      FUTURE_LEVEL,
+    );
   }
 
   /** The index of the last entry that it has applied. */

@@ -232,7 +232,10 @@ export interface MemberPlan {
 export type MixedSettings = Partial<
   Pick<RaftConfig, 'electionTimeoutMin' | 'electionTimeoutMax' | 'leaseReads'>
 > & {
-  /** The feature level that this version of the software supports; default: the newest. */
+  /**
+   * The feature level that this version of the software supports; default: that of this build. A
+   * level below the floor holds only for a member's first start.
+   */
   readonly level?: number;
 };
 

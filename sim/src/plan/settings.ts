@@ -3,8 +3,14 @@
  * each boot while they are changed member by member. Time limits use the longest of them.
  */
 import type { MemberId, RaftConfig } from '../../../packages/core/src/index.ts';
-import { HIGHEST_LEVEL, type ReplicaOptions } from '../../../packages/replica/src/index.ts';
-import type { MixedSettings, Plan } from './plan.ts';
+import {
+  FLOOR_LEVEL,
+  HIGHEST_LEVEL,
+  HISTORY_LEVEL,
+  type ReplicaOptions,
+  VALIDATION_LEVEL,
+} from '../../../packages/replica/src/index.ts';
+import type { Plan } from './plan.ts';
 import { SIMULATED, SIMULATED_HOST } from './simulated.ts';
 
 type MemberLimits = Pick<
@@ -24,35 +30,40 @@ export function memberLimits(plan: Plan): MemberLimits {
 
 type Settings = Pick<Plan, 'raft' | 'mixed'>;
 
+/** The level of a version that is yet to come. It brings nothing, and exercises the raise. */
+export const FUTURE_LEVEL = HIGHEST_LEVEL + 1;
+
 export interface MemberSettings {
   readonly raft: RaftConfig;
   readonly level: number;
 }
 
 /** The settings of member `id` after `boots` earlier boots. */
-export function settingsAt({ raft, mixed }: Settings, id: MemberId, boots: number): MemberSettings {
-  return over(raft, mixed?.[(id + boots) % mixed.length] ?? {});
-}
-
-function over(raft: RaftConfig, { level = HIGHEST_LEVEL, ...own }: MixedSettings): MemberSettings {
-  return { raft: { ...raft, ...own }, level };
+export function settingsAt(plan: Plan, id: MemberId, boots: number): MemberSettings {
+  const { level = HIGHEST_LEVEL, ...own } = plan.mixed?.[(id + boots) % plan.mixed.length] ?? {};
+  const isFirstStart = boots === 0 && id <= plan.members.length;
+  const lowest = isFirstStart ? oldestLevel(plan) : FLOOR_LEVEL;
+  const supported = Math.min(Math.max(level, lowest), newestLevel(plan));
+  return { raft: { ...plan.raft, ...own }, level: supported };
 }
 
 export function everySetting({ raft, mixed }: Settings): readonly RaftConfig[] {
-  return mixed === undefined ? [raft] : mixed.map((own) => over(raft, own).raft);
+  return mixed?.map(({ level: _, ...own }) => ({ ...raft, ...own })) ?? [raft];
 }
 
-/** Whether members exchange their versions. Otherwise the key-value store stays at level 1. */
-export function hasVersions({ mixed, archive }: Pick<Plan, 'mixed' | 'archive'>): boolean {
-  return archive !== undefined || (mixed?.some(({ level }) => level !== undefined) ?? false);
+/** The first level that has what the plan uses. */
+function oldestLevel({ archive, workload }: Plan): number {
+  if (archive !== undefined) return HISTORY_LEVEL;
+  return workload.kind === 'own' ? VALIDATION_LEVEL : 1;
 }
 
-export const OLDEST_LEVEL = 1;
-
-/** The level of the version to which members are upgraded: the newest that the plan names. */
-export function newestLevel({ mixed }: Settings): number {
-  const levels = mixed?.map(({ level = HIGHEST_LEVEL }) => level) ?? [HIGHEST_LEVEL];
-  return Math.max(OLDEST_LEVEL + 1, ...levels);
+/**
+ * The level of the version to which members are upgraded. The readers of an archive know only the
+ * levels that exist.
+ */
+export function newestLevel({ mixed, archive }: Plan): number {
+  const isFuture = archive === undefined && mixed?.some(({ level }) => level === FUTURE_LEVEL);
+  return isFuture ? FUTURE_LEVEL : HIGHEST_LEVEL;
 }
 
 export function longestTimeout(plan: Settings): number {

@@ -19,6 +19,7 @@ export const SMALLER = {
     pageRows: 10,
     fewestPrefetched: 1,
   },
+  raiseLevelAfter: 300,
 } as const;
 
 export const SIMULATED: ReplicaSettings = {
@@ -26,6 +27,7 @@ export const SIMULATED: ReplicaSettings = {
   raft: { ...PRODUCTION.raft, ...SMALLER.raft },
   snapshot: { ...PRODUCTION.snapshot, ...SMALLER.snapshot },
   rows: { ...PRODUCTION.rows, ...SMALLER.rows },
+  raiseLevelAfter: SMALLER.raiseLevelAfter,
 };
 
 const MIB = 1024 * 1024;

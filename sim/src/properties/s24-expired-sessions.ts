@@ -14,12 +14,8 @@
  */
 
 import type { Entry, PeerMessage, Persist, Raft, Reply } from '../../../packages/core/src/index.ts';
-import {
-  CLOSE_SESSION,
-  decodeEnvelope,
-  OPEN_SESSION,
-  TICK,
-} from '../../../packages/replica/src/index.ts';
+import { CLOSE_SESSION, OPEN_SESSION, TICK } from '../../../packages/replica/src/index.ts';
+import { readEnvelope } from '../plan/envelope.ts';
 import { longestTimeout } from '../plan/settings.ts';
 import { msg, ref } from '../violations/text.ts';
 import type { Ledger } from './ledger.ts';
@@ -95,7 +91,7 @@ export class ExpiredSessions extends Rule implements Hooks {
     this.#applied = entry.index;
     const { replica } = view;
     if (entry.kind !== 'command' || replica === null) return;
-    const { kind, sessionId, body } = decodeEnvelope(entry);
+    const { kind, sessionId, body } = readEnvelope(entry);
     const time = replica.clusterTime;
     if (this.ledger.clocksKeepBound) {
       this.#checkIdleTime(entry, time);
@@ -131,7 +127,7 @@ export class ExpiredSessions extends Rule implements Hooks {
     this.#elapsed[shadow.id] = { entry, ms: 0, term, at: message.at };
     if (role !== 'leader' || before === undefined || before.entry.term === term) return;
 
-    const advance = decodeEnvelope(entry).time - decodeEnvelope(before.entry).time;
+    const advance = readEnvelope(entry).time - readEnvelope(before.entry).time;
     if (advance >= before.ms) return;
     throw this.violation(
       msg`${shadow} advances cluster time by ${advance} ms from index ${ref.index(before.entry.index)} to index ${ref.index(entry.index)}, although it had a leader for ${before.ms} ms in between: keys and sessions expire too late`,

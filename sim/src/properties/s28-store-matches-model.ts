@@ -7,12 +7,8 @@
 
 import type { Entry, Index } from '../../../packages/core/src/index.ts';
 import { type KvCommand, KvMachine, type KvResult } from '../../../packages/kv/src/index.ts';
-import {
-  BATCH,
-  COMMAND,
-  decodeEnvelope,
-  ISOLATION_LEVEL,
-} from '../../../packages/replica/src/index.ts';
+import { BATCH, COMMAND, ISOLATION_LEVEL } from '../../../packages/replica/src/index.ts';
+import { readEnvelope } from '../plan/envelope.ts';
 import { Randomness } from '../time/random.ts';
 import { isEqual } from '../values/equality.ts';
 import { msg, ref } from '../violations/text.ts';
@@ -95,7 +91,7 @@ export class StoreMatchesModel extends Rule implements Hooks {
     const time = view.replica!.clusterTime;
     this.#model.onTime(time);
     this.#model.isIsolated = view.replica!.level >= ISOLATION_LEVEL;
-    const { kind, sessionId, body } = decodeEnvelope(entry);
+    const { kind, sessionId, body } = readEnvelope(entry);
     if (kind !== COMMAND && kind !== BATCH) return;
 
     const outcome = this.ledger.sessions[index];

@@ -12,6 +12,7 @@ import {
   type StateMachine,
 } from '../../../packages/replica/src/index.ts';
 import { closeMachine } from '../machine/checked-class.ts';
+import { FUTURE_LEVEL } from '../plan/settings.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
 import { msg, ref } from '../violations/text.ts';
@@ -28,7 +29,13 @@ export function restoreCopy(
   { snapshot, bytes }: CopiedState,
   machine: StateMachine,
 ): ReplicatedState {
-  const state = new ReplicatedState(machine, new ClusterTime(0), snapshot.configuration, undefined);
+  const state = new ReplicatedState(
+    machine,
+    new ClusterTime(0),
+    snapshot.configuration,
+    undefined,
+    FUTURE_LEVEL,
+  );
   state.restore(snapshot, [bytes], 0);
   return state;
 }

@@ -114,7 +114,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   /** True if it runs the newest version from its next boot on. */
   isUpgraded = false;
   startedAt: Micros = 0;
-  /** The versions that this member runs. Null if all members always run the same one. */
+  /** Null in a world without time. */
   versions: Versions | null = null;
   /**
    * The lease promises of earlier boots and of this one, as durations in ms of its own clock, and

@@ -13,7 +13,7 @@ import { Injector } from '../engine/injector.ts';
 import type { HeldCopy } from '../engine/network.ts';
 import { currentVoters } from '../faults/target.ts';
 import type { ClientOperation, DiskFault, MemberView } from '../plan/observer.ts';
-import { hasVersions, newestLevel } from '../plan/settings.ts';
+import { FUTURE_LEVEL, newestLevel } from '../plan/settings.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
@@ -103,7 +103,7 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     if (!this.#world.roster.boot(member)) {
       this.lose(member);
       this.operators.rejoin(id, OPERATOR_DELAY);
-    } else if (hasVersions(this.#world.plan)) this.operators.raiseLevel();
+    } else if (newestLevel(this.#world.plan) === FUTURE_LEVEL) this.operators.raiseLevel();
   }
 
   wipe(id: MemberId, rejoinAfter: Micros): void {

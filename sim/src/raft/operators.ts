@@ -137,7 +137,8 @@ export class Operators {
       const leader = this.#faults.leader();
       if (leader === null || confirmed === wanted) return;
       const member = this.#world.member(leader.id);
-      if (wanted === 'Resume' && member.replica!.level < HISTORY_LEVEL) return;
+      // Its version has no pauses.
+      if (member.level < HISTORY_LEVEL) return;
       const request = { type: wanted, switches };
       this.order(member, request, (reply) => {
         this.#count(request, reply);

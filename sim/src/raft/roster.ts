@@ -24,7 +24,7 @@ import type { Disk, DiskOptions } from '../disk/disk.ts';
 import type { Network } from '../engine/network.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import type { CrashFate, DiskFault } from '../plan/observer.ts';
-import { hasVersions, memberLimits, newestLevel, settingsAt } from '../plan/settings.ts';
+import { memberLimits, newestLevel, settingsAt } from '../plan/settings.ts';
 import { SIMULATED } from '../plan/simulated.ts';
 import { WallClocks } from '../plan/wall-clocks.ts';
 import { EventKind } from '../time/choices.ts';
@@ -287,7 +287,7 @@ export class Roster {
       tracer: member,
       ...memberLimits(this.#world.plan),
       highestLevel: member.level,
-      raiseLevel: { after: this.#raiseLevelAfter(member) },
+      raiseLevelAfter: SIMULATED.raiseLevelAfter,
       ...guardsOf(member),
     });
     this.#world.acting = null;
@@ -297,21 +297,6 @@ export class Roster {
     }
     member.started(replica, machine, recovered);
     return true;
-  }
-
-  /**
-   * A user's machine runs in a new cluster, which raises its level at once. The key-value store may
-   * run in an upgraded one. There each boot draws whether the member has the default, has
-   * `raise-level-after`, or runs 0.9.0, which raises the level only on request.
-   */
-  #raiseLevelAfter({ id, boots, settings, isUpgraded }: SimMember): number {
-    const { plan, randomness } = this.#world;
-    if (plan.workload.kind === 'own') return 0;
-    if (!hasVersions(plan)) return Infinity;
-    const delays = [0, settings.electionTimeoutMax];
-    // A steady run expects the raise, and so does the end of any run.
-    if (!plan.steady && !isUpgraded) delays.push(Infinity);
-    return randomness.draw('raise', id).pick(`${boots}`, delays);
   }
 
   /** A simulated member has no addresses, and its name is in the log. */

@@ -1,12 +1,11 @@
 /**
- * Members that support different feature levels. A member whose level is capped runs the current
- * code, but reads no entry above that level. Members know each other's levels from the moment they
- * start.
+ * Members that support different feature levels. All run the current code, but read no entry above
+ * their level, and as leaders write none. So members below the floor stand for the old release that
+ * wrote the beginning of the log. Members know each other's levels from the moment they start.
  */
 
 import type { Configuration, MemberId, Message } from '../../../packages/core/src/index.ts';
-import type { MemberStopped } from '../../../packages/replica/src/index.ts';
-import { OLDEST_LEVEL } from '../plan/settings.ts';
+import { FLOOR_LEVEL, type MemberStopped } from '../../../packages/replica/src/index.ts';
 import type { Micros } from '../time/clock.ts';
 import type { SimMember } from './member.ts';
 import type { World } from './world.ts';
@@ -44,18 +43,19 @@ export class Versions {
   noteProposals(message: Message, { members }: Configuration): void {
     if (message.type !== 'Propose') return;
     const level = Math.max(...message.proposals.map(({ data }) => data[LEVEL_AT]!));
-    if (level <= (this.#raises.at(-1)?.level ?? OLDEST_LEVEL)) return;
+    if (level <= (this.#raises.at(-1)?.level ?? 1)) return;
     this.#raises.push({ level, at: this.#world.now, counted: members.map(({ id }) => id) });
     this.#world.note('level:raised');
   }
 
   /**
-   * Whether this member has an older version and arrived after the level was raised. Had it been
-   * running before, it would have held the level back.
+   * Whether this member has an older version and could not hold the level back: it is below the
+   * floor, or it arrived after the level was raised.
    */
   isOutdated(member: SimMember, { code }: MemberStopped): boolean {
     const raise = this.#raises.find(({ level }) => level > member.level);
     if (raise === undefined || code !== 'NEWER_FORMAT') return false;
+    if (member.level < FLOOR_LEVEL) return true;
     return member.startedAt >= raise.at || !raise.counted.includes(member.id);
   }
 }

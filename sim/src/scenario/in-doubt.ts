@@ -12,6 +12,7 @@ import type { FaultPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
 import { CALM_DISK, CALM_NETWORK, CALM_RAFT } from './defaults.ts';
+import { drawOldLevel } from './knobs.ts';
 import { crash, fault, withFaults } from './planned-faults.ts';
 import { touchesDisk } from './swarm.ts';
 
@@ -107,8 +108,8 @@ const OTHER_CHANGES: readonly Change[] = [
 export function withWritesInDoubt(given: Plan, draw: Draw): Plan {
   const { memberLimits: _, state: __, ...plan } = given;
   const isStore = plan.workload.kind !== 'own';
-  const level = draw.pick('level', [1, 2, 3, 4, 5, 5, HIGHEST_LEVEL, HIGHEST_LEVEL, HIGHEST_LEVEL]);
-  const mayPause = isStore && level >= HISTORY_LEVEL;
+  const level = isStore ? drawOldLevel(draw) : undefined;
+  const mayPause = isStore && (level ?? HIGHEST_LEVEL) >= HISTORY_LEVEL;
   const workload = drawWorkload(plan.workload, draw);
   const isPatient = workload.timeout * workload.retries > LONG_ABSENCE;
   const changes = [
@@ -136,7 +137,7 @@ export function withWritesInDoubt(given: Plan, draw: Draw): Plan {
   return withFaults(faults, {
     ...plan,
     members: plan.members.slice(0, 3),
-    mixed: [isStore ? { level } : {}],
+    mixed: [level === undefined ? {} : { level }],
     raft: {
       ...CALM_RAFT,
       ...{ forwardProposals, maxForwardHops, leaseReads, clockDriftBound },

@@ -5,9 +5,10 @@
  */
 
 import type { RaftConfig } from '../../../packages/core/src/index.ts';
-import { HIGHEST_LEVEL } from '../../../packages/replica/src/index.ts';
+import { FLOOR_LEVEL } from '../../../packages/replica/src/index.ts';
 import type { KnobClass } from '../faults/index.ts';
 import type { DiskKnobs, MemberPlan, NetworkKnobs, Plan, WorkloadPlan } from '../plan/plan.ts';
+import { FUTURE_LEVEL } from '../plan/settings.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
 import type { Draw } from '../time/random.ts';
 import { CALM_DISK, CALM_NETWORK, CALM_RAFT, CALM_SNAPSHOT, DEFAULTS } from './defaults.ts';
@@ -186,21 +187,25 @@ function drawTimeouts(draw: Draw, tight: boolean, trip: number) {
   };
 }
 
+/** Draws the level of an old release, with which the log begins, or undefined for a new cluster. */
+export function drawOldLevel(draw: Draw): number | undefined {
+  const level = draw.between('old level', 1, FLOOR_LEVEL - 1);
+  return draw.chance('old log', 100_000) ? level : undefined;
+}
+
 /**
- * Draws a rolling restart: some members get longer timeouts, some no leases, and some support only a
- * lower feature level. The cluster stays at that level until those members are upgraded.
+ * Draws a rolling restart: some members get longer timeouts, some no leases, and some a future
+ * version, whose level the cluster takes once all members are upgraded.
  */
 export function drawMixed(draw: Draw, switches: Switches, raft: RaftConfig): Plan['mixed'] {
-  if (!isOn(switches, 'mixed-settings')) {
-    const isRaised = draw.chance('highest level', 500_000);
-    return isRaised ? [{ level: HIGHEST_LEVEL }] : undefined;
-  }
+  const old = drawOldLevel(draw);
+  if (!isOn(switches, 'mixed-settings')) return old === undefined ? undefined : [{ level: old }];
   const versions = draw.chance('mixed versions', 500_000);
-  const level = draw.between('lower level', 1, HIGHEST_LEVEL - 1);
+  const level = old ?? FUTURE_LEVEL;
   return [0, 1, 2].map((n) => {
     const factor = n === 0 ? 1 : draw.between(`mixed timeout ${n}`, 1, 4);
     return {
-      ...(versions && draw.chance(`mixed level ${n}`, 400_000) && { level }),
+      ...(versions && draw.chance(`mixed level ${n}`, 600_000) && { level }),
       electionTimeoutMin: raft.electionTimeoutMin * factor,
       electionTimeoutMax: raft.electionTimeoutMax * factor,
       leaseReads: raft.leaseReads && !draw.chance(`mixed lease ${n}`, 150_000),

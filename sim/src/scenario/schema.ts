@@ -5,10 +5,10 @@
  */
 
 import { z } from 'zod';
-import { HIGHEST_LEVEL } from '../../../packages/replica/src/index.ts';
 import { knobFields, latencySchema } from '../faults/network.ts';
 import { MEMBER_NAME } from '../faults/target.ts';
 import { RACE_KINDS, STEADY_LOADS, WORKLOAD_KINDS } from '../plan/plan.ts';
+import { FUTURE_LEVEL } from '../plan/settings.ts';
 import { TABLE_LIMITS } from '../plan/table-limits.ts';
 import { MAX_MEMBERS } from '../protocol/roster.ts';
 import { range } from '../time/range.ts';
@@ -69,14 +69,15 @@ const clusterSchema = z.strictObject({
   raft: raftSchema.optional(),
   /**
    * Settings or software versions are changed member by member: each start of a member uses the
-   * next of these, in addition to `raft`. `level` is the feature level that its version supports; 1
-   * is the first release.
+   * next of these, in addition to `raft`. `level` is the feature level that its version supports: 6
+   * is this version, and 7 a future one. A lower level is an old release, which a member runs only
+   * until its first restart.
    */
   mixed: z
     .array(
       raftSchema
         .pick({ electionTimeout: true, leaseReads: true })
-        .extend({ level: z.int().min(1).max(HIGHEST_LEVEL).optional() }),
+        .extend({ level: z.int().min(1).max(FUTURE_LEVEL).optional() }),
     )
     .min(1)
     .max(10)

@@ -4,7 +4,6 @@
  * probability. Half of the faults that it drew anyway stay, so a situation also meets those.
  */
 
-import { HIGHEST_LEVEL } from '../../../packages/replica/src/index.ts';
 import { interrupt } from '../faults/interrupt.ts';
 import { reboots } from '../faults/reboots.ts';
 import { ROW_STEPS, STORE_STEPS } from '../plan/observer.ts';
@@ -202,7 +201,7 @@ function interruptions(at: Micros, hasRows: boolean): Fault[] {
   ];
 }
 
-/** The cluster is at a feature level with lasting demotions, which `autoPromote` must respect. */
+/** Some of the changes are demotions, which `autoPromote` must respect. */
 function changesInARow(given: Plan, draw: Draw): Plan {
   const plan = shortened(given, 6 * SECOND);
   const faults = [SECOND, Math.floor(plan.duration / 2) + SECOND].map((at) => {
@@ -212,7 +211,6 @@ function changesInARow(given: Plan, draw: Draw): Plan {
   return withFaults(faults, {
     ...plan,
     raft: { ...plan.raft, autoPromote: draw.chance('auto-promote', 600_000) },
-    mixed: (plan.mixed ?? [{}]).map((settings) => ({ ...settings, level: HIGHEST_LEVEL })),
   });
 }
 

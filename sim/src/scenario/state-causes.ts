@@ -2,6 +2,7 @@
 
 import { HIGHEST_LEVEL, type TemporaryStateName } from '../../../packages/replica/src/index.ts';
 import { type Plan, STEADY_LOADS } from '../plan/plan.ts';
+import { FUTURE_LEVEL } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
 import { START, TIMEOUT } from './long-fault.ts';
@@ -285,9 +286,9 @@ export const CAUSES: Readonly<Record<TemporaryStateName, Cause>> = {
     loads: STEADY_LOADS,
     // A boot takes the settings at its member's id plus its number, so only the last one is old.
     plan: ({ members }) => ({
-      mixed: [...members.map(() => HIGHEST_LEVEL), HIGHEST_LEVEL - 1, HIGHEST_LEVEL].map(
-        (level) => ({ level }),
-      ),
+      mixed: [...members.map(() => FUTURE_LEVEL), HIGHEST_LEVEL, FUTURE_LEVEL].map((level) => ({
+        level,
+      })),
       faults: [restart(BACK, members.at(-1)!.name, TIMEOUT)],
     }),
   },

@@ -4,10 +4,11 @@
  * expire are not part of the model. A batch counts as its individual writes, each at the index of
  * the batch.
  */
+
 import type { ClaimedOrder, Operation } from '../../../packages/check/src/index.ts';
 import type { Entry } from '../../../packages/core/src/index.ts';
-import { decodeEnvelope } from '../../../packages/replica/src/index.ts';
 import { leasesHold } from '../plan/drift.ts';
+import { readEnvelope } from '../plan/envelope.ts';
 import type { ClientOperation } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Intent } from './kv.ts';
@@ -90,7 +91,7 @@ export function clusterTimes(applied: readonly Entry[]): (index: number) => numb
   const times: number[] = [];
   let time = 0;
   for (const entry of applied) {
-    if (entry.kind === 'command') time = Math.max(time, decodeEnvelope(entry).time);
+    if (entry.kind === 'command') time = Math.max(time, readEnvelope(entry).time);
     times[entry.index] = time;
   }
   return (index) => times[index] ?? 0;

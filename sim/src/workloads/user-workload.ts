@@ -14,7 +14,6 @@ import type { Entry } from '../../../packages/core/src/index.ts';
 import {
   COMMAND,
   checkInput,
-  decodeEnvelope,
   isThenable,
   type ReadMode,
   type StateMachine,
@@ -30,6 +29,7 @@ import {
   withTimeOf,
 } from '../machine/system.ts';
 import { NO_CALL } from '../machine/written-calls.ts';
+import { readEnvelope } from '../plan/envelope.ts';
 import type { Plan, WorkloadPlan } from '../plan/plan.ts';
 import { assertHistory } from '../properties/history.ts';
 import type { Randomness, Stream } from '../time/random.ts';
@@ -163,7 +163,7 @@ function claimsOf(
   if (lost.size === 0) return claims;
   for (const entry of applied) {
     if (entry.kind !== 'command' || acknowledged.has(entry.index)) continue;
-    const { kind, sessionId, body } = decodeEnvelope(entry);
+    const { kind, sessionId, body } = readEnvelope(entry);
     if (kind !== COMMAND || sessionId !== 0) continue;
     const write = lost.get(encode(body).join())?.shift();
     if (write !== undefined) claims.set(write.id, entry.index);

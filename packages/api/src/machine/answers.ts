@@ -40,7 +40,6 @@ export const TABLE_STATUSES: ReadonlyMap<string, number> = new Map([
   ['TOO_MANY_LIVE_QUERIES', 429],
   ['MACHINE_ERROR', 500],
   ['TOO_MANY_EFFECTS', 503],
-  ['LEVEL_TOO_LOW', 503],
   ['TRY_AGAIN', 503],
   ['STATE_LIMIT', 507],
 ]);

@@ -42,7 +42,7 @@ interface RequiredEntries {
 export class Identity {
   /** The incarnations (ids of data directories) of present and former members. */
   readonly #incarnations = new Set<string>();
-  /** The ids of the histories that those members have reported. None below feature level 5. */
+  /** The ids of the histories that those members have reported. */
   readonly #histories = new Set<string>();
   #hasAskedForHistory = false;
   /** Whether the client's cluster is the member of `seedraft dev`. */

@@ -44,7 +44,7 @@ export interface EndOfRun {
 
 /**
  * Asks for an attempt of an effect that can be abandoned, or reports that the effect has reached its
- * `maxAge`. Such an effect needs feature level 6.
+ * `maxAge`.
  */
 export type EffectProgress =
   | { readonly effect: string; readonly begin: number }

@@ -7,7 +7,6 @@ import {
   type BackupSource,
   PRODUCTION,
   type ReplicaOptions,
-  ROLLBACK_LEVEL,
   type StateMachine,
 } from '../../../replica/src/index.ts';
 import type { StoreThresholds } from '../../../store/src/level/index.ts';
@@ -213,9 +212,8 @@ export interface NodeOptions {
   readonly maxStateBytes?: number;
   readonly maxOpenRequests?: number;
   /**
-   * Raises the cluster's feature level when every member has supported it for this many ms.
-   * A new cluster does not wait. Default: at once as far as a rollback stays possible, and further
-   * after ten minutes.
+   * Raises the cluster's feature level beyond the floor when every member has supported the higher
+   * level for this many ms. Default: ten minutes.
    */
   readonly raiseLevelAfter?: number;
   /**
@@ -267,11 +265,9 @@ export interface Settings {
   readonly maxHeapBytes: number;
   readonly stateCacheBytes: number;
   readonly maxOpenRequests: number;
-  readonly raiseLevel: { readonly after: number; readonly atOnceUpTo: number };
+  readonly raiseLevelAfter: number;
 }
 
-/** The time that an operator has to roll an upgrade back, in ms. */
-export const DEFAULT_RAISE_LEVEL_AFTER = 600_000;
 const MIN_SECRET_LENGTH = 16;
 const ENTRY_ID = /^[1-9]\d*:[0-9a-f]{8}$/;
 
@@ -305,7 +301,8 @@ export function resolveOptions(options: NodeOptions): Settings | readonly string
   const { stateCacheBytes = PRODUCTION.rows.cacheBytes } = options;
   const maxStateBytes = maxStateBytesOf(options, fallback);
   const { maxHeapBytes } = fallback;
-  const { maxOpenRequests = PRODUCTION.maxOpenRequests, raiseLevelAfter } = options;
+  const { maxOpenRequests = PRODUCTION.maxOpenRequests } = options;
+  const { raiseLevelAfter = PRODUCTION.raiseLevelAfter } = options;
   return {
     raft,
     snapshot,
@@ -314,10 +311,7 @@ export function resolveOptions(options: NodeOptions): Settings | readonly string
     maxStateBytes,
     maxHeapBytes,
     maxOpenRequests,
-    raiseLevel:
-      raiseLevelAfter === undefined
-        ? { after: DEFAULT_RAISE_LEVEL_AFTER, atOnceUpTo: ROLLBACK_LEVEL }
-        : { after: raiseLevelAfter, atOnceUpTo: 1 },
+    raiseLevelAfter,
     stateCacheBytes,
   };
 }

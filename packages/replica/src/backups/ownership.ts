@@ -3,7 +3,6 @@ import { claimsFolder, isInherited, isUnrecorded, judgeClaim } from '../archive/
 import { logFolder } from '../archive/segment-name.ts';
 import type { BackupSource, BackupStore, Task } from '../contract/backups.ts';
 import type { History } from '../contract/cluster-state.ts';
-import { HISTORY_LEVEL } from '../contract/levels.ts';
 
 /** A failure of the backup scheduler rather than of the store. Its message includes the remedy. */
 export class ScheduleError extends Error {}
@@ -13,8 +12,7 @@ export class ScheduleError extends Error {}
  * begins with another one's. Throws while the store cannot tell whether it is a copy.
  */
 export function hasOwnHistory(source: BackupSource, index = Infinity): boolean {
-  const { level, history, archive } = source.status();
-  if (level < HISTORY_LEVEL) return true;
+  const { history, archive } = source.status();
   if (archive && !archive.mayWrite && archive.failure !== '')
     throw new ScheduleError(archive.failure);
   return history !== undefined && index >= history.firstIndex && archive?.mayWrite !== false;

@@ -227,7 +227,7 @@ export class BackupReport {
     this.warnOnce(
       'stranger',
       isOriginals
-        ? `${url} was made before this data directory was copied or moved, or by the original cluster, so this backup is neither counted nor deleted under --backup-keep. After a move, delete such backups yourself when you no longer need them, and run \`npx seedraft level raise\` if you have not. Give a test copy its own prefix`
+        ? `${url} was made before this data directory was copied or moved, or by the original cluster, so this backup is neither counted nor deleted under --backup-keep. After a move, delete such backups yourself when you no longer need them. Give a test copy its own prefix`
         : `${url} belongs to another cluster of the same name, or to a copy of this cluster, so this backup is neither counted nor deleted under --backup-keep: give each cluster its own prefix`,
     );
   }

@@ -13,7 +13,6 @@ import type {
 } from '../../../core/src/index.ts';
 import type { AskedRequest, ClientReply, SwitchRequest } from '../contract/request.ts';
 import type { Member } from '../member.ts';
-import type { KnownPeers } from '../membership/known-peers.ts';
 import { MajorityGuard } from '../membership/majority-guard.ts';
 import type { RaiseLevel } from '../membership/raise-level.ts';
 import type { Snapshots } from '../snapshots/snapshots.ts';
@@ -35,7 +34,6 @@ export class AdminRequests {
   readonly #proposals: Proposals;
   readonly #snapshots: Snapshots;
   readonly #raiseLevel: RaiseLevel;
-  readonly #peers: KnownPeers;
   readonly #checksReplay: boolean;
   readonly #answer: SendReply;
   /** Requested membership changes, by proposal id. */
@@ -50,7 +48,6 @@ export class AdminRequests {
     proposals: Proposals,
     snapshots: Snapshots,
     raiseLevel: RaiseLevel,
-    peers: KnownPeers,
     checksReplay: boolean,
     answer: SendReply,
   ) {
@@ -59,7 +56,6 @@ export class AdminRequests {
     this.#proposals = proposals;
     this.#snapshots = snapshots;
     this.#raiseLevel = raiseLevel;
-    this.#peers = peers;
     this.#checksReplay = checksReplay;
     this.#answer = answer;
   }
@@ -78,9 +74,8 @@ export class AdminRequests {
   }
 
   #propose(at: number, requestId: number, request: ChangeRequest): void {
-    const lasting = this.#member.state.level >= 2;
     const changes = request.changes.map((change) =>
-      change.type === 'demote' ? { ...change, lasting } : change,
+      change.type === 'demote' ? { ...change, lasting: true } : change,
     );
     const id = this.#member.nextId();
     this.#proposals.open(id, requestId, -1);
@@ -169,7 +164,7 @@ export class AdminRequests {
 
   /** A switch is proposed alone, so that it does not wait for the evaluation of commands. */
   switch(at: number, requestId: number, request: SwitchRequest): ClientReply | null {
-    const data = entryForSwitch(this.#member, this.#peers, request);
+    const data = entryForSwitch(this.#member, request);
     if ('type' in data) return data;
     const id = this.#member.nextId();
     this.#proposals.open(id, requestId, -1);

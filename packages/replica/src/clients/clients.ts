@@ -69,16 +69,8 @@ export class Clients {
     const answer: SendReply = (requestId, reply) => this.#answer(requestId, reply);
     const checksReplay = replaysUsersCode(options.machine);
     this.queries = new Queries(member, snapshots, jump, answer, tables, options.stopwatch);
-    this.admin = new AdminRequests(
-      member,
-      proposals,
-      snapshots,
-      raiseLevel,
-      peers,
-      checksReplay,
-      answer,
-    );
-    this.#commands = new Commands(member, proposals, raiseLevel, stateLimits, peers);
+    this.admin = new AdminRequests(member, proposals, snapshots, raiseLevel, checksReplay, answer);
+    this.#commands = new Commands(member, proposals, stateLimits, peers);
     const { definition, boundsCommands } = member.state;
     this.#window =
       definition !== undefined || boundsCommands

@@ -5,7 +5,6 @@ import { type CommandRequest, encodeRequest } from '../contract/envelope.ts';
 import { type AskedRequest, type ClientReply, refusalMessage } from '../contract/request.ts';
 import type { Member } from '../member.ts';
 import type { KnownPeers } from '../membership/known-peers.ts';
-import type { RaiseLevel } from '../membership/raise-level.ts';
 import type { Proposals } from './proposals.ts';
 import { refusal } from './reply.ts';
 import { SPARE_BYTES, type StateLimits } from './state-limits.ts';
@@ -13,22 +12,14 @@ import { SPARE_BYTES, type StateLimits } from './state-limits.ts';
 export class Commands {
   readonly #member: Member;
   readonly #proposals: Proposals;
-  readonly #raiseLevel: RaiseLevel;
   readonly #stateLimits: StateLimits;
   readonly #peers: KnownPeers;
   /** Maps the id of a forwarded proposal to the voter whose limit may make the leader refuse it. */
   readonly #beyondLimitOf = new Map<number, MemberId>();
 
-  constructor(
-    member: Member,
-    proposals: Proposals,
-    raiseLevel: RaiseLevel,
-    stateLimits: StateLimits,
-    peers: KnownPeers,
-  ) {
+  constructor(member: Member, proposals: Proposals, stateLimits: StateLimits, peers: KnownPeers) {
     this.#member = member;
     this.#proposals = proposals;
-    this.#raiseLevel = raiseLevel;
     this.#stateLimits = stateLimits;
     this.#peers = peers;
   }
@@ -40,12 +31,10 @@ export class Commands {
     request: CommandRequest,
     proposals: Proposal[],
   ): ClientReply | null {
-    const { state, raft, config, isLeader } = this.#member;
+    const { state, config, isLeader } = this.#member;
     const validations = state.definition && this.#validate(request);
-    const data = encodeRequest(request, state.time.stamp(at), validations ?? undefined);
+    const data = encodeRequest(request, state.time.stamp(at), validations);
     if (data === null) return refusal(this.#member, 'BAD_REQUEST');
-    if (validations === null)
-      return refusal(this.#member, raft.leader === 0 ? 'NO_LEADER' : 'NOT_READY');
     if (data.length > config.maxEntryBytes) return this.#tooLarge(data.length);
 
     const limits = this.#stateLimits;
@@ -77,13 +66,11 @@ export class Commands {
     return full !== undefined && isLimit ? this.#atLimit(full) : null;
   }
 
-  /** Returns undefined if the entry records no validations, and null if that is not known yet. */
-  #validate(request: CommandRequest): readonly unknown[] | undefined | null {
+  /** Returns undefined if the request has no commands. */
+  #validate(request: CommandRequest): readonly unknown[] | undefined {
     const { state } = this.#member;
     const commands = commandsOf(request);
     if (commands.length === 0) return undefined;
-    const validates = this.#raiseLevel.validates();
-    if (validates !== true) return validates === null ? null : undefined;
     const whoLacks = (name: string): string | null => this.#peers.whoLacks(name);
     return commands.map((command) => state.calls.validate(command, whoLacks));
   }

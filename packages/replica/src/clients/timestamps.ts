@@ -4,7 +4,7 @@
  * would then end early.
  */
 import { crc32c } from '../../../codec/src/index.ts';
-import type { Entry, Persist, Receive } from '../../../core/src/index.ts';
+import type { Entry, Persist, Propose, Receive } from '../../../core/src/index.ts';
 import { restamp, timestampOf } from '../contract/envelope.ts';
 import type { Member } from '../member.ts';
 
@@ -19,6 +19,15 @@ export function restampForwarded({ state }: Member, input: Receive): Receive {
     at,
     rpc: { type, from, to, term, id, data, checksum: crc32c(data), hops },
   };
+}
+
+/** Restamps this member's own proposals, which have waited until now. */
+export function restampOwn({ state, now }: Member, input: Propose): Propose {
+  const proposals = input.proposals.map((proposal) => {
+    const data = restamp(proposal.data, state.time.stamp(now));
+    return { ...proposal, data, checksum: crc32c(data) };
+  });
+  return { type: 'Propose', at: now, proposals };
 }
 
 /** Follows the leader's time when the log has taken entries or a snapshot from the leader. */

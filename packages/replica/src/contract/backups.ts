@@ -100,7 +100,6 @@ export interface BackupStore {
 /** @internal The member whose backups are scheduled. */
 export interface BackupSource {
   status(): {
-    readonly level: number;
     readonly history?: History | undefined;
     readonly term: Term;
     readonly lastIndex: Index;

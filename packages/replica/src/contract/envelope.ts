@@ -44,7 +44,7 @@ export const TICK = 5;
 export const RAISE_LEVEL = 6;
 /** `body` is the index at which the log continues (index-jump.ts). */
 export const JUMP = 7;
-/** `body` is a `SwitchChange`. The entry raises the feature level to 5. */
+/** `body` is a `SwitchChange`. In an old log, it raises the feature level to 5. */
 export const SWITCH = 8;
 export type EnvelopeKind =
   | typeof OPEN_SESSION
@@ -178,8 +178,8 @@ export function encodeRaise(level: number, time: number, fork?: Fork): Uint8Arra
   return encode([level, RAISE_LEVEL, time, 0, 0, 0, level, ...(fork ? [fork] : [])]);
 }
 
-export function encodeSwitch(change: SwitchChange, time: number, fork?: Fork): Uint8Array {
-  return encode([HISTORY_LEVEL, SWITCH, time, 0, 0, 0, change, ...(fork ? [fork] : [])]);
+export function encodeSwitch(change: SwitchChange, time: number): Uint8Array {
+  return encode([HISTORY_LEVEL, SWITCH, time, 0, 0, 0, change]);
 }
 
 /** Whether an entry or a proposal pauses or resumes. Reads only the version and kind bytes. */

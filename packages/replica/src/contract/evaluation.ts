@@ -194,8 +194,6 @@ export interface EvaluationContext {
   /** For each proposal, whether its client is only to be told to retry. */
   readonly overdue?: readonly boolean[];
   readonly paused?: readonly Switch[];
-  /** The cluster's feature level. Default: the highest. */
-  readonly level?: number;
 }
 
 /** @internal */

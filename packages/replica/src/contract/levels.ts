@@ -1,8 +1,9 @@
 /**
- * Feature levels: they decide what members may write to the log, to snapshots and to disks. A
- * log begins at level 1, and the leader raises the level only when every member supports the next one
- * (raise-level.ts). Anything that members of an older level cannot read must be guarded by
- * `replica.level >= N`.
+ * Feature levels: they decide what members may write to the log, to snapshots and to disks. A log
+ * begins at level 1, and its first leader raises it to `FLOOR_LEVEL`. Beyond that, the level rises
+ * only when every member supports the next one (raise-level.ts), so anything that such a level brings
+ * must be guarded by `replica.level >= N`. The levels below the floor remain in stored data, which
+ * keeps its meaning, and under a leader of 0.10.0.
  */
 export const LEVELS = [
   { level: 1, since: '0.1.0', brings: 'commands, sessions, cluster time, snapshots' },
@@ -39,6 +40,12 @@ export const LEVELS = [
 /** The highest level that this build supports. */
 export const HIGHEST_LEVEL: number = LEVELS.length;
 
+/**
+ * The lowest level at which a leader takes commands. Every release that is accepted as a peer
+ * supports it (wire's releases.ts), so the leader raises the level to it without asking the others.
+ */
+export const FLOOR_LEVEL = 6;
+
 /** From this level on, entries of a definition record how their commands were validated. */
 export const VALIDATION_LEVEL = 3;
 
@@ -48,11 +55,5 @@ export const EVALUATION_LEVEL = 4;
 /** From this level on, the state includes a `ClusterState`. */
 export const HISTORY_LEVEL = 5;
 
-/** The highest level of the releases before 0.10.0. A raise beyond it ends the way back to them. */
-export const ROLLBACK_LEVEL = 5;
-
 /** From this level on, the key-value store undoes a failed transaction, and remembers deletions. */
 export const ISOLATION_LEVEL = 6;
-
-/** From this level on, an effect has an owner, and may be bounded and cancelled. */
-export const EFFECT_OWNERS_LEVEL = 6;

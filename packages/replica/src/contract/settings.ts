@@ -56,6 +56,8 @@ export interface ReplicaSettings {
   readonly rows: RowsPolicy;
   /** Above this number of open requests, new ones are refused (`OVERLOADED`). */
   readonly maxOpenRequests: number;
+  /** How long all members must have supported a level above the floor before it is raised, in ms. */
+  readonly raiseLevelAfter: number;
 }
 
 const MIB = 1024 * 1024;
@@ -83,6 +85,7 @@ export const PRODUCTION: ReplicaSettings = Object.freeze({
     slowCheckBytes: 256 * MIB,
   }),
   maxOpenRequests: 65_536,
+  raiseLevelAfter: 600_000,
 });
 
 /** The timeouts that follow from the shortest election timeout, in production's proportions. */

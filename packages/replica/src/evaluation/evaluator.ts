@@ -278,7 +278,6 @@ export class Evaluator {
       budget: this.#budget.left,
       overdue,
       paused: this.#member.state.paused,
-      level: this.#member.state.level,
     };
     return this.#machine.evaluate(proposals, context).entries;
   }

@@ -4,6 +4,7 @@
 import type { Entry, MemberId, Propose, Receive } from '../../../core/src/index.ts';
 import { decodeProposal, TICK } from '../contract/envelope.ts';
 import type { Evaluation } from '../contract/evaluation.ts';
+import { FLOOR_LEVEL } from '../contract/levels.ts';
 import type { About } from '../contract/messages.ts';
 import type { MachineInfo } from '../contract/ports.ts';
 import { whyWrong } from '../guards/wrong-state.ts';
@@ -157,7 +158,8 @@ export class Tables {
   }
 
   #dateToEvaluate(): number | null {
-    return this.#isCurrentLeader && this.#deployment.mayEvaluate
+    const hasFloor = this.#member.state.level >= FLOOR_LEVEL;
+    return hasFloor && this.#isCurrentLeader && this.#deployment.mayEvaluate
       ? this.#announcements.date()
       : null;
   }

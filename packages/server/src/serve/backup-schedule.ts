@@ -149,15 +149,13 @@ function backupSource(
 ): BackupSource {
   const status: BackupSource['status'] = () => {
     const all = node.status({ digest: false });
-    const { level, history, archive, term, lastIndex, appliedIndex, incarnation, configuration } =
-      all;
+    const { history, archive, term, lastIndex, appliedIndex, incarnation, configuration } = all;
     const members = configuration.members.map((member) => member.incarnation);
     const lineage =
       directory.copies > 0
         ? lineageOfCopy(incarnation, directory.id)
         : lineageOf(configuration, incarnation);
     return {
-      level,
       history,
       archive,
       term,

@@ -71,7 +71,7 @@ export function nodeOptions(settings: ServeSettings, given: Given): Omit<MemberO
       mostBytes: settings['snapshot-bytes-max'],
     },
     ...(settings['max-state'] !== 0 && { maxStateBytes: settings['max-state'] }),
-    ...(given.has('raise-level-after') && { raiseLevelAfter: settings['raise-level-after'] }),
+    raiseLevelAfter: settings['raise-level-after'],
     ...(given.has('skip-entries') && { skipEntries: settings['skip-entries'] }),
     credentials: new Credentials(security),
     insecure: settings.insecure,

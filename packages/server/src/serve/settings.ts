@@ -6,7 +6,7 @@
  */
 
 import { didYouMean } from '../../../basics/src/index.ts';
-import { type Address, DEFAULT_RAISE_LEVEL_AFTER } from '../../../node/src/index.ts';
+import type { Address } from '../../../node/src/index.ts';
 import { PRODUCTION } from '../../../replica/src/index.ts';
 import { UsageError } from '../../../support/src/index.ts';
 import { ENCRYPTION_FORM } from '../s3/encryption.ts';
@@ -181,8 +181,8 @@ const TABLE = {
   ),
   'raise-level-after': setting(
     duration,
-    DEFAULT_RAISE_LEVEL_AFTER,
-    'after an upgrade, raise the feature level once all members have supported the higher level for this long; after that, members can no longer be downgraded',
+    PRODUCTION.raiseLevelAfter,
+    'after an upgrade, raise the feature level beyond 6 once all members have supported the higher level for this long; after that, members can no longer be downgraded',
   ),
   'skip-entries': setting(
     entries,

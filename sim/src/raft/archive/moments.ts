@@ -2,16 +2,17 @@
  * Checks that a point-in-time restore stops at the right log entry: it must include no command that
  * was appended after the requested time (the check S34.time).
  */
+
 import type { Index } from '../../../../packages/core/src/index.ts';
 import {
   ArchiveCatalog,
   type ArchivedEntry,
   ArchiveError,
-  decodeEnvelope,
   type ListedSegment,
   MomentSearch,
   type Segment,
 } from '../../../../packages/replica/src/index.ts';
+import { readEnvelope } from '../../plan/envelope.ts';
 import { largestDrift } from '../../plan/settings.ts';
 import { FIRST_DATE } from '../../plan/wall-clocks.ts';
 import type { Ledger } from '../../properties/ledger.ts';
@@ -170,8 +171,8 @@ export class Moments {
   }
 }
 
-const isEvaluated = (entry: Parameters<typeof decodeEnvelope>[0]): boolean =>
-  entry.kind === 'command' && Boolean(decodeEnvelope(entry).evaluated);
+const isEvaluated = (entry: Parameters<typeof readEnvelope>[0]): boolean =>
+  entry.kind === 'command' && Boolean(readEnvelope(entry).evaluated);
 
 export function refusalOf(action: () => void): ArchiveError | null {
   try {

@@ -193,7 +193,6 @@ export class ScheduledBackups {
     const { incarnation } = this.#member;
     return {
       status: () => ({
-        level: replica.level,
         history: replica.history,
         lastIndex: replica.raft.log.lastIndex,
         term: replica.raft.currentTerm,

@@ -53,8 +53,7 @@ export class GuardedChanges {
   }
 
   #onChange(change: ChangeMembership): void {
-    const replica = this.#member.replica!;
-    const alike = [...this.#waiting].filter(([, { order }]) => isOrderOf(replica, order, change));
+    const alike = [...this.#waiting].filter(([, { order }]) => isOrderOf(order, change));
     const [requestId, request] = alike.find(([, { order }]) => order.force) ?? alike[0] ?? [];
     if (request === undefined) return;
     this.#waiting.delete(requestId!);

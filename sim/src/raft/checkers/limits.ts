@@ -9,9 +9,9 @@ import {
   BATCH,
   type ClientReply,
   COMMAND,
-  decodeEnvelope,
 } from '../../../../packages/replica/src/index.ts';
 import type { Submission } from '../../clients/connection.ts';
+import { readEnvelope } from '../../plan/envelope.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { memberLimits } from '../../plan/settings.ts';
 import type { Part } from '../../violations/text.ts';
@@ -117,7 +117,7 @@ export class Limits {
   /** Checks a forwarded request. Between members, LOG_LIMIT stands for STATE_LIMIT. */
   forwarded({ data, checksum, refusal }: ForwardProposal, isAppended: boolean): void {
     if (this.#arrivals === null || (refusal !== 'LOG_LIMIT' && !isAppended)) return;
-    const { kind, body } = decodeEnvelope({ data, checksum } as Entry);
+    const { kind, body } = readEnvelope({ data, checksum } as Entry);
     const names = kind === COMMAND || kind === BATCH ? namesOf(kind === BATCH ? body : [body]) : [];
     const stateBytes = this.#member.machine!.size?.() ?? 0;
     if (isAppended) this.#checkAccepted(names, stateBytes);

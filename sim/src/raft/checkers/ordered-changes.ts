@@ -24,7 +24,7 @@ export function checkOrderedChange(
 ): void {
   const replica = member.replica!;
   const binds = change.changes.length > 0 && change.changes.every((one) => onlyBinds(replica, one));
-  if (binds || orders.some((order) => isOrderOf(replica, order, change))) return;
+  if (binds || orders.some((order) => isOrderOf(order, change))) return;
   throw violated(
     'S23.change',
     msg`${member} begins a change of members that nobody asked for: ${JSON.stringify(change.changes)}`,
@@ -32,21 +32,14 @@ export function checkOrderedChange(
 }
 
 /** Whether this order asks for that change. */
-export function isOrderOf(
-  replica: Replica,
-  { mode, changes }: ChangeOrder,
-  change: ChangeMembership,
-): boolean {
+export function isOrderOf({ mode, changes }: ChangeOrder, change: ChangeMembership): boolean {
   if (mode !== change.mode || !Array.isArray(changes)) return false;
-  return isSame(
-    changes.map((one: MemberChange) => forCore(replica, one)),
-    change.changes,
-  );
+  return isSame(changes.map(forCore), change.changes);
 }
 
-/** From feature level 2 on, a demotion is not undone by `autoPromote`. */
-function forCore({ level }: Replica, change: MemberChange): MemberChange {
-  return change?.type === 'demote' ? { ...change, lasting: level >= 2 } : change;
+/** A demotion is not undone by `autoPromote`. */
+function forCore(change: MemberChange): MemberChange {
+  return change?.type === 'demote' ? { ...change, lasting: true } : change;
 }
 
 function onlyBinds({ raft }: Replica, change: MemberChange): boolean {

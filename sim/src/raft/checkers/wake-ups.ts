@@ -7,7 +7,12 @@
  */
 
 import type { Effects, Index, Message, Reply } from '../../../../packages/core/src/index.ts';
-import type { AskedRequest, ReadMode, Replica } from '../../../../packages/replica/src/index.ts';
+import {
+  type AskedRequest,
+  FLOOR_LEVEL,
+  type ReadMode,
+  type Replica,
+} from '../../../../packages/replica/src/index.ts';
 import type { Submission } from '../../clients/connection.ts';
 import type { HostedMachine } from '../../machine/application.ts';
 import { BOUNDS } from '../../violations/checks.ts';
@@ -185,10 +190,11 @@ export class WakeUps {
   }
 
   /**
-   * With tables, proposals wait until the leader has the current rows and a majority's date, and
-   * has applied each pause or resume.
+   * Proposals wait until the level has reached the floor. With tables, they also wait until the
+   * leader has the current rows and a majority's date, and has applied each pause or resume.
    */
   #mayAppend(): boolean {
+    if (this.#replica.level < Math.min(FLOOR_LEVEL, this.#member.level)) return false;
     if (this.#host === null) return true;
     const { raft, appliedIndex } = this.#replica;
     return (

@@ -18,7 +18,7 @@ import { askWhileBehind } from '../../faults/half-done.ts';
 import { memberOf, roleOf } from '../../faults/operator.ts';
 import { isAtSite } from '../../faults/sites.ts';
 import type { MemberView } from '../../plan/observer.ts';
-import { everySetting, hasVersions } from '../../plan/settings.ts';
+import { everySetting } from '../../plan/settings.ts';
 import { isQuorum } from '../../properties/quorum.ts';
 import type { Draw } from '../../time/random.ts';
 import { BOUNDS } from '../../violations/checks.ts';
@@ -143,9 +143,7 @@ export class Drill {
         ]);
       } else if (priority !== 0) yield* this.#update(this.#world.member(id), { priority: 0 });
     }
-    if (hasVersions(this.#world.plan)) {
-      yield* this.#requests.demand('a higher feature level', { type: 'RaiseLevel' });
-    }
+    yield* this.#requests.demand('a higher feature level', { type: 'RaiseLevel' });
     yield* this.#write();
     yield* catchUp(cluster, this.#load, cluster.members);
     yield* this.#newLeader();

@@ -5,11 +5,11 @@
  */
 
 import { memberOf, type Raft } from '../../../../packages/core/src/index.ts';
-import type { HeldState } from '../../../../packages/replica/src/index.ts';
+import { FLOOR_LEVEL, type HeldState } from '../../../../packages/replica/src/index.ts';
 import type { Clients } from '../../clients/clients.ts';
 import type { Phase, Wait } from '../../engine/system.ts';
 import type { Observer } from '../../plan/observer.ts';
-import { hasVersions, longestTimeout } from '../../plan/settings.ts';
+import { longestTimeout } from '../../plan/settings.ts';
 import { LastingStates } from '../../properties/lasting-states.ts';
 import { LOST_AT_CHANGE } from '../../properties/s24-expired-sessions.ts';
 import type { Micros } from '../../time/clock.ts';
@@ -152,7 +152,7 @@ export class SteadyRun implements Observer {
       yield { name: 'waiting write', member: id, progress: this.#load.written };
     const level = Math.min(...healthy.map((member) => member.level));
     const areAllUp = healthy.length === raft!.configuration.members.length;
-    if (hasVersions(plan) && areAllUp && replica!.level < level)
+    if (replica!.level < (areAllUp ? level : Math.min(level, FLOOR_LEVEL)))
       yield { name: 'raising the level', member: id };
 
     const { failures = 1, downtime = 1 } = plan.archive ?? {};

@@ -1,13 +1,14 @@
 /** Shows the operations of a system as its author wrote them, and reads the state of a machine. */
+
 import type { Entry } from '../../../../packages/core/src/index.ts';
 import {
   BATCH,
   COMMAND,
-  decodeEnvelope,
   type StateMachine,
   unwrapped,
 } from '../../../../packages/replica/src/index.ts';
 import { type MachineView, snapshotOf } from '../../machine/system.ts';
+import { readEnvelope } from '../../plan/envelope.ts';
 import { markEntries } from '../../values/compare.ts';
 import { copyOf } from '../../values/copy.ts';
 import { callText, shown } from '../../values/show.ts';
@@ -94,7 +95,7 @@ function snapshotValueOf(machine: StateMachine): unknown {
 export function commandsOf(entry: Entry): readonly unknown[] {
   if (entry.kind !== 'command') return [];
   try {
-    const { kind, body } = decodeEnvelope(entry);
+    const { kind, body } = readEnvelope(entry);
     if (kind === BATCH) return body as unknown[];
     return kind === COMMAND ? [body] : [];
   } catch {

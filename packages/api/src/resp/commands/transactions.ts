@@ -13,7 +13,6 @@ import { failure } from '../codec/arguments.ts';
 import { keyOf } from '../codec/redis-key.ts';
 import { bytesOfReply, NULL_ARRAY, OK, type Reply } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';
-import { isIsolated } from '../kv/ask.ts';
 import { expectResult, type TransactionCommand } from '../kv/results.ts';
 import type { Work } from '../optimistic/work.ts';
 import {
@@ -76,7 +75,6 @@ function planWatch(args: Arguments, session: RedisSession): Plan {
   }
 
   const { guards, unguarded } = session;
-  const { gateway } = session.server.context;
   // Until the answer arrives the keys count as unguarded, because a client may not wait for it.
   for (const key of keys)
     if (!guards.has(keyId(namespace, key))) unguarded.add(keyId(namespace, key));
@@ -91,8 +89,7 @@ function planWatch(args: Arguments, session: RedisSession): Plan {
         if (guards.has(id)) continue;
         if (found.status === 'described')
           guards.set(id, [namespace, key, ['revision', found.revision]]);
-        else if (isIsolated(gateway)) guards.set(id, [namespace, key, ['absentSince', index]]);
-        else guards.set(id, [namespace, key, ['absent']]);
+        else guards.set(id, [namespace, key, ['absentSince', index]]);
       }
       return OK;
     },

@@ -5,6 +5,9 @@ import type { Gateway, GatewayRequest } from '../../gateway.ts';
 import { Failure } from '../codec/reply.ts';
 import { failureOf } from './gateway-failure.ts';
 
+const HELD_BACK =
+  'this needs feature level 6, and the leader runs seedraft 0.10.0 below that level. Upgrade the leader, or run: npx seedraft level raise';
+
 export async function ask(gateway: Gateway, request: GatewayRequest): Promise<KvResult> {
   return resultOf(gateway, await gateway.ask(request));
 }
@@ -12,11 +15,8 @@ export async function ask(gateway: Gateway, request: GatewayRequest): Promise<Kv
 export function resultOf(gateway: Gateway, reply: ClientReply): KvResult {
   if (reply.type !== 'Ok') throw failureOf(reply, gateway.status());
   const result = reply.value as KvResult;
-  if (result.status === 'refused') throw new Failure(`ERR ${result.reason}`);
-  return result;
-}
-
-/** Whether all members understand the guards that notice keys which come and go. */
-export function isIsolated(gateway: Gateway): boolean {
-  return gateway.status().level >= ISOLATION_LEVEL;
+  if (result.status !== 'refused') return result;
+  // Below that level the store refuses the guards that notice keys which come and go.
+  const lacksGuards = result.code === 'BAD_COMMAND' && gateway.status().level < ISOLATION_LEVEL;
+  throw new Failure(`ERR ${lacksGuards ? HELD_BACK : result.reason}`);
 }

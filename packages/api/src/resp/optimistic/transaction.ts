@@ -20,7 +20,7 @@ import {
 import type { ReadMode } from '../../../../replica/src/index.ts';
 import type { Gateway } from '../../gateway.ts';
 import { Failure, NULL_ARRAY, type Reply } from '../codec/reply.ts';
-import { ask, isIsolated } from '../kv/ask.ts';
+import { ask } from '../kv/ask.ts';
 import { ClusterFailure } from '../kv/gateway-failure.ts';
 import { expectResult } from '../kv/results.ts';
 import { ClusterClock } from './cluster-clock.ts';
@@ -204,9 +204,7 @@ export class OptimisticTransaction implements WorkExecutor {
       return unmet === null ? { replies } : conflictAt(unmet);
     }
 
-    const usable = await this.#usableGuards(ofNamespaces);
-    if (usable === null) return conflict;
-    const command = transact([...work.guards, ...guards, ...usable], steps);
+    const command = transact([...work.guards, ...guards, ...ofNamespaces], steps);
     try {
       const result = await ask(this.#gateway, { type: 'Command', command });
       this.#clock.update();
@@ -263,17 +261,6 @@ export class OptimisticTransaction implements WorkExecutor {
       for (const query of missing.queries) await reads.readQuery(query);
       if (runs > 1) limit.check();
     }
-  }
-
-  /**
-   * Returns the guards of namespaces that a commit can carry. Below feature level 6 these are none,
-   * so the guards are checked now instead, and the result is null if one fails.
-   */
-  async #usableGuards(guards: readonly KvGuard[]): Promise<readonly KvGuard[] | null> {
-    if (guards.length === 0 || isIsolated(this.#gateway)) return guards;
-    if ((await this.#firstUnmet(guards)) !== null) return null;
-    // The check has brought this member up to date, so it may have learned of the raise.
-    return isIsolated(this.#gateway) ? guards : [];
   }
 
   /**

@@ -3,7 +3,6 @@
  * the waiting effects, those of the timers that are due until the effects are resumed, and all that
  * their result commands emit.
  */
-import { EFFECT_OWNERS_LEVEL } from '../../../../replica/src/index.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import { countOf, rowOfCount, setCount } from './tables.ts';
 
@@ -11,7 +10,7 @@ const PAUSED = 'effects are paused';
 const IN_DOUBT_UNTIL = 'effects in doubt until';
 
 /**
- * The values of `PAUSED`. Below feature level 6, an operator's pause is stored like that of a
+ * The values of `PAUSED`. Below feature level 6, an operator's pause was stored like that of a
  * restore, so it counts as one.
  */
 const PAUSE = { none: 0, afterRestore: 1, byOperator: 2 };
@@ -36,8 +35,7 @@ export function pauseAfterRestore(transaction: Transaction): void {
 
 export function pauseByOperator(transaction: Transaction): void {
   if (arePaused(transaction)) return;
-  const isKnown = transaction.context.level >= EFFECT_OWNERS_LEVEL;
-  setCount(transaction, PAUSED, isKnown ? PAUSE.byOperator : PAUSE.afterRestore);
+  setCount(transaction, PAUSED, PAUSE.byOperator);
 }
 
 export function resume(transaction: Transaction, time: number): void {

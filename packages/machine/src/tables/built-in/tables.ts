@@ -1,6 +1,5 @@
 /** The tables that every definition has besides its own. Handlers cannot reach them. */
 
-import { HIGHEST_LEVEL } from '../../../../replica/src/index.ts';
 import type { AppliedRows } from '../rows/applied-rows.ts';
 import { encodeKey, type Key } from '../rows/keys.ts';
 import { layoutOf, type RowView } from '../rows/layout.ts';
@@ -72,5 +71,4 @@ export const reading = (view: RowView): Transaction =>
     mode: 'inspect',
     maxBytes: Infinity,
     changedIndexes: NO_INDEXES,
-    level: HIGHEST_LEVEL,
   });

@@ -32,11 +32,6 @@ export const STATE_LIMIT = reject(
 
 export const COMMANDS_PAUSED = reject('COMMANDS_PAUSED', refusalMessage('COMMANDS_PAUSED'));
 
-export const LEVEL_TOO_LOW = reject(
-  'LEVEL_TOO_LOW',
-  'cancelling an effect needs feature level 6. Once all members run this version and are connected, raise it with `npx seedraft level raise`',
-);
-
 /** The leader keeps the result of an effect, and proposes it again until commands are resumed. */
 export const RESULT_WAITS = new Postponed('commands are paused', 1000);
 

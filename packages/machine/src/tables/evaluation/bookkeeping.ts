@@ -1,6 +1,5 @@
 /** The transactions on the built-in tables. They run none of the user's code. */
 import { cutText } from '../../../../codec/src/index.ts';
-import { EFFECT_OWNERS_LEVEL } from '../../../../replica/src/index.ts';
 import { reject } from '../../rejection.ts';
 import type { Spec } from '../../spec.ts';
 import type { HandlerContext } from '../../types.ts';
@@ -29,7 +28,6 @@ import type { Transaction } from '../transactions/transaction.ts';
 import {
   answerOf,
   describeThrown,
-  LEVEL_TOO_LOW,
   MAX_MESSAGE_LENGTH,
   RetriesExhausted,
   STATE_LIMIT,
@@ -114,8 +112,6 @@ function isFinal({ returned, failure }: Outcome, call: Call): boolean {
   if (failure === null) return !(returned instanceof BuiltInAnswer);
   const { kind, thrown } = failure;
   if (thrown instanceof RetriesExhausted) return !hasKey(call);
-  // The result of an effect must count as failed, or its delivery would be repeated at once.
-  if (thrown === LEVEL_TOO_LOW) return !hasKey(call);
   return kind === 'error' && !TRANSIENT.includes(thrown);
 }
 
@@ -136,8 +132,7 @@ export function endRun(
   if (row?.failures !== failure[0]) return;
   if (attempt !== (row.abandoned ? undefined : row.attempts)) return;
   postponeEffect(transaction, key, { error: failure[1], time });
-  if (row.abandoned === undefined && transaction.context.level >= EFFECT_OWNERS_LEVEL)
-    applyBounds(transaction, row, effects.get(row.name), time);
+  if (row.abandoned === undefined) applyBounds(transaction, row, effects.get(row.name), time);
 }
 
 /** A waiting effect, as an operator's `list` returns it. */

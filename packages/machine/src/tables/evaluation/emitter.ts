@@ -1,7 +1,6 @@
 /** Implements `emit` and `cancel` for one run of a command or timer. */
 
 import { parseInput } from '../../../../codec/src/index.ts';
-import { EFFECT_OWNERS_LEVEL } from '../../../../replica/src/index.ts';
 import type { EffectSpec } from '../../effect-spec.ts';
 import { formatBytes } from '../../format-limit.ts';
 import type { Spec } from '../../spec.ts';
@@ -20,7 +19,6 @@ import { isInDoubt } from '../built-in/pause.ts';
 import type { Call } from '../operations.ts';
 import { CHANGES_TOO_MANY, exceeded, MAX_ROWS_CHANGED } from '../transactions/limits.ts';
 import type { Transaction } from '../transactions/transaction.ts';
-import { LEVEL_TOO_LOW } from './answers.ts';
 import { pinInput } from './effect-input.ts';
 import { handleOf, namedOwner, storedOwner } from './effect-labels.ts';
 
@@ -86,10 +84,6 @@ export class Emitter {
     if (!parsed.ok) throw new TypeError(`emit.${name} got an invalid ${parsed.message}`);
     const earlier = { count: this.#emitted.length, bytes: this.#computedBytes };
     const pinned = pinInput(this.#spec, name, input, parsed.value, earlier);
-    if (this.#transaction.context.level < EFFECT_OWNERS_LEVEL) {
-      this.#add(pinned);
-      return;
-    }
     const owner = namedOwner(name, effect, parsed.value) ?? this.#ownerOfCall();
     const doubt = this.#doubt();
     if (effect.onAbandoned === undefined) {
@@ -128,7 +122,6 @@ export class Emitter {
     const handle = handleOf(key, `cancel.${name}`);
     const transaction = this.#transaction;
     transaction.assertOpen();
-    if (transaction.context.level < EFFECT_OWNERS_LEVEL) transaction.fail(LEVEL_TOO_LOW);
 
     const unstored = this.#cancellable?.get(handle + name)?.splice(0, limit) ?? [];
     for (const one of unstored) one.abandoned = { reason: 'cancelled', mayHaveRun: false };

@@ -3,11 +3,7 @@
  */
 
 import { isPromise } from '../../../../codec/src/index.ts';
-import {
-  HIGHEST_LEVEL,
-  MemberStopped,
-  type TransactionKind,
-} from '../../../../replica/src/index.ts';
+import { MemberStopped, type TransactionKind } from '../../../../replica/src/index.ts';
 import { markOwnError } from '../../hidden-errors.ts';
 import { type Answer, encodeAnswer } from '../../protocol.ts';
 import { Rejection } from '../../rejection.ts';
@@ -73,7 +69,7 @@ export interface Outcome extends Change {
 export type TaskContext = Pick<
   TransactionContext,
   'view' | 'maxBytes' | 'changedIndexes' | 'uncheckedIndexes'
-> & { readonly level?: number | undefined };
+>;
 
 export const NO_CHANGE: Change = { writes: [], bytes: 0, growth: 0 };
 
@@ -151,7 +147,7 @@ export class Executor {
         `${versions}. Start the member with the later version`,
       );
     }
-    const { view, maxBytes, changedIndexes, uncheckedIndexes, level = HIGHEST_LEVEL } = taskContext;
+    const { view, maxBytes, changedIndexes, uncheckedIndexes } = taskContext;
     const context = {
       declarations,
       view,
@@ -162,7 +158,6 @@ export class Executor {
       changedIndexes,
       uncheckedIndexes,
       isLate,
-      level,
     };
     return this.around(task, () => this.#transact(task, new Transaction(context)));
   }

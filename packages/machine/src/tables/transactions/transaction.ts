@@ -29,8 +29,6 @@ export interface TransactionContext {
   readonly changedIndexes: ReadonlySet<string>;
   /** The indexes whose functions have another source now, until all their rows are checked. */
   readonly uncheckedIndexes?: ReadonlySet<string> | undefined;
-  /** The cluster's feature level, which decides what may be written to the built-in tables. */
-  readonly level: number;
   /** Whether the transaction's deadline has passed. Every use of the state then throws. */
   readonly isLate?: (() => boolean) | undefined;
 }

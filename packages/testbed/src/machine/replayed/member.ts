@@ -95,14 +95,11 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
 
   /**
    * Returns the interface that the replica's guards use, with `apply` routed through the checks.
-   * Timers always behave as in a new cluster, since the reference and the model have no feature
-   * level.
    */
   #forGuards(): Definition {
     const real = this.#machine.definedMachine;
     return {
       ...real,
-      setLevel: () => {},
       validate: (command) => {
         // No voter lacks a command: clients send new ones only once every member is upgraded.
         // Inputs are not copied, as beside an older member, so that a changed constant is found.

@@ -29,12 +29,7 @@ interface First {
 /** The lifetime of an idempotency key that the manual promises, in ms. */
 const LIFETIME = 24 * 3_600_000;
 /** These refusals are transient, so they do not use up the key. */
-const TRANSIENT: readonly unknown[] = [
-  'STATE_LIMIT',
-  'TOO_MANY_EFFECTS',
-  'TOO_MANY_KEYS',
-  'LEVEL_TOO_LOW',
-];
+const TRANSIENT: readonly unknown[] = ['STATE_LIMIT', 'TOO_MANY_EFFECTS', 'TOO_MANY_KEYS'];
 /** These refusals occur before the handler runs. */
 const BEFORE_HANDLER: readonly unknown[] = [
   'COMMANDS_PAUSED',

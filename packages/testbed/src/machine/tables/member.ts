@@ -83,7 +83,6 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   readonly #version: Version;
   /** The tasks of the running evaluation or query. */
   readonly #ran = new Map<Task, Ran>();
-  #level: number | undefined;
   #maxBytes = Infinity;
   /** Until this date, due timers may be waiting for a retry. */
   #retriesUntil = -Infinity;
@@ -135,7 +134,6 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
     const checked: Partial<Evaluation> = {
       evaluate: (proposals, context) => {
         this.#maxBytes = context.maxBytes - NUMBER_BYTES;
-        this.#level = context.level;
         const isRestored = version.spec.effects.size > 0 && effects.seemsRestored;
         const evaluated = evaluate(proposals, { ...context, maxBytes: this.#maxBytes, isRestored });
         const entries = evaluated.entries.map((entry) => this.#numbered(entry as EntryWithSteps));
@@ -364,7 +362,6 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
       seed,
       maxBytes: this.#maxBytes,
       changedIndexes,
-      level: this.#level,
     });
     if (outcome.failure !== null && (task.kind === 'timer' || task.kind === 'deadline')) {
       const wait = outcome.failure.kind === 'index not built' ? RETRY.index : RETRY.failure;

@@ -43,7 +43,7 @@ import type { EntryInput, Moment, TimerRun } from './timeline.ts';
 /** A model must match only the code of these rejections, not their message. */
 const BUILT_IN = ['DUPLICATE_KEY', 'MACHINE_ERROR'];
 /** These codes mean that the operation had no effect, so the model is not asked about them. */
-const NOT_RUN = ['TRY_AGAIN', 'STATE_LIMIT', 'TOO_MANY_KEYS', 'COMMANDS_PAUSED', 'LEVEL_TOO_LOW'];
+const NOT_RUN = ['TRY_AGAIN', 'STATE_LIMIT', 'TOO_MANY_KEYS', 'COMMANDS_PAUSED'];
 /**
  * During an upgrade these codes are not checked, since a model cannot know which version answered.
  * Without an upgrade, only a handler can have returned them.

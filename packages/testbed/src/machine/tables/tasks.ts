@@ -20,9 +20,9 @@ import { seededSchema } from './endings.ts';
 import { hadNoTime } from './slow-handlers.ts';
 import type { Version } from './version.ts';
 
-/** Whether the cluster has refused a transaction, for lack of room or of a feature level. */
+/** Whether the cluster has refused a transaction, for lack of room. */
 export const isHeldBack = (thrown: unknown): boolean =>
-  thrown instanceof Rejection && ['STATE_LIMIT', 'LEVEL_TOO_LOW'].includes(thrown.code);
+  thrown instanceof Rejection && thrown.code === 'STATE_LIMIT';
 
 export const named = (operation: string, { isEarlier }: Version): string =>
   isEarlier ? `${operation} of the earlier version` : operation;

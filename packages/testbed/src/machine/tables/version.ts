@@ -22,8 +22,6 @@ export interface Conditions {
   readonly seed: Seed;
   readonly maxBytes: number;
   readonly changedIndexes: ReadonlySet<string>;
-  /** The feature level. Default: the highest. */
-  readonly level?: number | undefined;
   /** This is called when the task uses the clock or randomness. */
   readonly onAmbient?: () => void;
   /**
@@ -120,8 +118,8 @@ export class Version {
   }
 
   run(task: Task, view: RowView, conditions: Conditions): Outcome {
-    const { seed, maxBytes, changedIndexes, level } = conditions;
-    const run = (): Outcome => this.executor.run(task, { view, maxBytes, changedIndexes, level });
+    const { seed, maxBytes, changedIndexes } = conditions;
+    const run = (): Outcome => this.executor.run(task, { view, maxBytes, changedIndexes });
     return this.around(task, seed, run, conditions);
   }
 
