@@ -263,7 +263,6 @@ export { formatPath } from './scenario/problems.ts';
 export { defineScenario, readScenario, ScenarioError } from './scenario/scenario.ts';
 export type { Scenario, ScenarioInput } from './scenario/schema.ts';
 export { hasSearch, searchPlan } from './scenario/search.ts';
-export { ENTRY_BYTES } from './scenario/tables.ts';
 export { variedSeed } from './scenario/variation.ts';
 export { drawSlowDisk, drawWriteFault } from './scenario/write-faults.ts';
 export { ddmin } from './shrink/ddmin.ts';

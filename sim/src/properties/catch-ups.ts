@@ -82,6 +82,6 @@ export class CatchUps {
   #fitsOnDisk(): boolean {
     const { canonical, world } = this.#ledger;
     const bytes = canonical.reduce((sum, one) => sum + (one ? entrySize(one.entry) : 0), 0);
-    return bytes <= (world.plan.snapshot.storedBytes ?? 0);
+    return bytes <= world.plan.snapshot.storedBytes;
   }
 }

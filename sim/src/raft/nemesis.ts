@@ -147,7 +147,13 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
 
   campaign(id: MemberId): void {
     const member = this.#world.member(id);
-    if (member.replica !== null) member.input(EventKind.Campaign, id, 0, null);
+    const order = (): void => {
+      if (member.replica !== null) member.input(EventKind.Campaign, id, 0, null);
+    };
+    // Founders ignore an election until they have met.
+    const haveMet = (): boolean => this.#world.members.every(({ replica }) => !replica?.bootstrap);
+    if (haveMet()) order();
+    else this.when(haveMet, this.#world.plan.raft.electionTimeoutMin * 1000, order, order);
   }
 
   hears(id: MemberId, gone: MemberId): void {

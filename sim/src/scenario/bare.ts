@@ -85,6 +85,7 @@ function drawSettings(draw: Draw, { cluster, workload }: Scenario): Scenario['cl
       snapshotChunkBytes: draw.pick('chunk', [40, 65_536]),
       autoPromote: flip('promote'),
       forwardProposals: flip('forward'),
+      maxForwardHops: draw.between('hops', 1, 2),
       ...fixed,
     },
     ...(isMixed && {

@@ -1,7 +1,6 @@
 /**
  * Defaults of a run if neither the file nor the seed defines more: five members, a good network and
- * good disks. They are independent of the defaults of the core, so that a change there does not
- * change the meaning of old scenarios.
+ * good disks. Members have production's settings, in the sizes of plan/simulated.ts.
  */
 import type { RaftConfig } from '../../../packages/core/src/index.ts';
 import type { DiskKnobs, NetworkKnobs, Plan, WorkloadPlan } from '../plan/plan.ts';
@@ -10,8 +9,10 @@ import { SIMULATED } from '../plan/simulated.ts';
 export const DEFAULTS = {
   voters: 5,
   duration: 20_000_000,
-  electionTimeout: [150, 300] as readonly [number, number],
-  heartbeatInterval: 50,
+  electionTimeout: [SIMULATED.raft.electionTimeoutMin, SIMULATED.raft.electionTimeoutMax],
+  heartbeatInterval: SIMULATED.raft.heartbeatInterval,
+  /** The longest turn, in µs: that of a member which has little to do. */
+  turn: 100,
 } as const;
 
 /**
@@ -29,27 +30,7 @@ export function endOfFaults(workload: {
   return workload.for ?? DEFAULTS.duration * Math.max(1, timeScale / PROGRAM_LOAD_DIVISOR);
 }
 
-export const CALM_RAFT: RaftConfig = {
-  electionTimeoutMin: DEFAULTS.electionTimeout[0],
-  electionTimeoutMax: DEFAULTS.electionTimeout[1],
-  heartbeatInterval: DEFAULTS.heartbeatInterval,
-  preVote: true,
-  checkQuorum: true,
-  leaseReads: false,
-  clockDriftBound: 0.001,
-  maxInflightMessages: 16,
-  maxInflightBytes: 4_194_304,
-  maxAppendEntries: 256,
-  maxAppendBytes: 262_144,
-  maxEntryBytes: 1_048_576,
-  maxUncommittedBytes: 16_777_216,
-  maxLogBytes: 67_108_864,
-  snapshotChunkBytes: 65_536,
-  autoPromote: false,
-  forwardProposals: false,
-  maxForwardHops: 2,
-  transferTimeout: 1_000,
-};
+export const CALM_RAFT: RaftConfig = SIMULATED.raft;
 
 export const CALM_NETWORK: NetworkKnobs = {
   latency: { distribution: 'uniform', minimum: 1_000, mean: 3_000 },
@@ -87,7 +68,4 @@ export const CALM_WORKLOAD: WorkloadPlan = {
   sessionTimeout: 60_000_000,
 };
 
-export const CALM_SNAPSHOT: Plan['snapshot'] = {
-  ...SIMULATED.snapshot,
-  storedBytes: 0,
-};
+export const CALM_SNAPSHOT: Plan['snapshot'] = SIMULATED.snapshot;

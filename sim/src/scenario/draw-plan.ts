@@ -105,7 +105,9 @@ function planBare(scenario: Scenario, seed: string, options: PlanOptions): Plan 
   if (isDrawn && seriesSeed(seed) === seed)
     return { ...planBare(scenario, clusterSeed(seed, 1), options), seed, series: scenario };
   const fixed = isDrawn ? drawBareScenario(withDrawnTimes(scenario, seed), seed) : scenario;
-  return { bare: true, ...scenarioToPlan({ ...fixed, ...OF_BARE_CORES }, seed, options) };
+  const snapshot = { ...fixed.cluster.snapshot, storedBytes: 0 };
+  const cluster = { ...fixed.cluster, snapshot, turn: 0, unbound: false };
+  return { bare: true, ...scenarioToPlan({ ...fixed, ...OF_BARE_CORES, cluster }, seed, options) };
 }
 
 /** As within a data centre, so that a request which waits for another does not time out. */

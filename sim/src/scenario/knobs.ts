@@ -125,8 +125,6 @@ export function drawTurn(draw: Draw, switches: Switches): number {
  */
 export function drawRaft(draw: Draw, switches: Switches, pace: Pace): RaftConfig {
   const on = (knob: KnobClass): boolean => isOn(switches, knob);
-  const tiny = (knob: KnobClass, purpose: string, sizes: readonly number[], usual: number) =>
-    on(knob) ? draw.pick(purpose, sizes) : usual;
   const lease = on('lease');
   return {
     ...CALM_RAFT,
@@ -136,17 +134,29 @@ export function drawRaft(draw: Draw, switches: Switches, pace: Pace): RaftConfig
     checkQuorum: lease || !on('no-check-quorum'),
     leaseReads: lease,
     clockDriftBound: draw.pick('drift bound', [0, 0.001, 0.001, 0.005, 0.05, 0.2, 0.5]),
-    maxInflightMessages: tiny('tiny-window', 'inflight messages', [1, 2, 3], 16),
-    maxInflightBytes: tiny('tiny-window', 'inflight bytes', [64, 1_024, 65_536], 4_194_304),
-    maxAppendEntries: tiny('tiny-batch', 'append entries', [1, 2, 5], 256),
-    maxAppendBytes: tiny('tiny-batch', 'append bytes', [64, 512, 8_192], 262_144),
-    maxEntryBytes: tiny('tiny-entries', 'entry bytes', [256, 1_024, 1_048_576], 1_048_576),
-    maxUncommittedBytes: tiny('tiny-entries', 'uncommitted', [256, 2_048, 65_536], 16_777_216),
-    maxLogBytes: tiny('tiny-entries', 'log bytes', [4_096, 16_384, 65_536], 67_108_864),
-    snapshotChunkBytes: tiny('tiny-entries', 'snapshot chunk', [32, 256, 4_096], 65_536),
-    autoPromote: draw.chance('auto-promote', switches.has('demote') ? 400_000 : 200_000),
-    forwardProposals: draw.chance('forward', 300_000),
-    maxForwardHops: draw.pick('forward hops', [0, 1, 1, 1, 2, 2, 2, 2]),
+    ...(on('tiny-window') && {
+      maxInflightMessages: draw.pick('inflight messages', [1, 2, 3]),
+      maxInflightBytes: draw.pick('inflight bytes', [64, 1_024, 65_536]),
+    }),
+    ...(on('tiny-batch') && {
+      maxAppendEntries: draw.pick('append entries', [1, 2, 5]),
+      maxAppendBytes: draw.pick('append bytes', [64, 512, 8_192]),
+    }),
+    ...(on('tiny-entries') && {
+      maxEntryBytes: draw.pick('entry bytes', [256, 1_024, 1_048_576]),
+      maxUncommittedBytes: draw.pick('uncommitted', [256, 2_048, 65_536]),
+      maxLogBytes: draw.pick('log bytes', [4_096, 16_384, 65_536]),
+      snapshotChunkBytes: draw.pick('snapshot chunk', [32, 256, 4_096]),
+    }),
+  };
+}
+
+/** Draws the switches that have no class, for a seed that does not keep production's. */
+export function drawRaftSwitches(draw: Draw, switches: Switches): Partial<RaftConfig> {
+  return {
+    autoPromote: draw.chance('auto-promote', switches.has('demote') ? 600_000 : 400_000),
+    forwardProposals: draw.chance('forward', 400_000),
+    maxForwardHops: draw.pick('forward hops', [0, 1, 2, 2, 2]),
   };
 }
 
@@ -190,7 +200,7 @@ function drawTimeouts(draw: Draw, tight: boolean, trip: number) {
 /** Draws the level of an old release, with which the log begins, or undefined for a new cluster. */
 export function drawOldLevel(draw: Draw): number | undefined {
   const level = draw.between('old level', 1, FLOOR_LEVEL - 1);
-  return draw.chance('old log', 100_000) ? level : undefined;
+  return draw.chance('old log', 250_000) ? level : undefined;
 }
 
 /**
@@ -213,10 +223,14 @@ export function drawMixed(draw: Draw, switches: Switches, raft: RaftConfig): Pla
   });
 }
 
-export function drawSnapshot(draw: Draw, switches: Switches): Plan['snapshot'] {
-  const stored = draw.chance('stored log', isOn(switches, 'tiny-entries') ? 600_000 : 250_000)
-    ? { storedBytes: draw.pick('stored bytes', [1_000, 20_000, 1_000_000]) }
-    : {};
+export function drawSnapshot(
+  draw: Draw,
+  switches: Switches,
+  isProduction: boolean,
+): Plan['snapshot'] {
+  const isStored = isProduction || draw.chance('stored log', 400_000);
+  const limits = [1_000, 20_000, CALM_SNAPSHOT.storedBytes];
+  const stored = { storedBytes: isStored ? draw.pick('stored bytes', limits) : 0 };
   const sizes = draw.chance('snapshots by bytes', 200_000) && {
     everyBytes: draw.pick('every bytes', [500, 4_000]),
     mostBytes: draw.pick('most bytes', [4_000, 20_000]),
@@ -248,7 +262,7 @@ export function drawMemberLimits(draw: Draw, { kind }: WorkloadPlan): Plan['memb
 export function drawWorkload(
   draw: Draw,
   switches: Switches,
-  raft: RaftConfig,
+  raft: Pick<RaftConfig, 'leaseReads' | 'forwardProposals'>,
   network: NetworkKnobs,
 ): WorkloadPlan {
   const lease = raft.leaseReads;

@@ -7,7 +7,7 @@
 import type { FaultPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
-import { CALM_DISK, CALM_NETWORK, CALM_RAFT, CALM_WORKLOAD } from './defaults.ts';
+import { CALM_DISK, CALM_NETWORK, CALM_RAFT, CALM_WORKLOAD, DEFAULTS } from './defaults.ts';
 import { takesDuration } from './expand-faults.ts';
 import { touchesDisk } from './swarm.ts';
 
@@ -47,7 +47,7 @@ export function withLongFault(plan: Plan, draw: Draw, length = LENGTH): Plan {
     members,
     raft: { ...CALM_RAFT, forwardProposals, leaseReads },
     snapshot: { ...plan.snapshot, everyEntries: 100, everyBytes: 1_000_000, keep: 20 },
-    turn: 0,
+    turn: Math.min(plan.turn, DEFAULTS.turn),
     bytes: touchesDisk(faults),
     network: CALM_NETWORK,
     disk: CALM_DISK,

@@ -8,7 +8,7 @@ import type { FaultPlan } from '../plan/plan.ts';
 import { soloNumberOf } from '../plan/solo-seeds.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
 import { type Draw, expandSeed, Randomness } from '../time/random.ts';
-import { DEFAULTS } from './defaults.ts';
+import { CALM_RAFT, DEFAULTS } from './defaults.ts';
 import type { Scenario } from './schema.ts';
 import { type FaultDrawer, lineageOf, variedFaults } from './variation.ts';
 
@@ -113,10 +113,11 @@ function drawSettings(draw: Draw, given: Scenario, unit: number, duration: numbe
 }
 
 function timeouts(factor: number): Scenario['cluster']['raft'] {
-  const [shortest, longest] = DEFAULTS.electionTimeout;
+  const { electionTimeoutMin, electionTimeoutMax, heartbeatInterval, transferTimeout } = CALM_RAFT;
   return {
-    electionTimeout: [shortest * factor, longest * factor],
-    heartbeatInterval: DEFAULTS.heartbeatInterval * factor,
+    electionTimeout: [electionTimeoutMin * factor, electionTimeoutMax * factor],
+    heartbeatInterval: heartbeatInterval * factor,
+    transferTimeout: transferTimeout * factor,
   };
 }
 
@@ -247,7 +248,7 @@ function drawSoloScenario(given: Scenario, seed: string, number: number): Scenar
   const clients = given.workload.clients ?? (number % 2 === 1 ? 1 : 3);
   return {
     name: given.name,
-    cluster: { voters: 3, raft: timeouts(10) },
+    cluster: { voters: 3, raft: timeouts(10), turn: 0, unbound: false },
     network: { latency: INSTANT },
     disk: { write: INSTANT, fsync: INSTANT, read: INSTANT },
     clocks: {},

@@ -20,6 +20,7 @@ import {
   drawMixed,
   drawPriorities,
   drawRaft,
+  drawRaftSwitches,
   drawSnapshot,
   drawTurn,
   drawWorkload,
@@ -42,24 +43,32 @@ import { type FaultDrawer, variedFaults } from './variation.ts';
 
 export function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {
   const base = beginPlan(scenario, seed);
-  const { head, draw, switches, isDrawn, network, disk } = base;
+  const { head, draw, switches, isDrawn, isProduction, network, disk } = base;
 
   const onDisk = !own && isDrawn('cluster') && switches.has('state-on-disk');
   const state = scenario.cluster.state ?? (onDisk ? 'mixed' : 'memory');
-  // In an `unbound` cluster, the first leader must bind each member's id to its disk. That would
-  // use up the few steps of a search's short runs, so it is not drawn with `search: steps`.
-  const mayBeUnbound = isDrawn('cluster') && scenario.search !== 'steps';
-  const unbound = scenario.cluster.unbound ?? (mayBeUnbound && switches.has('unbound'));
+  const unbound =
+    scenario.cluster.unbound ??
+    (!beginsBound(scenario) && (!isDrawn('cluster') || switches.has('unbound')));
   const force = scenario.cluster.force ?? (isDrawn('membership') && draw.chance('force', FORCED));
-  const turn = scenario.cluster.turn ?? (isDrawn('raft') ? drawTurn(draw, switches) : 0);
+  const turn =
+    scenario.cluster.turn ?? (isDrawn('raft') ? drawTurn(draw, switches) : turnOf(scenario));
   const raft = planRaft(
     scenario,
-    isDrawn('raft') ? drawRaft(draw, switches, { network, disk, turn }) : CALM_RAFT,
+    isDrawn('raft')
+      ? {
+          ...drawRaft(draw, switches, { network, disk, turn }),
+          ...(!isProduction && drawRaftSwitches(draw, switches)),
+        }
+      : CALM_RAFT,
   );
   const drawn = isDrawn('clients') ? drawWorkload(draw, switches, raft, network) : CALM_WORKLOAD;
 
   const workload = planWorkload(scenario, drawn, own);
-  const mixed = planMixed(scenario, isDrawn('raft') ? drawMixed(draw, switches, raft) : undefined);
+  const mixed = planMixed(
+    scenario,
+    isDrawn('raft') && !isProduction ? drawMixed(draw, switches, raft) : undefined,
+  );
   const members = planMembers(scenario, draw, switches, raft);
   const duration =
     scenario.workload.for ?? (isDrawn('clients') ? drawClusterDuration(draw) : DEFAULTS.duration);
@@ -93,7 +102,7 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
     raft,
     ...(mixed !== undefined && { mixed }),
     snapshot: {
-      ...(isDrawn('raft') ? drawSnapshot(draw, switches) : CALM_SNAPSHOT),
+      ...(isDrawn('raft') ? drawSnapshot(draw, switches, isProduction) : CALM_SNAPSHOT),
       ...given(scenario.cluster.snapshot ?? {}),
     },
     ...(Object.keys(memberLimits).length > 0 && { memberLimits }),
@@ -139,6 +148,21 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
     (isDrawn('membership') && draw.chance('drill', DRILLS));
   const drill = scenario.liveness && (scenario.drill ?? (workload.kind !== 'own' && isWanted));
   return drill ? { ...whole, drill } : whole;
+}
+
+/** Steps give each input to a member by itself. */
+const hasSteps = ({ schedule, search }: Scenario): boolean =>
+  schedule !== undefined || search === 'steps';
+
+const turnOf = (scenario: Scenario): number => (hasSteps(scenario) ? 0 : DEFAULTS.turn);
+
+/**
+ * Members with logs or terms have met before. In a run of steps, their meeting and the binding of
+ * their ids would use up the steps.
+ */
+function beginsBound(scenario: Scenario): boolean {
+  const { logs, terms } = scenario.cluster;
+  return hasSteps(scenario) || logs !== undefined || terms !== undefined;
 }
 
 function planSteady(scenario: Scenario, plan: Plan): Plan {
@@ -200,7 +224,11 @@ function planRaft(scenario: Scenario, base: RaftConfig): RaftConfig {
     ...base,
     ...(electionTimeout === undefined
       ? {}
-      : { electionTimeoutMin: electionTimeout[0], electionTimeoutMax: electionTimeout[1] }),
+      : {
+          electionTimeoutMin: electionTimeout[0],
+          electionTimeoutMax: electionTimeout[1],
+          transferTimeout: electionTimeout[1],
+        }),
     // The core expects a plain ratio.
     ...(clockDriftBound === undefined ? {} : { clockDriftBound: clockDriftBound / 1_000_000 }),
     ...fixed,

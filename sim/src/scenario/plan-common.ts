@@ -6,6 +6,7 @@ import { largestDrift } from '../plan/settings.ts';
 import { expandSeed, Randomness } from '../time/random.ts';
 import { CALM_DISK, CALM_NETWORK } from './defaults.ts';
 import { drawDisk, drawNetwork } from './knobs.ts';
+import { keepsProduction } from './production.ts';
 import { type Scenario, SWARM_GROUPS } from './schema.ts';
 import { drawFaults, drawIntensity, drawSwitches } from './swarm.ts';
 import { type FaultDrawer, lineageOf, variedFaults } from './variation.ts';
@@ -17,14 +18,16 @@ import { type FaultDrawer, lineageOf, variedFaults } from './variation.ts';
 export function beginPlan(
   { name, swarm: groups, network, disk }: Scenario,
   seed: string,
-  supported?: Parameters<typeof drawSwitches>[3],
+  supported?: Parameters<typeof drawSwitches>[4],
 ) {
   const [first, ...variations] = lineageOf(seed);
   const root = expandSeed(first!);
   const randomness = new Randomness(root);
   const draw = randomness.draw('plan', 0);
   const intensity = drawIntensity(draw);
-  const swarm = drawSwitches(draw, intensity, groups, supported);
+  // Only other systems than ours name the classes that they support.
+  const isProduction = supported === undefined && keepsProduction(root);
+  const swarm = drawSwitches(draw, intensity, groups, isProduction, supported);
   const switches = new Set(swarm);
 
   const isDrawn = (group: Scenario['swarm'][number]): boolean => groups.includes(group);
@@ -32,6 +35,7 @@ export function beginPlan(
     randomness,
     draw,
     intensity,
+    isProduction,
     switches,
     isDrawn,
     variations,

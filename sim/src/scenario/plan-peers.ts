@@ -47,7 +47,7 @@ export function planPeers(
   const { head, randomness, draw, intensity, switches, isDrawn, network, disk } = base;
 
   const drawn = isDrawn('clients')
-    ? drawWorkload(draw, switches, CALM_RAFT, network)
+    ? drawWorkload(draw, switches, { leaseReads: false, forwardProposals: false }, network)
     : CALM_WORKLOAD;
   const load = planWorkload(scenario, protocolWorkload(drawn, divisor), false);
   const workload = hasClients(protocol) ? load : { ...load, clients: 0, rate: 0 };

@@ -79,7 +79,7 @@ function planInTime(named: Scenario, seed: string, protocol: Protocol): Plan {
     return { ...planPeers(idle, seed, protocol, { classes }), schedule };
   }
   const isAimed = intensity === 'swarm' && draw.chance('aimed', AIMED);
-  const allowed = new Set(drawSwitches(draw, 'everything', named.swarm, classes));
+  const allowed = new Set(drawSwitches(draw, 'everything', named.swarm, false, classes));
   const scale = draw.pick(
     'scale',
     protocol.workload || draw.chance('long', 350_000) ? SCALES : SHORT_SCALES,

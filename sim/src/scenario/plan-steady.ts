@@ -55,7 +55,10 @@ export function withLastingState(drawn: Plan, draw: Draw, given: Load | undefine
       everyBytes: 1_000_000,
       keep: draw.pick('keep', [0, 0, 10]),
       // Under load a follower may catch up only if the leader stores the log for it.
-      storedBytes: draw.pick('stored', steady === 'writes' ? [1_000_000] : [0, 0, 1_000_000]),
+      storedBytes: draw.pick(
+        'stored',
+        steady === 'writes' ? [1_000_000] : [0, 1_000_000, 1_000_000],
+      ),
     },
     network: { ...CALM_NETWORK, latency: around(draw.pick('latency', [250, 3_000, 6_000])) },
     disk: {

@@ -256,7 +256,7 @@ function lateAnswers(given: Plan, draw: Draw): Plan {
 
   return withFaults(faults, {
     ...plan,
-    raft: { ...plan.raft, forwardProposals: true, maxForwardHops: 2 },
+    raft: forwarding(plan),
     workload: busy(plan, {
       clients: 12,
       callers: draw.pick('callers', [1, 1, 2]),
@@ -277,7 +277,6 @@ function atTheLimit(given: Plan, draw: Draw): Plan {
   const sizes = kind === 'kv' ? [500, 1_000, 2_000] : [200, 300, 400];
   return {
     ...plan,
-    raft: { ...plan.raft, forwardProposals: draw.chance('forward', 600_000), maxForwardHops: 2 },
     memberLimits: { ...plan.memberLimits, maxStateBytes: draw.pick('state bytes', sizes) },
     workload: busy(plan, {
       kind,
@@ -393,7 +392,7 @@ function halfDone(given: Plan, draw: Draw): Plan {
     ...plan,
     members,
     workload: { ...plan.workload, rate: 25 },
-    raft: { ...plan.raft, forwardProposals: true, maxForwardHops: 2 },
+    raft: forwarding(plan),
     drill: true,
   });
 }
@@ -416,7 +415,7 @@ function quickRestarts(given: Plan, draw: Draw): Plan {
   }
   return withFaults(faults, {
     ...plan,
-    raft: { ...plan.raft, forwardProposals: true, maxForwardHops: 2 },
+    raft: forwarding(plan),
     workload: busy(plan, { clients: 8, sticky: 600_000 }),
   });
 }
@@ -491,6 +490,11 @@ function underLoad(given: Plan, draw: Draw): Plan {
   };
 }
 
+const forwarding = ({ raft }: Plan): Plan['raft'] => ({
+  ...raft,
+  forwardProposals: true,
+  maxForwardHops: Math.max(1, raft.maxForwardHops),
+});
 const isUserMachine = ({ workload }: Plan): boolean => workload.kind === 'own';
 const timeoutOf = (plan: Plan): Micros => longestTimeout(plan) * MILLISECOND;
 

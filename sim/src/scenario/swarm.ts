@@ -25,6 +25,7 @@ import { rollingRestart } from '../faults/programs/rolling-restart.ts';
 import { trafficCut } from '../faults/programs/traffic-cut.ts';
 import type { FaultPlan } from '../plan/plan.ts';
 import type { Draw, Randomness } from '../time/random.ts';
+import { isOnInProduction } from './production.ts';
 import type { Scenario } from './schema.ts';
 
 const HALF = 500_000;
@@ -48,18 +49,19 @@ export function drawSwitches(
   draw: Draw,
   intensity: Intensity,
   groups: Scenario['swarm'],
+  isProduction: boolean,
   supported: ReadonlySet<string> = OF_CLUSTERS,
 ): string[] {
-  if (intensity === 'calm') return [];
   // Faults that damage bytes make runs slower, and most other faults rarer. So half of the seeds
   // leave out the whole group.
   const disks = draw.chance('disk faults', HALF);
   const on = (name: string): boolean =>
-    intensity === 'everything' || draw.chance(`class.${name}`, HALF);
+    intensity === 'everything' || (intensity === 'swarm' && draw.chance(`class.${name}`, HALF));
 
   const classes: string[] = [];
   for (const knob of KNOB_CLASSES) {
-    if (groups.includes(KNOB_GROUPS[knob]) && supported.has(knob) && on(knob)) classes.push(knob);
+    if (!groups.includes(KNOB_GROUPS[knob]) || !supported.has(knob)) continue;
+    if ((isProduction ? isOnInProduction(knob) : null) ?? on(knob)) classes.push(knob);
   }
   for (const fault of DRAWN_FAULTS) {
     if (!(groups as readonly string[]).includes(fault.group)) continue;

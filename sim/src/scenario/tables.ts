@@ -1,5 +1,6 @@
 /** What a plan needs for a definition with tables. What its scenario gives stays. */
 
+import { PRODUCTION } from '../../../packages/replica/src/index.ts';
 import { slowHandlers } from '../faults/slow-handlers.ts';
 import { switches } from '../faults/switches.ts';
 import type { FaultPlan, Plan } from '../plan/plan.ts';
@@ -8,10 +9,9 @@ import { TABLE_LIMITS, type TableLimits } from '../plan/table-limits.ts';
 import { type Draw, Randomness } from '../time/random.ts';
 import { withoutFaults } from './expand-faults.ts';
 import { given } from './plan-common.ts';
+import { keepsProduction } from './production.ts';
 import type { Scenario } from './schema.ts';
 
-/** That of a real member. An entry holds rows, so a smaller one would reject correct commands. */
-export const ENTRY_BYTES = 4 << 20;
 /** The share of the seeds that have one kind of slow handlers, in ppm. */
 const SHARE_OF_EACH_KIND = 300_000;
 /** The share of the seeds with an archive in which an operator pauses commands, in ppm. */
@@ -20,10 +20,6 @@ const SHARE_WITH_PAUSE = 400_000;
  * The shares of the seeds that end with a drill, in ppm. `machine` is mainly about the user's code.
  */
 const DRILLS = { swarm: 250_000, machine: 60_000 };
-/**
- * A drill cannot pause the user's timers, so members catch up only if the leader stores its log.
- */
-const DRILL_STORED_BYTES = 64 << 20;
 /** Each seed picks one of these probabilities, in ppm, for a limit to be small. */
 const SMALL_LIMITS = [0, 300_000, 500_000, 800_000];
 
@@ -33,15 +29,12 @@ const SMALL_LIMITS = [0, 300_000, 500_000, 800_000];
  */
 export function forTables({ checks: _, ...plan }: Plan, scenario: Scenario): Plan {
   const { cluster, swarm } = scenario;
-  const isDrawn =
-    cluster.state === undefined &&
-    !isSoloSeed(plan.seed) &&
-    (swarm.includes('cluster') || swarm.includes('machine'));
   const draw = new Randomness(plan.root).draw('plan.tables', 0);
-  const state = isDrawn ? draw.pick('state', ['memory', 'disk', 'mixed'] as const) : 'memory';
+  const state = cluster.state ?? placeOfRows(plan, scenario, draw);
   const tables = planLimits(plan, scenario, draw);
   const isDrilled = hasDrill(plan, scenario, draw);
-  const storedBytes = cluster.snapshot?.storedBytes ?? DRILL_STORED_BYTES;
+  // A drill cannot pause the user's timers, so members catch up only if the leader stores its log.
+  const storedBytes = cluster.snapshot?.storedBytes ?? PRODUCTION.snapshot.storedBytes;
   const faults = swarm.includes('process')
     ? [...plan.faults, ...drawSlowHandlers(plan)]
     : plan.faults;
@@ -54,10 +47,27 @@ export function forTables({ checks: _, ...plan }: Plan, scenario: Scenario): Pla
     ...(isDrilled &&
       scenario.drill === undefined && { snapshot: { ...plan.snapshot, storedBytes } }),
     faults: isPaused ? [...faults, drawPause({ ...plan, faults }, draw)] : faults,
-    raft: { ...plan.raft, maxEntryBytes: cluster.raft?.maxEntryBytes ?? ENTRY_BYTES },
+    // An entry holds rows, so a small one would reject correct commands.
+    raft: {
+      ...plan.raft,
+      maxEntryBytes: cluster.raft?.maxEntryBytes ?? PRODUCTION.raft.maxEntryBytes,
+    },
     ...(plan.mixed && { mixed: plan.mixed.map(({ level: _level, ...settings }) => settings) }),
     ...(state !== 'memory' && { state }),
   };
+}
+
+/** A real member keeps tables on disk. Solo runs have no disk, and steps name each of its writes. */
+function placeOfRows(
+  { seed, root }: Plan,
+  { swarm, schedule }: Scenario,
+  draw: Draw,
+): 'memory' | 'disk' | 'mixed' {
+  if (isSoloSeed(seed) || schedule !== undefined) return 'memory';
+  const isDrawn = swarm.includes('cluster') || swarm.includes('machine');
+  return isDrawn && !keepsProduction(root)
+    ? draw.pick('state', ['memory', 'mixed'] as const)
+    : 'disk';
 }
 
 function planLimits({ seed, steady }: Plan, { cluster, swarm }: Scenario, draw: Draw): TableLimits {

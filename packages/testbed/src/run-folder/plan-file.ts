@@ -23,8 +23,7 @@ export function readPlan(value: unknown): PlanFile {
     return { ok: false, problem: 'expected an object' };
   }
 
-  // Older plans have no `turn`.
-  const plan: Plan = { ...(value as Plan), turn: (value as Partial<Plan>).turn ?? 0 };
+  const plan = withLaterFields(value as Plan);
   if (plan.version !== 1) return { ok: false, problem: `version: expected 1` };
 
   try {
@@ -40,6 +39,18 @@ export function readPlan(value: unknown): PlanFile {
   } catch (error) {
     return { ok: false, problem: messageOf(error) };
   }
+}
+
+/** Gives the plan of an earlier release the values that its absent fields stood for. */
+function withLaterFields(stored: Plan): Plan {
+  const { turn = 0, snapshot } = stored as Partial<Plan>;
+  if (!isBranch(snapshot)) return { ...stored, turn };
+  const absent = {
+    mostBytes: snapshot.everyBytes,
+    keepBytes: Number.MAX_SAFE_INTEGER,
+    storedBytes: 0,
+  };
+  return { ...stored, turn, snapshot: { ...absent, ...(snapshot as object) } as Plan['snapshot'] };
 }
 
 /** The first position at which the plan differs from the one that its scenario gives. */

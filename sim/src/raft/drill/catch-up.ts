@@ -37,7 +37,7 @@ export function* catchUp(
   obstacle?: (typeof OBSTACLES)[number],
 ): Phase<void> {
   const { world, faults } = cluster;
-  const { storedBytes = 0 } = world.plan.snapshot;
+  const { storedBytes } = world.plan.snapshot;
   const keepsLog = storedBytes >= ENOUGH_STORED;
   const committed = (): number =>
     Math.max(...cluster.members.map((one) => one.raft?.commitIndex ?? 0));

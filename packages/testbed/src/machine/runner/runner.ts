@@ -8,7 +8,6 @@
 
 import {
   type ClockReading,
-  ENTRY_BYTES,
   FIRST_DATE,
   firstExecution,
   TIMER_HORIZON,
@@ -31,6 +30,7 @@ import {
   type RowView,
   type Task,
 } from '../../../../machine/src/index.ts';
+import { PRODUCTION } from '../../../../replica/src/index.ts';
 import { cancelledBy } from '../tables/abandonment.ts';
 import { decodeRow, type Written, writtenOver } from '../tables/changes.ts';
 import { Judge } from '../tables/judge.ts';
@@ -441,6 +441,6 @@ export class Runner {
   }
 
   #conditions(seed: Seed): Conditions {
-    return { seed, maxBytes: ENTRY_BYTES, changedIndexes: this.#changedIndexes };
+    return { seed, maxBytes: PRODUCTION.raft.maxEntryBytes, changedIndexes: this.#changedIndexes };
   }
 }

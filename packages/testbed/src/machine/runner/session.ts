@@ -1,7 +1,6 @@
 /** The state that all copies of a runner share: each version's leader, and the work counters. */
 
 import type { Plan } from '../../../../../sim/src/index.ts';
-import { ENTRY_BYTES } from '../../../../../sim/src/index.ts';
 import {
   Executor,
   LocalLeader,
@@ -9,6 +8,7 @@ import {
   type RowView,
   type Task,
 } from '../../../../machine/src/index.ts';
+import { PRODUCTION } from '../../../../replica/src/index.ts';
 import type { RunParts, TableApplication } from '../tables/application.ts';
 import type { Version } from '../tables/version.ts';
 import { type Reads, WatchedRows } from './rows.ts';
@@ -69,7 +69,7 @@ export class Session {
     if (leader === undefined) {
       const executor = new Executor(version.spec, version.spec.state(), version.tuning);
       executor.around = (task, run) => this.around(task, run);
-      leader = new LocalLeader(executor, ENTRY_BYTES);
+      leader = new LocalLeader(executor, PRODUCTION.raft.maxEntryBytes);
       this.#leaders.set(version, leader);
     }
     return leader;
