@@ -4,6 +4,7 @@
 
 import type { Mutant } from './mutant.ts';
 import { clients } from './planted/clients.ts';
+import { decisions } from './planted/decisions.ts';
 import { disks } from './planted/disks.ts';
 import { drivers } from './planted/drivers.ts';
 import { elections } from './planted/elections.ts';
@@ -39,6 +40,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...slowLinks,
   ...drivers,
   ...wrongStates,
+  ...decisions,
 ].sort((one, other) => {
   const [left, right] = [number(one), number(other)];
   return left === right ? 0 : left - right;

@@ -8,7 +8,8 @@ import path from 'node:path';
 import { defaultConfig } from 'seedraft/core';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { HostClock } from '../../packages/node/src/runtime/clock.ts';
-import { LeasePromise } from '../../packages/node/src/storage/lease-promise.ts';
+import { promiseFiles } from '../../packages/node/src/storage/promise-files.ts';
+import { LeasePromise } from '../../packages/replica/src/index.ts';
 
 let directory: string;
 beforeEach(() => {
@@ -24,7 +25,8 @@ let running: LeasePromise | undefined;
 function start(electionTimeoutMin: number, leaseReads = true): LeasePromise {
   running?.stop();
   const raft = { ...defaultConfig, electionTimeoutMin, leaseReads };
-  running = new LeasePromise(directory, raft, new HostClock(() => {}));
+  const clock = new HostClock(() => {});
+  running = new LeasePromise(promiseFiles(directory), raft, (ms, then) => clock.after(ms, then));
   return running;
 }
 

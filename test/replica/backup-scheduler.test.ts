@@ -141,7 +141,7 @@ function leader({ keep = 0, archive = undefined, level = 5, directory = ORIGINAL
   };
   const plan = { every: HOUR, keep, checkEvery: 10 * MINUTE, archive };
   const scheduler = new BackupScheduler(store, source, plan);
-  const task = scheduler.lead();
+  const task = scheduler.taskFor(true);
   let wakesAt = 0;
 
   it.run = (ms = 0) => {

@@ -98,6 +98,7 @@ export class TestCluster {
   #events: { at: number; order: number; run: () => void }[] = [];
   #order = 0;
   #lastRequest = 0;
+  readonly #acceptOrders = new Set<number>();
   readonly options: ClusterOptions;
 
   constructor(options: ClusterOptions = {}) {
@@ -204,7 +205,11 @@ export class TestCluster {
       facts: () => ({ process: '', version: '', name: '', peerAddress: '', clientAddress: '' }),
       wallClock: () => this.now,
       stopwatch: () => 0,
-      verdicts: { kept: [], keep: () => true },
+      verdicts: {
+        kept: [],
+        keep: () => true,
+        takeAcceptOrder: () => this.#acceptOrders.delete(id),
+      },
       openReplayLog: () => ({ take: () => [], add: () => {} }),
       skipEntries: [],
       highestLevel: member.build,
@@ -227,6 +232,15 @@ export class TestCluster {
         const about = from.replica!.peers.introduction(to.id);
         this.#enter(to, (replica, at) => replica.receive(at, incarnationOf(from.id), about));
       }
+    }
+  }
+
+  /** Orders a member to accept its wrong state, and runs until it has looked at the order. */
+  accept(id: number): void {
+    this.#acceptOrders.add(id);
+    for (let left = 2 * CONFIG.electionTimeoutMax; left > 0; left -= 1) {
+      if (!this.#acceptOrders.has(id)) return;
+      this.run(1);
     }
   }
 

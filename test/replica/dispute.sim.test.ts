@@ -63,7 +63,7 @@ function clusterOf(drawn, { classes = {}, ...options } = {}) {
     members: drawn.length,
     raft: { forwardProposals: true },
     ...options,
-    own: (id, { transport }) => {
+    own: (id, { transport, verdicts: store }) => {
       machines[id] = new (classes[id] ?? Sum)(drawn[id - 1]);
       const send = (message) =>
         transport.send(
@@ -73,6 +73,7 @@ function clusterOf(drawn, { classes = {}, ...options } = {}) {
         machine: machines[id],
         transport: { ...transport, send },
         verdicts: {
+          ...store,
           kept: verdicts[id] ?? [],
           keep: (now) => Boolean(Object.assign(verdicts, { [id]: now })),
         },
@@ -91,7 +92,7 @@ function clusterOf(drawn, { classes = {}, ...options } = {}) {
     reads: (mode) => cluster.members.filter((one) => one.replica).map(({ id }) => read(id, mode)),
     send: (command, id = cluster.leader()) =>
       outcome(cluster.call(id, { type: 'Command', ...NO_SESSION, command })),
-    accept: (id) => cluster.enter(id, (replica, at) => replica.acceptState(at)),
+    accept: (id) => cluster.accept(id),
     restart(id) {
       cluster.crash(id);
       cluster.member(id).death = null;
@@ -251,7 +252,7 @@ describe('an accepted state', () => {
     cluster.member(2).machine.apply(['put', 'n', 'key', 'stray'], { index: 1, time: 0 });
     cluster.write(['put', 'n', 'other', 1]);
     cluster.until(() => [1, 2].every((id) => cluster.replica(id).dispute !== null));
-    cluster.enter(2, (replica, at) => replica.acceptState(at));
+    cluster.accept(2);
     cluster.until(() => cluster.replica(1).whyWrong === null);
     expect([1, 2].map((id) => cluster.value(id, 'key'))).toEqual(['stray', 'stray']);
   });

@@ -117,7 +117,7 @@ describe('a deleted key that is back', () => {
     expect(values(cluster, 'gone')).toEqual(Array(3).fill('NOT_READY'));
     expect(cluster.backUp(2).capture.isCorrupt).toBe(true);
 
-    cluster.enter(cluster.follower(), (replica, at) => replica.acceptState(at));
+    cluster.accept(cluster.follower());
     untilRepaired(cluster, 3);
     expect(values(cluster, 'gone')).toEqual(Array(3).fill('old gone'));
     expect(values(cluster, 'later')).toEqual([1, 1, 1]);
@@ -132,7 +132,7 @@ describe('a deleted key that is back', () => {
     cluster.wait(30_000);
     expect([cluster.corrupt, clears(cluster)]).toEqual([[1], [0]]);
 
-    cluster.enter(1, (replica, at) => replica.acceptState(at));
+    cluster.accept(1);
     untilRepaired(cluster, 1);
     expect(cluster.write(['count', 'n']).value.count).toBe(31);
     cluster.verify(1);
@@ -152,7 +152,7 @@ describe('a deleted key that is back', () => {
     cluster.wait(5000);
     expect(values(cluster, 'gone')).toEqual(['NOT_READY', 'NOT_READY']);
 
-    cluster.enter(cluster.leader(), (replica, at) => replica.acceptState(at));
+    cluster.accept(cluster.leader());
     untilRepaired(cluster, 2);
     expect(values(cluster, 'gone')).toEqual(['old gone', 'old gone']);
     expect(cluster.engines.flatMap(({ verdicts }) => verdicts)).toEqual([]);
@@ -314,7 +314,7 @@ describe('a deleted key that is back', () => {
     cluster.engines[1].delay = 50;
     expect(cluster.write(['put', 'n', 'later', 1]).type).toBe('Ok');
     cluster.enter(1, (replica, at) => replica.rowsMisread(at));
-    cluster.enter(1, (replica, at) => replica.acceptState(at));
+    cluster.accept(1);
     untilRepaired(cluster, 1);
     expect(clears(cluster)).toEqual([1]);
   });
@@ -604,7 +604,7 @@ describe('tables', () => {
     const before = runs;
     cluster.wait(3000);
     expect([runs, cluster.query(1, 'runs')]).toEqual([before, 'NOT_READY']);
-    cluster.enter(1, (replica, at) => replica.acceptState(at));
+    cluster.accept(1);
     cluster.until(() => runs > before);
     expect(cluster.query(1, 'runs')).toBeGreaterThan(0);
   });
@@ -655,7 +655,7 @@ describe('tables', () => {
     expect(cluster.replica(1).corruption).toEqual({ isSuspended: true, source: 0 });
     expect(cluster.backUp(1).capture.isCorrupt).toBe(true);
 
-    cluster.enter(1, (replica, at) => replica.acceptState(at));
+    cluster.accept(1);
     untilRepaired(cluster, 0);
     write({ from: 0, to: 1, text: 'c' });
     expect([0, 250, 299].map((key) => cluster.query(1, 'read', key))).toEqual(['c', 'a', 'a']);

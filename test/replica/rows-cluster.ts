@@ -87,6 +87,7 @@ export class RowsCluster extends TestCluster {
       raft: { forwardProposals: true, snapshotChunkBytes: 512, ...options.raft },
       own: (id, given) => ({
         verdicts: {
+          ...given.verdicts,
           kept: engines[id].verdicts,
           keep: (verdicts) => Boolean(Object.assign(engines[id], { verdicts })),
         },

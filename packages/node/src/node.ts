@@ -1,7 +1,7 @@
 /**
  * A running member: its public methods and its life cycle. A member that cannot continue stops with
  * a report and leaves its data unchanged. A graceful stop takes at most `limits.stop`, even if
- * something hangs.
+ * something hangs. The replica decides on its steps, and this class closes sockets and files.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -13,9 +13,11 @@ import {
   type ClientReply,
   type ClientRequest,
   type DataDirectory,
+  LeasePromise,
   ownsDirectory,
   type Replica,
   refusalMessage,
+  type StopStep,
 } from '../../replica/src/index.ts';
 import type { MemberStatus } from '../../wire/src/index.ts';
 import { isSameCluster } from '../../wire/src/index.ts';
@@ -34,7 +36,7 @@ import { becomeVoter } from './join/become-voter.ts';
 import { JoinRecord } from './join/join-record.ts';
 import type { TlsMaterial } from './net/secure-context.ts';
 import { joiningOf, type NodeEnvironment } from './node-environment.ts';
-import { Expulsion, otherVoters } from './peers/expulsion.ts';
+import { Expulsion } from './peers/expulsion.ts';
 import { predecessorsOf } from './peers/succession.ts';
 import type { RunningNode } from './running-node.ts';
 import { type StopReason, stopReasonOf, writeReport } from './runtime/fatal-error.ts';
@@ -42,16 +44,21 @@ import { VERSION } from './runtime/version.ts';
 import { joinRequestOf } from './settings/options.ts';
 import { StateMove } from './state-move.ts';
 import { recordDirectory } from './storage/directory-record.ts';
-import { LeasePromise } from './storage/lease-promise.ts';
 import { type LocalBackup, localBackup } from './storage/local-backup.ts';
+import { promiseFiles } from './storage/promise-files.ts';
 import type { OpenedStorage } from './storage/storage.ts';
 import { Wiring } from './wiring.ts';
 
-/** The share of the remaining time that each step of a graceful stop may take. */
-const STEP_SHARE = 0.4;
 /** How long a failed member waits for its storage to close, in ms. */
 const CLOSE_TIMEOUT_MS = 2000;
-const FLUSH_POLL_MS = 10;
+
+const STOP_STEPS: Readonly<Record<Exclude<StopStep, 'close'>, string>> = {
+  move: 'saving the state that has moved into memory',
+  handover: 'transferring leadership',
+  drain: 'waiting for open requests of clients',
+  snapshot: 'taking a snapshot',
+  archive: 'uploading the last entries to the archive',
+};
 
 export class Member implements RunningNode {
   readonly id: MemberId;
@@ -76,8 +83,6 @@ export class Member implements RunningNode {
   readonly #changeListeners = new Set<(role: MemberStatus['role']) => void>();
   readonly #loaded = Promise.withResolvers<void>();
   readonly #stopped = Promise.withResolvers<StopReason>();
-  /** Called when a peer has died and no other voter is connected. */
-  #onAlone: () => void = () => {};
   #stopping: Promise<void> | null = null;
   #isStopped = false;
 
@@ -95,7 +100,11 @@ export class Member implements RunningNode {
     this.#directory = options.scheduledBackups
       ? recordDirectory(options.directory, storage.recovered)
       : { id: '', copies: 0, recordedAt: 0 };
-    this.#leasePromise = new LeasePromise(options.directory, settings.raft, clock);
+    this.#leasePromise = new LeasePromise(
+      promiseFiles(options.directory),
+      settings.raft,
+      (ms, action) => clock.after(ms, action),
+    );
     const mayJoin = joinRequestOf(options.start) !== null;
     this.#joinRecord = new JoinRecord(options.directory, incarnation, mayJoin);
 
@@ -119,21 +128,12 @@ export class Member implements RunningNode {
       this.#resources = watchResources(environment, machine, () => driver, this.#wiring.clients);
       watchOverload(problems, environment.clock, driver.metrics, this.#wiring.clients.metrics);
       const request = (change: ClientRequest): Promise<ClientReply> => this.request(change);
-      this.#monitor = new Monitor({
-        environment,
-        replica,
-        peers,
-        incarnation,
-        request,
-        onWrongStateChange: () => this.#notifyChange(replica.raft.role),
-      });
+      this.#monitor = new Monitor({ environment, replica, peers, incarnation, request });
 
       const { peerAddress, clientAddress } = this;
       const seed = this.#seed;
       log({ type: 'Started', id, clusterId, incarnation, peerAddress, clientAddress, seed });
-      this.#move = new StateMove(environment, storage, replica, () =>
-        request({ type: 'Snapshot' }),
-      );
+      this.#move = new StateMove(environment, storage, replica);
       environment.turn.request();
       this.#joinRecord.update(replica.raft);
       this.#becomeVoter();
@@ -153,11 +153,6 @@ export class Member implements RunningNode {
       seed: this.#seed,
       status: () => this.status(),
       whyNoLeader: () => this.#describeBootstrap() ?? this.#resources.whyFull(),
-      onPeerDown: () => {
-        const { peers } = this.#wiring;
-        if (!otherVoters(this.#replica.raft).some(({ id }) => peers.isConnected(id)))
-          this.#onAlone();
-      },
       onRefused: (by, refusal) => {
         const reason = expulsion.note(this.#replica, by, refusal);
         if (reason !== null) this.fail(reason, null);
@@ -366,97 +361,40 @@ export class Member implements RunningNode {
     const deadline = clock.now() + settings.limits.stop;
     const remaining = () => Math.max(deadline - clock.now(), 0);
 
-    const { finishing } = this.#move;
-    if (finishing !== null) await clock.waitFor(finishing, remaining() * STEP_SHARE);
-    await this.#transferLeadership(remaining() * STEP_SHARE);
-
-    log({ type: 'Stopping', step: 'waiting for open requests of clients' });
-    this.#environment.clientListener?.close();
-    await clock.waitFor(this.#wiring.clients.drain(), remaining() * STEP_SHARE);
-    if (!this.#isStopped && this.#takesLastSnapshot()) {
-      log({ type: 'Stopping', step: 'taking a snapshot' });
-      await clock.waitFor(this.#takeLastSnapshot(), remaining() * STEP_SHARE);
-    }
-    await this.#flushArchive(clock.now() + remaining() * STEP_SHARE);
+    const mayClose = Promise.withResolvers<void>();
+    const onStep = (step: StopStep): void =>
+      step === 'close' ? mayClose.resolve() : this.#onStopStep(step);
+    this.#wiring.driver.beginStop({ deadline, onStep });
+    await Promise.race([mayClose.promise, this.stopped]);
     if (this.#isStopped) return;
 
     this.#halt();
+    this.#warnOfUnarchived();
     log({ type: 'Stopping', step: 'closing' });
     this.#close('STOPPING', 'this member is stopping; ask another one');
     await this.#closeFiles(remaining);
+    this.#move.logIfComplete();
 
     const reason = { code: 'STOPPED', sentence: 'Shut down cleanly.' };
     log({ type: 'Stopped', ...reason, report: '' });
     this.#stopped.resolve(reason);
   }
 
-  /** All members may be stopping for a restore, which then needs their last entries. */
-  async #flushArchive(deadline: number): Promise<void> {
-    const { clock, turn, options, log } = this.#environment;
-    if (options.archive === undefined) return;
-    // The leader would go on committing entries.
-    this.setIsolated(true);
-    this.#replica.flushArchive();
-    turn.request();
-    while (
-      !this.#isStopped &&
-      clock.now() < deadline &&
-      this.#replica.archiveStatus(0)?.pendingEntries
-    )
-      await clock.waitFor(this.stopped, FLUSH_POLL_MS);
+  #onStopStep(step: keyof typeof STOP_STEPS): void {
+    this.#environment.log({ type: 'Stopping', step: STOP_STEPS[step] });
+    if (step !== 'drain') return;
+    this.#environment.clientListener?.close();
+    const { clients, driver } = this.#wiring;
+    void clients.drain().then(() => driver.clientsDrained());
+  }
+
+  #warnOfUnarchived(): void {
     const left = this.#replica.archiveStatus(0)?.pendingEntries;
-    if (left)
-      log({
-        type: 'StorageWarning',
-        sentence: `${left} entries may be missing from the archive of the log. Keep this data directory until a member has uploaded them.`,
-      });
-  }
-
-  async #takeLastSnapshot(): Promise<void> {
-    // The leader would go on committing entries.
-    this.setIsolated(true);
-    // The first request may join a snapshot that began earlier.
-    for (let tries = 0; tries < 3; tries += 1) {
-      const reply = await this.request({ type: 'Snapshot' });
-      if (reply.type !== 'Ok' || reply.index === this.#replica.appliedIndex) return;
-    }
-  }
-
-  /**
-   * With a snapshot the next start replays nothing, so it may run corrected code. But the first
-   * snapshot of a new version would end the way back to the old one, and stop a member that still
-   * runs it.
-   */
-  #takesLastSnapshot(): boolean {
-    const { isKeyValueStore, evaluation, definedMachine, machineInfo } = this.#environment.machine;
-    const { raft, peers } = this.#replica;
-    const hasNewSnapshot = raft.snapshot?.id !== this.#storage.recovered.core.snapshot?.id;
-    if (isKeyValueStore || evaluation) return false;
-    // No version of the code would rebuild a disputed state from the log.
-    if (this.#replica.dispute !== null) return true;
-    if (definedMachine?.isUpgraded() && !hasNewSnapshot) return false;
-    // A member that has not announced its machine may run the first version.
-    const versionOf = (id: MemberId): number => peers.get(id)?.machine?.version ?? 1;
-    return raft.configuration.members.every(
-      ({ id }) => id === this.id || versionOf(id) >= (machineInfo?.version ?? 1),
-    );
-  }
-
-  /**
-   * Hands leadership to the best successor, so that the cluster need not wait for an election
-   * timeout. Gives up once all other voters have died, as they do when all members stop together.
-   */
-  async #transferLeadership(timeout: number): Promise<void> {
-    const { raft } = this.#replica;
-    if (raft.role !== 'leader' || otherVoters(raft).length === 0) return;
-
-    const { log, clock } = this.#environment;
-    log({ type: 'Stopping', step: 'transferring leadership' });
-    const alone = new Promise<void>((resolve) => {
-      this.#onAlone = resolve;
+    if (!left) return;
+    this.#environment.log({
+      type: 'StorageWarning',
+      sentence: `${left} entries may be missing from the archive of the log. Keep this data directory until a member has uploaded them.`,
     });
-    const transferred = this.request({ type: 'TransferLeadership', target: 0 });
-    await clock.waitFor(Promise.race([transferred, alone]), timeout);
   }
 
   /** Stops the replica. Nothing enters or leaves it afterwards. */

@@ -1,13 +1,13 @@
 /**
- * Handles a start that moves the state between disk and memory. It logs the move, and completes a
- * move into memory, after which no record in the directory refers to rows on disk.
+ * Logs a start that moves the state between disk and memory. A move into memory is complete when no
+ * record in the directory refers to rows on disk.
  */
 import type { Replica } from '../../replica/src/index.ts';
 import type { NodeEnvironment } from './node-environment.ts';
 import type { Cancel } from './runtime/clock.ts';
 import type { OpenedStorage } from './storage/storage.ts';
 
-/** How often a move into memory is checked for progress, in ms. */
+/** How often a move into memory is checked for its end, in ms. */
 const POLL_INTERVAL = 100;
 
 const MESSAGES = {
@@ -20,80 +20,50 @@ const MESSAGES = {
 export class StateMove {
   readonly #environment: NodeEnvironment;
   readonly #replica: Replica;
-  readonly #takeSnapshot: () => Promise<unknown>;
-  /** The end of the log at the start. The saved rows may be at any index up to this one. */
-  readonly #lastIndex: number;
-  /** Resolves when the move into memory is complete. Null if none is in progress. */
-  #finished: Promise<void> | null = null;
-  #finish: () => void = () => {};
+  #isMovingToMemory = false;
   #areRowsForgotten: boolean;
-  #isTaking = false;
   #cancel: Cancel = () => {};
 
   constructor(
     environment: NodeEnvironment,
     { recovered, rowsForgotten }: OpenedStorage,
     replica: Replica,
-    takeSnapshot: () => Promise<unknown>,
   ) {
     this.#environment = environment;
     this.#replica = replica;
-    this.#takeSnapshot = takeSnapshot;
-    this.#lastIndex = replica.raft.log.lastIndex;
     this.#areRowsForgotten = rowsForgotten === undefined;
 
     const wasOnDisk = recovered.rows !== undefined;
     if (environment.options.state === 'disk') {
-      if (!wasOnDisk && this.#lastIndex > 0) this.#log('toDisk');
+      if (!wasOnDisk && replica.raft.log.lastIndex > 0) this.#log('toDisk');
       return;
     }
     if (!wasOnDisk && this.#areRowsForgotten) return;
 
     this.#log('toMemory');
-    this.#finished = new Promise((resolve) => {
-      this.#finish = resolve;
-    });
+    this.#isMovingToMemory = true;
     void rowsForgotten?.then(() => {
       this.#areRowsForgotten = true;
     });
     this.#poll();
   }
 
-  /**
-   * The promise that a graceful stop waits for. Null if there is no move, or it needs other
-   * members.
-   */
-  get finishing(): Promise<void> | null {
-    return this.#replica.appliedIndex >= this.#neededIndex ? this.#finished : null;
+  /** Call this after the storage has closed too, since its last writes may complete the move. */
+  logIfComplete(): void {
+    const hasBytes = Boolean(this.#replica.raft.snapshot?.size);
+    if (!this.#isMovingToMemory || !this.#areRowsForgotten || !hasBytes) return;
+    this.#isMovingToMemory = false;
+    this.#log('inMemory');
   }
 
   stop(): void {
     this.#cancel();
-    this.#finish();
-  }
-
-  get #neededIndex(): number {
-    return Math.min(this.#lastIndex, this.#replica.raft.log.lastIndex);
   }
 
   #poll(): void {
-    const { raft, appliedIndex } = this.#replica;
-    const inBytes = raft.snapshot?.size ? raft.snapshot.lastIncludedIndex : 0;
-    if (this.#areRowsForgotten && inBytes > 0) {
-      this.#log('inMemory');
-      this.#finished = null;
-      this.#finish();
-      return;
-    }
-
-    const needed = this.#neededIndex;
-    if (!this.#isTaking && inBytes < needed && appliedIndex >= needed) {
-      this.#isTaking = true;
-      void this.#takeSnapshot().then(() => {
-        this.#isTaking = false;
-      });
-    }
-    this.#cancel = this.#environment.clock.after(POLL_INTERVAL, () => this.#poll());
+    this.logIfComplete();
+    if (this.#isMovingToMemory)
+      this.#cancel = this.#environment.clock.after(POLL_INTERVAL, () => this.#poll());
   }
 
   #log(step: keyof typeof MESSAGES): void {

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { type Event, type MemberId, memberOf } from '../../core/src/index.ts';
 import {
   type DataDirectory,
+  type LeasePromise,
   type ReplicaOptions,
   replaysUsersCode,
 } from '../../replica/src/index.ts';
@@ -24,7 +25,6 @@ import { SILENCE_MS } from './peers/silence.ts';
 import { VERSION } from './runtime/version.ts';
 import { startWatchdog } from './runtime/watchdog.ts';
 import { stateCapacity } from './settings/memory-limits.ts';
-import type { LeasePromise } from './storage/lease-promise.ts';
 import { ReplayFile } from './storage/replay-file.ts';
 import type { OpenedStorage } from './storage/storage.ts';
 import { VerdictFiles } from './storage/verdict-files.ts';
@@ -38,7 +38,6 @@ export interface WiringContext {
   readonly seed: ReplicaOptions['seed'];
   status(): MemberStatus;
   whyNoLeader(): string | null;
-  onPeerDown(): void;
   onRefused(by: MemberId, refusal: PeerRefusal): void;
   onRaftEvent(event: Event): void;
   /** Called with each new role, and with the current one when the members change. */
@@ -98,7 +97,7 @@ export class Wiring {
     };
   }
 
-  #createPeers({ environment, storage, onPeerDown, onRefused }: WiringContext): Peers {
+  #createPeers({ environment, storage, onRefused }: WiringContext): Peers {
     const { options, settings, runningClock: clock, log, problems, peerSockets } = environment;
     const { clusterId, id, incarnation } = storage.identity;
     const parts = {
@@ -133,7 +132,6 @@ export class Wiring {
       },
       onDown: (peer) => {
         if (!this.isIsolated) this.driver.peerDown(peer);
-        onPeerDown();
       },
       onRefused,
     });

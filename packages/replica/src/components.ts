@@ -19,6 +19,8 @@ import type {
 } from './contract/ports.ts';
 import type { ReplicaSettings, RowsPolicy } from './contract/settings.ts';
 import { Tables } from './evaluation/tables.ts';
+import { GracefulStop } from './graceful-stop.ts';
+import { AcceptOrder } from './guards/accept-order.ts';
 import { hasCheckableRows } from './guards/comparable.ts';
 import { Replacement } from './guards/replacement.ts';
 import { ReplayCheck } from './guards/replay-check.ts';
@@ -116,8 +118,10 @@ export interface Components {
   readonly repair: RowRepair | null;
   readonly replacement: Replacement;
   readonly verdicts: Verdicts;
+  readonly acceptOrder: AcceptOrder;
   readonly archiver: Archiver | null;
   readonly lag: Lag;
+  readonly stop: GracefulStop;
 }
 
 export function createComponents(options: ReplicaOptions): Components {
@@ -187,8 +191,10 @@ export function createComponents(options: ReplicaOptions): Components {
     repair,
     replacement,
     verdicts: new Verdicts(member, comparison.dispute, repair, options.verdicts),
+    acceptOrder: new AcceptOrder(member, options.verdicts, comparison, repair),
     archiver,
     lag: new Lag(member, () => clients.onLag()),
+    stop: new GracefulStop({ member, peers, snapshots, clients, archiver, jump }, machine),
   };
 }
 
@@ -276,5 +282,6 @@ function createSnapshots(options: ReplicaOptions, member: Member, jump: IndexJum
   const saved = recovered.rows?.saved ?? null;
   if (rows?.isUsed === false && saved !== null)
     snapshots.loader.moveToMemory(rows.store, machine.disk!, saved, hasCheckableRows(machine));
+  if (snapshots.loader.isMoving || recovered.isLeavingDisk) snapshots.endMove();
   return snapshots;
 }

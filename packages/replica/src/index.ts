@@ -90,6 +90,7 @@ export {
   type UserCode,
   type WaitingQuery,
 } from './contract/evaluation.ts';
+export type { StopOrder, StopStep } from './contract/graceful-stop.ts';
 export {
   checkInput,
   type InputKind,
@@ -136,6 +137,7 @@ export {
   TEMPORARY_STATES,
   type TemporaryStateName,
 } from './contract/temporary-states.ts';
+export { LeasePromise, type PromiseStore } from './lease-promise.ts';
 export type { BootstrapStatus } from './membership/bootstrap.ts';
 export { MIN_JUMP } from './membership/index-jump.ts';
 export { Replica } from './replica.ts';

@@ -75,13 +75,15 @@ export class Loop {
   }
 
   #handle(input: Input): void {
-    const { member, tables, lag, verdicts, early } = this.#components;
+    const { member, tables, lag, verdicts, early, acceptOrder, stop } = this.#components;
     if (input.at > member.now) member.now = input.at;
     const isTaken = (input.type === 'Propose' || input.type === 'Receive') && this.#defers(input);
     if (!isTaken) this.#dispatch(input);
     tables?.afterInput();
     lag.afterInput(input);
     verdicts.afterInput();
+    acceptOrder.afterInput();
+    stop.afterInput();
     if (!early.areReleased()) return;
     for (const one of early.takeAll())
       this.#handle(one.type === 'Propose' ? restampOwn(member, one) : { ...one, at: member.now });
@@ -202,6 +204,7 @@ export class Loop {
     tasks.runDue(input.at);
     this.#refuseOverdue(input.at);
     this.#components.clients.admin.guard.runDue(input.at);
+    this.#components.acceptOrder.runDue(input.at);
     comparison.runDue(input.at);
     replacement.runDue(input.at);
     tables?.runDue(input.at);

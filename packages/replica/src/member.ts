@@ -28,7 +28,7 @@ export class Member {
   readonly config: RaftConfig;
   readonly raft: Raft;
   readonly state: ReplicatedState;
-  readonly transport: Transport;
+  transport: Transport;
   readonly store: Store;
   readonly tracer: Tracer | undefined;
   readonly inbox: Input[] = [];
@@ -36,6 +36,8 @@ export class Member {
   now: number;
   /** The random words of this boot. */
   seed: readonly number[] = [];
+  /** True at the end of a graceful stop. The member then neither hears nor reaches its peers. */
+  isIsolated = false;
   #lastId = 0;
 
   constructor(
@@ -87,6 +89,16 @@ export class Member {
     // has different entries at those indexes.
     while (parent !== '' && log.entryAt(forkIndex)?.term === currentTerm) forkIndex -= 1;
     return [hexOf(hi) + hexOf(lo), parent, forkIndex, currentTerm];
+  }
+
+  isolate(): void {
+    const { transport } = this;
+    this.isIsolated = true;
+    this.transport = {
+      send() {},
+      discard() {},
+      reply: (requestId, reply) => transport.reply(requestId, reply),
+    };
   }
 
   /** Adds an input behind those in the inbox. It is handled before the current call returns. */

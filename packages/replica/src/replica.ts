@@ -21,6 +21,7 @@ import { type Components, createComponents, type ReplicaOptions } from './compon
 import type { ArchiveAnswer, ArchiveStatus } from './contract/archive.ts';
 import type { History } from './contract/cluster-state.ts';
 import { entryId } from './contract/envelope.ts';
+import type { StopOrder } from './contract/graceful-stop.ts';
 import type { FetchSnapshot, Meet, StateDigest } from './contract/messages.ts';
 import type { MemberMessage } from './contract/ports.ts';
 import type { AskedRequest, ClientRequest, Switch } from './contract/request.ts';
@@ -128,10 +129,13 @@ export class Replica {
   /** When to call `tick` next, on the local clock in ms; Infinity if never. */
   get deadline(): number {
     const { bootstrap, tasks, comparison, replacement, tables, archiver } = this.#components;
-    const readsAt = this.#components.clients.queries.dueAt;
-    if (bootstrap.isUnderWay) return Math.min(bootstrap.dueAt, readsAt);
+    const { clients, acceptOrder, stop } = this.#components;
+    const readsAt = clients.queries.dueAt;
+    if (bootstrap.isUnderWay) return Math.min(bootstrap.dueAt, readsAt, stop.dueAt);
     const dueAt = Math.min(
       readsAt,
+      stop.dueAt,
+      acceptOrder.dueAt,
       this.raft.deadline,
       tasks.dueAt,
       this.#components.early.dueAt,
@@ -219,7 +223,8 @@ export class Replica {
    * counted if that is not the one bound to the sender's id.
    */
   receive(at: number, incarnation: string, message: MemberMessage): void {
-    const { bootstrap, limits, raiseLevel, tasks, tables } = this.#components;
+    const { member, bootstrap, limits, raiseLevel, tasks, tables } = this.#components;
+    if (member.isIsolated) return;
     this.#arrivals.end(message.from);
     if (message.type === 'Receipt') this.#noteSlowTransfer(at, message.from);
     if (message.type === 'About') {
@@ -277,7 +282,8 @@ export class Replica {
    * these calls, a message that takes longer than an election timeout causes an election.
    */
   arriving(at: number, incarnation: string, from: MemberId, bytes: number): void {
-    const { bootstrap, limits } = this.#components;
+    const { member, bootstrap, limits } = this.#components;
+    if (member.isIsolated) return;
     const input = this.#arrivals.note(at, from, bytes);
     if (input === null || bootstrap.isUnderWay || !this.peers.isBound(from, incarnation)) return;
     limits.noteAlive(from, at);
@@ -354,7 +360,9 @@ export class Replica {
    * needed.
    */
   peerDown(at: number, id: MemberId): void {
-    if (this.#components.bootstrap.isUnderWay) return;
+    const { member, bootstrap, stop } = this.#components;
+    if (bootstrap.isUnderWay || member.isIsolated) return;
+    stop.onPeerDown(id);
     this.#loop.enter({ type: 'PeerDown', at, id });
   }
 
@@ -394,6 +402,18 @@ export class Replica {
     return this.#components.clients.queries.deferredTotal;
   }
 
+  // --- a graceful stop
+
+  /** @internal Begins a graceful stop. Go on driving the replica until the step `close`. */
+  stop(at: number, order: StopOrder): void {
+    this.#loop.run(at, () => this.#components.stop.begin(order));
+  }
+
+  /** @internal Reports that no request of a client is open any more, after the step `drain`. */
+  clientsDrained(at: number): void {
+    this.#loop.run(at, () => this.#components.stop.onClientsDrained());
+  }
+
   // --- the archive of the log
 
   /** @internal Undefined below feature level 5, and until a restored cluster has its own. */
@@ -409,11 +429,6 @@ export class Replica {
   /** @internal Makes a leader begin a new history. Read `deadline` again afterwards. */
   forkHistory(): void {
     if (this.history !== undefined) this.#components.raiseLevel.requestFork();
-  }
-
-  /** @internal Call this before a graceful stop. It moves the deadline. */
-  flushArchive(): void {
-    this.#components.archiver?.flush();
   }
 
   /** @internal */
@@ -495,15 +510,6 @@ export class Replica {
   rowsMisread(at: number): void {
     if (this.#components.repair === null) return;
     this.#loop.run(at, () => this.#state.disk!.noteCorruption());
-  }
-
-  /** @internal Lets a corrupt or disputed state go on as it is, unless it is being replaced. */
-  acceptState(at: number): void {
-    const { repair, comparison } = this.#components;
-    this.#loop.run(at, () => {
-      repair?.accept();
-      comparison.accept();
-    });
   }
 
   bootstrapWritten(at: number): void {

@@ -305,7 +305,7 @@ class ObjectDisk implements Disk {
     } else if (operation.kind === 'seal') {
       this.#snapshot = operation.metadata;
       const { compactTo, storedFrom } = operation;
-      this.#compactedTo = compactTo;
+      this.#compactedTo = Math.max(this.#compactedTo, compactTo);
       const drop = Math.min(
         Math.min(compactTo, storedFrom - 1) - this.#floor,
         this.#entries.length,

@@ -33,6 +33,9 @@ export interface HandlerFault {
   onStruck(member: string): void;
 }
 
+/** See faults/wrong-state.ts. */
+export type Evidence = 'corrupt' | 'disputed' | 'outvoted' | 'diverged';
+
 /** The endpoint that stands for all clients in partitions. */
 export const CLIENTS = 0;
 
@@ -110,7 +113,7 @@ export interface FaultWorld extends WorldView {
    * otherwise runs `otherwise`.
    */
   when(predicate: () => boolean, within: Micros, action: () => void, otherwise?: () => void): void;
-  /** Starts a user-defined fault at this member. Absent if the system has none. */
+  /** Starts a user-defined fault at this member, or sends it a signal. Absent if it takes neither. */
   strike?(id: MemberId, fault: string): () => void;
   /** @internal Makes the handlers of a member slow. Absent unless the system is a Raft cluster. */
   slowHandlers?(id: MemberId, fault: HandlerFault): () => void;
@@ -170,7 +173,9 @@ export interface RaftFaultWorld extends FaultWorld {
    * @internal Gives a member evidence against its state. Returns a function that ends it, or null if
    * the member cannot get that evidence now.
    */
-  mislead?(id: MemberId, kind: 'corrupt' | 'disputed' | 'outvoted'): (() => void) | null;
+  mislead?(id: MemberId, kind: Evidence): (() => void) | null;
+  /** @internal Leaves an order to accept its state in the member's data directory. */
+  acceptState?(id: MemberId): void;
   campaign(id: MemberId): void;
   /** Notifies member `id` that `gone` is down, whether that is true or not. */
   hears(id: MemberId, gone: MemberId): void;

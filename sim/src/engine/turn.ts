@@ -27,6 +27,7 @@ export function isMessage(kind: number): boolean {
     kind === EventKind.Deliver ||
     kind === EventKind.Arriving ||
     kind === EventKind.Campaign ||
+    kind === EventKind.Stop ||
     kind === EventKind.PeerDown
   );
 }

@@ -4,6 +4,7 @@
  */
 
 import type { Fault } from '../engine/fault.ts';
+import { acceptState } from './accept-state.ts';
 import { add } from './add.ts';
 import { amnesia } from './amnesia.ts';
 import { backup } from './backup.ts';
@@ -128,11 +129,17 @@ export const DRAWN_FAULTS: readonly Fault[] = [
 ];
 
 /**
- * The faults that scenario files can name. `own` can occur only if a protocol declares it. No seed
+ * The faults that scenario files can name. `own` is a protocol's own fault, or a signal. No seed
  * draws `switches`, since users' rules may rely on timers that are on time. Only
- * scenario/wrong-states.ts draws `wrong-state`.
+ * scenario/wrong-states.ts draws `wrong-state` and `accept-state`.
  */
-export const NAMED_FAULTS: readonly Fault[] = [...DRAWN_FAULTS, switches, wrongState, own];
+export const NAMED_FAULTS: readonly Fault[] = [
+  ...DRAWN_FAULTS,
+  switches,
+  wrongState,
+  acceptState,
+  own,
+];
 
 const BY_NAME = new Map(NAMED_FAULTS.map((fault) => [fault.name, fault]));
 

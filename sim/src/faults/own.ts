@@ -1,7 +1,8 @@
 /**
  * A fault of the user's own system, such as a mail provider that fails. A protocol declares it by
  * name, and its members learn from their ports whether it is active. The protocol decides what must
- * stay recoverable.
+ * stay recoverable. For programs the name is that of a signal. Members of a Raft cluster take
+ * SIGTERM: they stop gracefully, and start again when the fault ends.
  */
 
 import { z } from 'zod';

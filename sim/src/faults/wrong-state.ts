@@ -11,12 +11,13 @@ import { isRunning } from './crash.ts';
 import { defineFault, together } from './define.ts';
 import { names, resolve, target } from './target.ts';
 
-const KINDS = ['corrupt', 'disputed', 'outvoted'] as const;
+const KINDS = ['corrupt', 'disputed', 'outvoted', 'diverged'] as const;
 
 const EVIDENCE = {
   corrupt: 'a row that reads wrong',
   disputed: 'other digests from each member',
   outvoted: 'one other digest from all members',
+  diverged: 'a state that differs from all others, as will each member that copies it',
 } as const;
 
 export const wrongState = defineFault({

@@ -41,8 +41,8 @@ export function restoreCopy(
 }
 
 export class Backup {
-  /** Called with the copied state, or with null if the backup has failed. */
-  onEnd: ((copy: CopiedState | null) => void) | undefined;
+  /** Called with the copied state, or with null if the backup has failed or its rows are corrupt. */
+  onEnd: ((copy: CopiedState | null, isCorrupt: boolean) => void) | undefined;
   outcome: 'complete' | 'failed' | 'cut off' | null = null;
   readonly #world: World;
   readonly #member: SimMember;
@@ -78,7 +78,7 @@ export class Backup {
 
     if (piece === undefined) capture.more(() => this.#readLater(capture, 0));
     // Only a faulty disk gets this far with corrupt rows, and the operator is warned of them.
-    else if (piece === null && capture.isCorrupt) this.#end('failed');
+    else if (piece === null && capture.isCorrupt) this.#end('failed', true);
     else if (piece === null) this.#check(capture);
     else {
       this.#pieces.push(piece);
@@ -93,11 +93,11 @@ export class Backup {
     this.#close();
   }
 
-  #end(outcome: NonNullable<Backup['outcome']>): void {
+  #end(outcome: NonNullable<Backup['outcome']>, isCorrupt = false): void {
     this.outcome = outcome;
     this.#world.note(`operator:backup ${outcome}`);
     if (outcome !== 'cut off') this.#close();
-    if (outcome !== 'complete') this.onEnd?.(null);
+    if (outcome !== 'complete') this.onEnd?.(null, isCorrupt);
   }
 
   #close(): void {
@@ -132,7 +132,7 @@ export class Backup {
     closeMachine(machine);
     this.#end('complete');
     if (hexOf(hi) + hexOf(lo) === stateDigest) {
-      this.onEnd?.({ snapshot, bytes });
+      this.onEnd?.({ snapshot, bytes }, false);
       return;
     }
 

@@ -18,12 +18,18 @@ export const GUARD_CODES: readonly string[] = [
 export function guardsOf(member: {
   readonly replayRecords: ReplayRecord[];
   verdicts: readonly Verdict[];
+  hasAcceptOrder: boolean;
 }): Pick<ReplicaOptions, 'openReplayLog' | 'verdicts'> {
   const verdicts: VerdictStore = {
     kept: member.verdicts,
     keep(current) {
       member.verdicts = current;
       return true;
+    },
+    takeAcceptOrder() {
+      const { hasAcceptOrder } = member;
+      member.hasAcceptOrder = false;
+      return hasAcceptOrder;
     },
   };
   const records = member.replayRecords;

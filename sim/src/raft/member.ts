@@ -50,6 +50,8 @@ import { MemberChecks } from './checkers/member-checks.ts';
 import { DiskEvents } from './disk-events.ts';
 import { DiskFaults } from './disk-faults.ts';
 import { MemberHost } from './member-host.ts';
+import { Stopping } from './stopping.ts';
+import { StoredPromises } from './stored-promises.ts';
 import type { Versions } from './versions.ts';
 import type { World } from './world.ts';
 
@@ -104,6 +106,10 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   replayRecords: ReplayRecord[] = [];
   /** What it has found out about its state. A real member keeps that in files too. */
   verdicts: readonly Verdict[] = [];
+  /** Whether the file `accept-state` is in its data directory. */
+  hasAcceptOrder = false;
+  /** Null unless it is in a graceful stop. */
+  stopping: Stopping | null = null;
   boots = 0;
   settings: RaftConfig;
   /**
@@ -116,13 +122,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   startedAt: Micros = 0;
   /** Null in a world without time. */
   versions: Versions | null = null;
-  /**
-   * The lease promises of earlier boots and of this one, as durations in ms of its own clock, and
-   * the start of this boot.
-   */
-  #promised = 0;
-  #own = 0;
-  #bootedAt = 0;
+  readonly promises = new StoredPromises();
   /** By id: the boot of each peer that this member has last heard from. */
   readonly #peerBoots: number[] = [];
   readonly #requests = new Map<number, Submission | Order>();
@@ -199,7 +199,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
     this.machine = machine;
     this.#host = machine.evaluation ? new MemberHost(this, this.#world) : null;
     if (this.#host !== null) machine.connect?.(this.#host);
-    this.checks.beginBoot(this.#host);
+    this.checks.beginBoot(this.#host, recovered);
     this.busyUntil = this.#world.now;
     for (const observer of this.#world.observers.boot) observer.onBoot(this, recovered);
     this.rearm();
@@ -212,22 +212,10 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
     closeMachine(this.machine);
     this.replica = null;
     this.machine = null;
+    this.stopping = null;
+    this.promises.onStopped(this.clock());
     this.#requests.clear();
     this.#connections.close();
-  }
-
-  /**
-   * Returns the longest promise of earlier boots that has not expired. A real node keeps it in a
-   * file.
-   */
-  earlierPromise(raft: RaftConfig): number {
-    const now = this.clock();
-    const isOver = now - this.#bootedAt >= this.#promised;
-    const earlier = isOver ? this.#own : Math.max(this.#promised, this.#own);
-    this.#own = raft.leaseReads ? raft.electionTimeoutMin : 0;
-    this.#promised = earlier;
-    this.#bootedAt = now;
-    return earlier;
   }
 
   // --- inputs
@@ -235,6 +223,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   /** Drops operators' requests that are still waiting, as if they had never arrived. */
   forgetOrders(): void {
     this.forget(EventKind.Operator);
+    this.forget(EventKind.Stop);
   }
 
   protected take(kind: number, _from: number, ordinal: number, item: unknown): void {
@@ -287,6 +276,9 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
 
   #endInput(at: number): void {
     this.#resumeReads(at);
+    this.stopping?.afterInput(at, () =>
+      [...this.#requests.values()].some((one) => 'client' in one),
+    );
     this.checks.onIdle(at);
   }
 
@@ -395,6 +387,11 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
       case EventKind.Campaign:
         replica.campaign(at);
         return;
+      case EventKind.Stop:
+        if (this.stopping !== null) return;
+        this.stopping = new Stopping(this, this.#world);
+        this.stopping.begin(at, item as () => void);
+        return;
       case EventKind.PeerDown:
         replica.peerDown(at, ordinal);
         return;
@@ -422,7 +419,10 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   #onSealed(replica: Replica, at: number, id: string): void {
     replica.snapshotSealed(at, id);
     const { snapshot } = replica.raft;
-    if (snapshot?.id !== id) return;
+    if (snapshot?.id !== id) {
+      if (replica.dispute?.source && this.store!.snapshots.has(id)) this.checks.onCopy(id);
+      return;
+    }
     this.checks.onSnapshot(id);
     for (const observer of this.#world.observers.sealed) observer.onSealed(this, snapshot);
   }
@@ -441,6 +441,12 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
    */
   #open(asked: Submission | Order): ClientsRequest | null {
     if ('client' in asked && this.#connections.tryHandle(asked)) return null;
+    // A real member refuses a malformed request when it decodes it, also while it drains.
+    if ('client' in asked && this.stopping?.isDraining && !asked.isMalformed) {
+      const { leader } = this.raft!;
+      this.#connections.reply(asked, { type: 'Refused', code: 'NOT_READY', leader });
+      return null;
+    }
     const requestId = this.#world.nextRequestId();
     this.#requests.set(requestId, asked);
     this.checks.onRequest(requestId, asked);
@@ -502,7 +508,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
 
   onRestore(snapshot: SnapshotMetadata, digest: Digest): void {
     this.#world.hosting += 1;
-    this.checks.onRestore();
+    this.checks.onRestore(snapshot);
     for (const observer of this.#world.observers.restore) {
       observer.onRestore(this, snapshot, digest);
     }

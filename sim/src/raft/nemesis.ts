@@ -8,16 +8,17 @@
 import type { MemberChange, MemberId } from '../../../packages/core/src/index.ts';
 import type { ClientRequest, MemberMessage, Switch } from '../../../packages/replica/src/index.ts';
 import type { Clients } from '../clients/clients.ts';
-import type { Fault, HandlerFault } from '../engine/fault.ts';
+import type { Evidence, Fault, HandlerFault } from '../engine/fault.ts';
 import { Injector } from '../engine/injector.ts';
 import type { HeldCopy } from '../engine/network.ts';
+import { UserMistake } from '../engine/stop-reason.ts';
 import { currentVoters } from '../faults/target.ts';
 import type { ClientOperation, DiskFault, MemberView } from '../plan/observer.ts';
 import { FUTURE_LEVEL, newestLevel } from '../plan/settings.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
-import type { Evidence } from './checkers/wrong-state.ts';
+import { msg } from '../violations/text.ts';
 import type { LivenessHost } from './liveness.ts';
 import type { SimMember } from './member.ts';
 import { OldCopies } from './old-copies.ts';
@@ -106,6 +107,31 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     } else if (newestLevel(this.#world.plan) === FUTURE_LEVEL) this.operators.raiseLevel();
   }
 
+  /** Stops a member gracefully. Returns a function that starts it again, once it has exited. */
+  strike(id: MemberId, signal: string): () => void {
+    if (signal !== 'SIGTERM')
+      throw new UserMistake(
+        `own: ${signal}: only a user-defined protocol can declare faults. Name its config with --config, or write own: SIGTERM for a graceful stop`,
+      );
+    const world = this.#world;
+    const member = world.member(id);
+    if (!member.isRunning) return () => {};
+    const { boots } = member;
+    let isWanted = false;
+    const exit = (): void => {
+      if (member.boots !== boots || !member.isRunning) return;
+      world.reportFault('stop', msg`${member} has stopped gracefully`);
+      this.crash(id, 'kept');
+      for (const other of this.current) this.hears(other.id, id);
+      if (isWanted) this.restart(id);
+    };
+    member.input(EventKind.Stop, id, 0, () => world.schedule(0, EventKind.Later, id, exit));
+    return () => {
+      isWanted = true;
+      if (member.boots === boots && !member.isRunning) this.restart(id);
+    };
+  }
+
   wipe(id: MemberId, rejoinAfter: Micros): void {
     const member = this.#world.member(id);
     if (member.gone) return;
@@ -173,6 +199,11 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
   mislead(id: MemberId, kind: Evidence): (() => void) | null {
     return this.#world.member(id).checks.wrongState.mislead(kind);
   }
+  acceptState(id: MemberId): void {
+    const member = this.#world.member(id);
+    member.hasAcceptOrder = true;
+    member.checks.wrongState.onAcceptOrder();
+  }
   setBack(id: MemberId, age: Micros): boolean {
     return this.#oldCopies.setBack(this.#world.member(id), age);
   }
@@ -234,6 +265,8 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     // Completes an upgrade that was begun, since the cluster may have enabled features that the
     // older version lacks.
     member.isUpgraded = true;
+    // Its supervisor does not wait for the end of a graceful stop.
+    if (member.stopping !== null) this.crash(id, 'kept');
     if (this.#world.roster.rollout?.install(member)) this.crash(id, 'kept');
     if (member.level < newestLevel(this.#world.plan)) this.crash(id, 'kept');
     if (member.replica === null) {

@@ -97,7 +97,7 @@ export class Operators {
       this.#backups.delete(open);
       this.#count(request, reply);
       if (reply.type === 'Ok') backup.read(reply.value as Capture);
-      else onEnd?.(null);
+      else onEnd?.(null, false);
     });
   }
 

@@ -13,7 +13,6 @@ import {
   type Term,
 } from '../../../packages/core/src/index.ts';
 import {
-  type ArchiveOptions,
   MemberStopped,
   type RecoveredMember,
   Replica,
@@ -31,6 +30,7 @@ import { EventKind } from '../time/choices.ts';
 import { Clock, type Micros } from '../time/clock.ts';
 import { msg } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
+import type { Archive } from './archive/archive.ts';
 import { bootstrapConfiguration, bootstrapMember, incarnationOf } from './bootstrap.ts';
 import { CheckedRows } from './checkers/checked-rows.ts';
 import { CheckedStore } from './checkers/checked-store.ts';
@@ -39,11 +39,6 @@ import { type MemberWorld, SimMember } from './member.ts';
 import type { Rollout } from './rollout.ts';
 import { Versions } from './versions.ts';
 import type { World } from './world.ts';
-
-/** Adds the lease promises of earlier boots to a recovered state. */
-function withPromise(recovered: RecoveredMember, promised: number): RecoveredMember {
-  return { ...recovered, core: { promised, ...recovered.core } };
-}
 
 function isOnlyVoter({ id, raft }: SimMember): boolean {
   if (raft === null) return false;
@@ -86,7 +81,7 @@ export class Roster {
   /** Set before the start if members begin on an earlier version of the machine. */
   rollout: Rollout | null = null;
   /** Set before the start if members archive their log. */
-  archive: { optionsOf(member: SimMember): ArchiveOptions } | null = null;
+  archive: Pick<Archive, 'lacksLastEntry' | 'optionsOf'> | null = null;
   readonly wallClocks: WallClocks;
   readonly #disk: (options: DiskOptions) => Disk;
   readonly #byId: (SimMember | undefined)[] = [];
@@ -261,7 +256,7 @@ export class Roster {
 
     const { raft, level } = settingsAt(this.#world.plan, member.id, member.boots);
     member.level = member.isUpgraded ? newestLevel(this.#world.plan) : level;
-    const recovered = withPromise(recovery.member, member.earlierPromise(raft));
+    const recovered = member.promises.recall(recovery.member, raft, member.clock());
     member.boots += 1;
     member.settings = raft;
     member.startedAt = this.#world.now;

@@ -34,6 +34,7 @@ import { subjectOf } from '../workloads/subject.ts';
 import { checkWrongShapes } from '../workloads/wrong-shapes.ts';
 import { Archive } from './archive/archive.ts';
 import { ApplicationEnd } from './checkers/application-end.ts';
+import { DisputeRules } from './checkers/dispute-rules.ts';
 import { MajorityService } from './checkers/majority-service.ts';
 import { OverloadRules } from './checkers/overload-rules.ts';
 import { SlowLinkRules } from './checkers/slow-link-rules.ts';
@@ -135,7 +136,12 @@ export class RaftSystem implements System {
   start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void {
     const trace = this.trace === null ? [] : [this.trace];
     const overload = hasBandwidth(this.world.plan) ? new OverloadRules(this.world) : null;
-    const service = [SlowLinkRules.of(this.world), MajorityService.of(this.world), overload];
+    const service = [
+      SlowLinkRules.of(this.world),
+      MajorityService.of(this.world),
+      DisputeRules.of(this.world),
+      overload,
+    ];
     const rules = [this.#rulebook, this.#states, this.#work, this.#archive, ...service].filter(
       (one) => one !== null,
     );

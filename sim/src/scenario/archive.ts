@@ -12,7 +12,10 @@ const REFUSALS: readonly NonNullable<ArchivePlan['refuses']>[] = [
   ['deletions'],
 ];
 
-export function planArchive({ archive }: Scenario, root: Plan['root']): ArchivePlan {
+export function planArchive(
+  { archive }: Pick<Scenario, 'archive'>,
+  root: Plan['root'],
+): ArchivePlan {
   const draw = new Randomness(root).draw('plan.archive', 0);
   return {
     interval: draw.pick('interval', [25_000, 100_000, 250_000, 600_000]),

@@ -50,6 +50,7 @@ type TargetKey =
   | 'update'
   | 'reconfigure'
   | 'snapshot'
+  | 'accept-state'
   | 'backup'
   | 'clients-cut'
   | 'slow-answers'

@@ -9,6 +9,7 @@ import { soloNumberOf } from '../plan/solo-seeds.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
 import { type Draw, expandSeed, Randomness } from '../time/random.ts';
 import { CALM_RAFT, DEFAULTS } from './defaults.ts';
+import { crash, gracefulStop } from './planned-faults.ts';
 import type { Scenario } from './schema.ts';
 import { type FaultDrawer, lineageOf, variedFaults } from './variation.ts';
 
@@ -177,6 +178,12 @@ const EPISODES: readonly ((at: number, units: Units, draw: Draw) => Fault[])[] =
     const restart = units(1, 5);
     return [powerFailure(at, restart), election(at + restart + 1)];
   },
+
+  // A graceful stop ends with a snapshot, and sometimes finds the next leader gone.
+  (at, units, draw) => [
+    ...(draw.chance('beside a crash', 250_000) ? [crash(at, 'follower', units(5, 30))] : []),
+    gracefulStop(at + units(0, 3), draw.pick('stopping', ['leader', 'follower']), units(20, 50)),
+  ],
 
   // Answers are lost, so clients repeat commands that have been applied.
   (at, units) => [

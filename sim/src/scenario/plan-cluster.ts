@@ -38,7 +38,7 @@ import {
 import { withLastingState } from './plan-steady.ts';
 import { type Scenario, SWARM_GROUPS } from './schema.ts';
 import { withSituations } from './situations.ts';
-import { hasMembershipFault, touchesDisk } from './swarm.ts';
+import { drawFaults, drawStops, hasMembershipFault, touchesDisk } from './swarm.ts';
 import { type FaultDrawer, variedFaults } from './variation.ts';
 
 export function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {
@@ -79,9 +79,11 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
   const tables = given(scenario.cluster.tables ?? {});
 
   const keepsDriftBound = draw.chance('honest clocks', 500_000);
+  // A schedule has no step for a graceful stop.
+  const hasStops = isDrawn('process') && !hasSteps(scenario);
   // Faults of the scenario are always kept, whatever they do to clocks.
   const faultsFrom = (source: typeof base): FaultPlan[] =>
-    planFaults(scenario, source, duration).filter(
+    planFaults(scenario, source, duration, hasStops ? drawWithStops : drawFaults).filter(
       (planned, position) =>
         position < scenario.faults.length ||
         !(keepsDriftBound && isBeyondDriftBound([], [planned], raft)),
@@ -164,6 +166,11 @@ function beginsBound(scenario: Scenario): boolean {
   const { logs, terms } = scenario.cluster;
   return hasSteps(scenario) || logs !== undefined || terms !== undefined;
 }
+
+const drawWithStops: typeof drawFaults = (randomness, intensity, switches, duration, firstId) => {
+  const faults = drawFaults(randomness, intensity, switches, duration, firstId);
+  return [...faults, ...drawStops(randomness, intensity, duration, firstId + faults.length)];
+};
 
 function planSteady(scenario: Scenario, plan: Plan): Plan {
   const draw = new Randomness(plan.root).draw('plan.steady', 0);

@@ -17,6 +17,11 @@ export function crash(at: Micros, target: string, restart: Micros): Fault {
   return fault(at, 'crash', { target, disk: 'drawn', within: 0, restart });
 }
 
+/** The member starts again after `downtime`, or as soon as it has exited. */
+export function gracefulStop(at: Micros, target: string, downtime: Micros): Fault {
+  return fault(at, 'own', { name: 'SIGTERM', target }, downtime);
+}
+
 /** Adds faults, and ends all of them with the run at the latest. */
 export function withFaults(added: readonly Fault[], plan: Plan): Plan {
   const firstId = plan.faults.reduce((next, { id }) => Math.max(next, id + 1), 0);

@@ -16,7 +16,7 @@ import { CALM_DISK, CALM_RAFT } from './defaults.ts';
 import { withLongFault } from './long-fault.ts';
 import { crash, fault, withFaults } from './planned-faults.ts';
 import { atADistance, withSlowLinks } from './slow-links.ts';
-import { withWrongStates } from './wrong-states.ts';
+import { withDispute, withWrongStates } from './wrong-states.ts';
 
 type Fault = Omit<FaultPlan, 'id'>;
 type Situation = (plan: Plan, draw: Draw) => Plan;
@@ -65,6 +65,8 @@ const SLOW_SHARE = 50_000;
 const LONG_FAULT_SHARE = 80_000;
 /** The same for a run in which members find their state wrong. */
 const WRONG_STATES_SHARE = 40_000;
+/** The same for a run in which states differ without a majority, until an operator acts. */
+const DISPUTE_SHARE = 50_000;
 
 export function withSituations(plan: Plan, randomness: Randomness, isCalm: boolean): Plan {
   const draw = randomness.draw('plan.slow links', 0);
@@ -77,6 +79,8 @@ export function withSituations(plan: Plan, randomness: Randomness, isCalm: boole
   const wrong = randomness.draw('plan.wrong states', 0);
   if (!isCalm && !isUserMachine(plan) && wrong.chance('included', WRONG_STATES_SHARE))
     return withWrongStates(plan, wrong);
+  const dispute = randomness.draw('plan.dispute', 0);
+  if (!isCalm && dispute.chance('included', DISPUTE_SHARE)) return withDispute(plan, dispute);
   const situated = withOtherSituations(plan, randomness, isCalm);
   return isSlow ? withSlowLinks(situated, draw) : situated;
 }

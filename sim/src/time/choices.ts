@@ -38,6 +38,8 @@ export const EventKind = {
   ArchiveAnswered: 28,
   /** A part of a message, on a link with limited bandwidth. */
   Arriving: 29,
+  /** The signal for a graceful stop. */
+  Stop: 30,
 } as const;
 
 const kindNames: readonly string[] = (() => {

@@ -35,6 +35,8 @@ export const BOUNDS = {
   readTimeouts: 2,
   /** In how many rounds digests may differ without a majority, before a member stops serving. */
   disputedRounds: 5,
+  /** Seconds from the operator's remedy until a disputed cluster serves again. */
+  disputeSeconds: 5,
   /** How long a watch may lag behind a known commit, as a multiple of `electionTimeoutMax`. */
   watchTimeouts: 5,
   /**
@@ -186,6 +188,32 @@ const DEFINITIONS = {
   'S23.false-alarm': safety(
     'A member with a sound state never stops serving because of the digests of others, also during an upgrade that changes them.',
   ),
+  'S23.dispute-copy': safety('A member whose state is disputed sends that state to nobody.'),
+  'S23.dispute-saved': safety(
+    'In a dispute, a member with a class or a replayed definition saves its state in a snapshot.',
+  ),
+  'S23.dispute-ends': safety(
+    `A dispute ends within ${BOUNDS.disputeSeconds} s once one state is accepted, or once a voter returns that makes a majority and lacked no compacted entry when the dispute began. This is checked if the links and disks have no faults.`,
+  ),
+  'S23.accept': safety(
+    'A member takes its state as accepted only on an order that came while it reported that state as wrong.',
+  ),
+  'S23.stop-time': safety('A graceful stop ends within its time limit, whatever hangs.'),
+  'S23.stop-handover': safety(
+    'A leader that stops gracefully hands over, if a voter with the whole log answers and does not decline.',
+  ),
+  'S23.stop-drain': safety(
+    'A member that stops gracefully answers its open requests, unless time is short.',
+  ),
+  'S23.stop-snapshot': safety(
+    'A member that stops gracefully takes a snapshot if a start would replay commands of a class or a definition, or its state has just moved into memory, unless time is short.',
+  ),
+  'S23.stop-rollback': safety(
+    'A graceful stop takes neither the first snapshot of a new version, nor one that a running member cannot read, unless the state is disputed.',
+  ),
+  'S23.stop-archive': safety(
+    'A member that stops gracefully uploads its remaining entries. If time is short, it warns instead.',
+  ),
   'S23.read-timeout': efficiency(
     `A read waits for another member for at most ${BOUNDS.readTimeouts} election timeouts.`,
   ),
@@ -322,6 +350,7 @@ const DEFINITIONS = {
     'Whenever a leader says that the archive is up to date, and the store has lost nothing since its last check, a restore reaches its state. Once cluster and store are healed, the current state can be restored.',
   ),
   'S34.retention': safety('Retention deletes nothing that a restore within its period needs.'),
+  'S34.sound': safety('A member whose state is corrupt or disputed makes no scheduled backup.'),
   'S34.fork': safety(
     'A cluster that nobody has restored or copied keeps the id of its history in the archive.',
   ),

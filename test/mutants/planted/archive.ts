@@ -7,6 +7,14 @@ const SCHEDULER_TESTS = 'test/replica/backup-scheduler.test.ts';
 
 export const ARCHIVE: readonly ProgramMutant[] = [
   {
+    id: 'DISPUTED-BACKUP',
+    title: 'a leader makes scheduled backups of a disputed state (S34.sound)',
+    file: 'packages/replica/src/backups/scheduler.ts',
+    find: 'if (this.#source.status().isStateWrong)\n      throw',
+    replace: 'if (this.#source.status().isStateWrong && isCorrupt)\n      throw',
+    test: { ...test, name: 'a disputed cluster makes no scheduled backup, and goes on afterwards' },
+  },
+  {
     id: 'ARCHIVE-SKIPS',
     title:
       'a new leader skips the entries of earlier terms, and so do its followers (S34.complete)',

@@ -32,9 +32,9 @@ export const STATUS: readonly ProgramMutant[] = [
   {
     id: 'BACKUPS-ONCE',
     title: 'a member that leads a second time makes no backups',
-    file: 'packages/server/src/serve/backup-schedule.ts',
-    find: 'this.#running = { asLeader, abort };',
-    replace: 'this.#running = { asLeader: asLeader || this.#running?.asLeader === true, abort };',
+    file: 'packages/replica/src/backups/scheduler.ts',
+    find: 'this.#isLeader = isLeader;',
+    replace: 'this.#isLeader ||= isLeader;',
     rule: GOES_ON,
     test: {
       file: 'test/server/backup-schedule.system.test.ts',

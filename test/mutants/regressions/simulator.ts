@@ -14,8 +14,9 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
   },
   'backups-on-a-slow-network': {
     file: 'sim/src/raft/archive/scheduled-backups.ts',
-    find: "role !== 'leader' || this.#leading?.term === term",
-    replace: "role !== 'leader'",
+    find: 'operators.backUp(this.#member, 0, onCopy);',
+    replace:
+      'const ask = () => { operators.backUp(this.#member, 0, onCopy); this.#later(150_000, () => this.#task && ask()); }; ask();',
   },
   'clocks-apart-beside-tight-timeouts': {
     file: 'sim/src/raft/timing.ts',

@@ -50,12 +50,18 @@ const EXPIRING = withStore({
 });
 const CALM = withStore({ failures: '0%', downtime: '0%', latency: '5ms', backupEvery: '300ms' });
 const QUIET = { faults: [], workload: { clients: 1, rate: 2, for: '4s' } };
+const DISPUTED = {
+  ...CALM,
+  workload: { clients: 1, rate: 5, for: '6s' },
+  faults: [{ at: '500ms', 'wrong-state': 'all', kind: 'diverged', for: '5500ms' }],
+};
 /** The planted bugs that need a special scenario to be found. All others use SCENARIO. */
 const SCENARIO_OF = {
   'DATED-BY-TIMESTAMP': withStore({ retention: '60s' }),
   'FAILED-UPLOAD-COUNTS': withStore({ backupEvery: '60s', downtime: '50%', refuses: ['writes'] }),
   'UPLOADED-IS-UP-TO-DATE': { ...withStore({ latency: '300ms' }), ...QUIET },
   'LOST-END-UNNOTICED': { ...EXPIRING, ...QUIET },
+  'DISPUTED-BACKUP': DISPUTED,
   'RETENTION-SHORT': CALM,
   'RETENTION-BY-LEADER': CALM,
   'RETENTION-BY-STORE': CALM,
@@ -91,6 +97,11 @@ test.each([
 
 test('restores hold through faults: a calm store whose clock jumps', () => {
   for (const seed of SEEDS) expect(play(undefined, CALM, seed)).toMatchObject({ verdict: 'pass' });
+});
+
+test('a disputed cluster makes no scheduled backup, and goes on afterwards', () => {
+  const result = play(undefined, DISPUTED, 1);
+  expect(result).toMatchObject({ verdict: 'pass', sentence: null, strikes: { 'wrong-state': 1 } });
 });
 
 test.each([

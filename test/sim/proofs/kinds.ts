@@ -87,6 +87,12 @@ export const SYSTEMS = {
   protocol: beats(),
 };
 
+/** A definition whose members are upgraded one by one. */
+export const UPGRADED = definedSystem({
+  machine: defineMachine({ ...COUNTERS, version: 2, migrate: (state) => state }),
+  before: defineMachine(COUNTERS),
+});
+
 export const KINDS = Object.keys(SYSTEMS);
 
 /** Runs a scenario that was parsed from a file, or one without a name as people write it. */

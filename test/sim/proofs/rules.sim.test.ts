@@ -80,9 +80,12 @@ test('every rule and every check has a proof, and every proof a rule', () => {
 
 describe.each(KINDS.filter((kind) => kind !== 'protocol'))('in a run of a %s', (kind) => {
   const offered = Object.entries(RULE_PROOFS).filter(
-    ([, { onlyStore }]) => onlyStore === undefined || kind === 'key-value store',
+    ([, { onlyStore, only = KINDS }]) =>
+      only.includes(kind) && (onlyStore === undefined || kind === 'key-value store'),
   );
-  test.each(offered)('%s', (id, proof) => expectCaught(id, proof, lab.SYSTEMS[kind]));
+  test.each(offered)('%s', (id, proof) =>
+    expectCaught(id, proof, proof.isUpgraded ? lab.UPGRADED : lab.SYSTEMS[kind]),
+  );
 });
 
 test('a read that waits for room in its connection is no lost wake-up', () => {

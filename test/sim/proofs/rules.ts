@@ -6,6 +6,8 @@
  * - `in`: the name of a shipped scenario, or a scenario. Default: CALM.
  * - `seed`: the seed to try first. Default: 1.
  * - `needs`: other rules that must be on, because this one uses their results.
+ * - `only`: the kinds of run that the check concerns. Default: all.
+ * - `isUpgraded`: the definition has an earlier version.
  * - `onlyStore`: why the rule is not offered for the machines of users.
  */
 
@@ -69,6 +71,17 @@ const readBurst = (callers) =>
 const ITS_COMMANDS = 'it knows the commands of the store';
 const LARGE_ANSWERS = 'it needs large answers, which the other machines of these proofs lack';
 const ROWS = 'it needs a state on disk';
+const REPLAYED = ['definition', 'class'];
+const stopped = (target, at = '700ms') => ({ at, own: 'SIGTERM', target, for: '100ms' });
+const LEADER_STOPS = scenario({ workload: { for: '1s' }, faults: [stopped('leader')] });
+/** n1 and n2 have a verdict after 5 s. */
+const disputed = (length, faults, cluster = {}) =>
+  scenario({
+    cluster,
+    workload: { for: length, rate: 5 },
+    faults: [{ at: '600ms', 'wrong-state': 'n2', kind: 'diverged', for: length }, ...faults],
+  });
+const absentFor = (restart) => ({ at: '500ms', crash: 'n3', restart });
 
 export const RULE_PROOFS = {
   S1: { bug: 'M6', in: 'elections/even-halves' },
@@ -452,6 +465,61 @@ export const RULE_PROOFS = {
       'this.#member.state.isDisputed = true;',
     ),
     in: scenario({ cluster: { mixed: [{ level: 5 }] } }),
+  },
+  'S23.dispute-copy': {
+    bug: 'DISPUTED-COPY',
+    in: disputed('7s', [absentFor('5500ms')], COMPACTING),
+  },
+  'S23.dispute-saved': {
+    bug: patch(
+      'replica/src/guards/state-comparison.ts',
+      'this.#snapshots.saveAt(state.index);',
+      ';',
+    ),
+    in: disputed('9s', [absentFor('9s')]),
+    only: REPLAYED,
+  },
+  'S23.dispute-ends': {
+    bug: 'DISPUTE-DROPS-LOG',
+    in: disputed('12s', [absentFor('6s'), { at: '6s', snapshot: 'all' }], {
+      snapshot: { keep: 0 },
+    }),
+  },
+  'S23.accept': {
+    bug: 'EARLY-ORDER-COUNTS',
+    in: disputed('7s', [absentFor('7s'), { at: '500ms', 'accept-state': 'n1' }]),
+  },
+  'S23.stop-time': {
+    bug: 'STOP-OVERRUNS',
+    in: scenario({
+      cluster: { raft: { electionTimeout: [300, 600] } },
+      faults: [{ at: '1s', 'disk-stall': 'all', stall: '9s' }, stopped('leader', '1100ms')],
+      workload: BUSY,
+    }),
+  },
+  'S23.stop-handover': { bug: 'STOP-KEEPS-LEAD', in: LEADER_STOPS },
+  'S23.stop-drain': {
+    bug: 'STOP-CUTS-CLIENTS',
+    in: scenario({ workload: { ...BUSY, for: '1s', sticky: '100%' }, faults: [stopped('all')] }),
+  },
+  'S23.stop-snapshot': {
+    bug: patch('replica/src/graceful-stop.ts', 'if (this.#takesLastSnapshot())', 'if (false)'),
+    in: LEADER_STOPS,
+    only: REPLAYED,
+  },
+  'S23.stop-rollback': {
+    bug: patch(
+      'replica/src/graceful-stop.ts',
+      'if (state.isDisputed) return true;',
+      'return true;',
+    ),
+    in: scenario({ faults: [stopped('all', '1300ms')] }),
+    only: ['definition'],
+    isUpgraded: true,
+  },
+  'S23.stop-archive': {
+    bug: 'STOP-FORGETS-ARCHIVE',
+    in: scenario({ archive: { interval: '1s' }, faults: [stopped('follower', '1200ms')] }),
   },
   'S23.read-timeout': {
     bug: patch(

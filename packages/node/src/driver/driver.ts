@@ -12,6 +12,7 @@ import {
   type MemberMessage,
   Replica,
   type ReplicaOptions,
+  type StopOrder,
   type Tracer,
   type Transport,
 } from '../../../replica/src/index.ts';
@@ -52,7 +53,10 @@ export interface ReplicaDriverHost {
   onRestored(): void;
   /** The rows have failed a check. */
   onCorruption?(): void;
-  /** Called with each role that the member takes, even if it has lost it by the end of the turn. */
+  /**
+   * Called with each role that the member takes, even if it has lost it by the end of the turn. It
+   * is also called when the state is found wrong, or is sound again.
+   */
   onRole(role: MemberRole): void;
   /** The replica threw an error, and must not be used any more. */
   onFatalError(thrown: unknown): void;
@@ -144,6 +148,7 @@ export class ReplicaDriver implements Transport, Tracer {
   #resumesReads = false;
   #leader: MemberId = 0;
   #isFollowing = false;
+  #isStateWrong = false;
   /** The last logged progress of the bootstrap, or null if none is in progress. */
   #bootstrap: string | null = null;
   #isConfigurationNew = true;
@@ -224,6 +229,18 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#wake();
   }
 
+  /** See `Replica.stop`. */
+  beginStop(order: StopOrder): void {
+    this.#messages.push((replica, at) => replica.stop(at, order));
+    this.#wake();
+  }
+
+  /** See `Replica.clientsDrained`. */
+  clientsDrained(): void {
+    this.#messages.push((replica, at) => replica.clientsDrained(at));
+    this.#wake();
+  }
+
   /** Queues a request. It ends with one `asker.answered(tag, …)`, unless the member stops first. */
   request(
     request: AskedRequest['request'],
@@ -268,6 +285,7 @@ export class ReplicaDriver implements Transport, Tracer {
       this.#noteConfiguration();
       this.#noteLeader();
       this.#noteLevel();
+      this.#noteWrongState();
       this.#clock.arm(Math.min(this.replica.deadline, this.#requests.dueAt));
       this.#record();
     } catch (thrown) {
@@ -335,6 +353,13 @@ export class ReplicaDriver implements Transport, Tracer {
     if (level <= this.#level) return;
     this.#level = level;
     this.#log({ type: 'FeatureLevel', sentence: `the cluster is at feature level ${level}` });
+  }
+
+  #noteWrongState(): void {
+    const isWrong = this.replica.whyWrong !== null;
+    if (isWrong === this.#isStateWrong) return;
+    this.#isStateWrong = isWrong;
+    this.#host.onRole(this.replica.raft.role);
   }
 
   #noteLeader(): void {

@@ -37,7 +37,6 @@ export class StoreInbox implements Required<StoreEvents> {
   readonly bootstrapFailed = this.#forward('bootstrapFailed');
   readonly archiveAnswered = (answer: ArchiveAnswer): void =>
     this.#put((replica, at) => replica.archiveAnswered(at, answer));
-  readonly acceptState = (): void => this.#put((replica, at) => replica.acceptState(at));
 
   durable(): void {}
 

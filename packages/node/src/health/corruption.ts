@@ -1,7 +1,7 @@
 /** Reports rows that have failed their check. */
 import type { Replica } from '../../../replica/src/index.ts';
 import type { NodeEnvironment } from '../node-environment.ts';
-import { acceptFileOf } from './accept-order.ts';
+import { acceptFileIn } from '../storage/verdict-files.ts';
 
 const CAUSE =
   'The rows on the disk of this member fail their check (STATE_CORRUPT), so it may have served old or deleted values. The cause is not your code, but LevelDB under seedraft 0.8.0 or earlier, or the disk.';
@@ -25,7 +25,7 @@ export function describeCorruption(environment: NodeEnvironment, replica: Replic
       ? '. No other member has a copy, so'
       : ` until another member has passed its check, and then copies that member's rows.${promotion} If all members report this problem,`;
   return (
-    `${CAUSE} This member keeps its rows, and serves no commands or reads${when} restore a backup that passes \`npx seedraft backup --check\`, or accept the rows of one member as they are: create the file ${acceptFileOf(environment)} while that member runs. ` +
+    `${CAUSE} This member keeps its rows, and serves no commands or reads${when} restore a backup that passes \`npx seedraft backup --check\`, or accept the rows of one member as they are: create the file ${acceptFileIn(environment.options.directory)} while that member runs. ` +
     "See 'Corrupt rows' in docs/operating/disaster-recovery.md"
   );
 }

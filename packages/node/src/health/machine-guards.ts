@@ -6,7 +6,7 @@ import type { NodeEnvironment } from '../node-environment.ts';
 import type { StopReason } from '../runtime/fatal-error.ts';
 import { STUCK_AFTER_SECONDS, type Watched } from '../runtime/watchdog.ts';
 import { REPLAY_FILE } from '../storage/replay-file.ts';
-import { acceptFileOf } from './accept-order.ts';
+import { acceptFileIn } from '../storage/verdict-files.ts';
 
 /** Above this size a snapshot of a definition takes a good part of an election timeout. */
 const LARGE_STATE_BYTES = 5 * 1024 * 1024;
@@ -57,7 +57,7 @@ function describeDispute(replica: Replica, environment: NodeEnvironment): string
     return `${verdict} The state is being replaced by that of ${nameOf(replica, dispute.source)}.`;
   return (
     `${verdict} ${causesFor(environment)} Start any voter that is down. If the problem remains, back up each member with \`npx seedraft backup FILE --stale --endpoints ADDRESS\`, and remove the cause. ` +
-    `Then choose one member, whose state will replace the states of the others. To choose this member, create the file ${acceptFileOf(environment)} while the member runs. See 'Diverged members' in docs/operating/disaster-recovery.md`
+    `Then choose one member, whose state will replace the states of the others. To choose this member, create the file ${acceptFileIn(environment.options.directory)} while the member runs. See 'Diverged members' in docs/operating/disaster-recovery.md`
   );
 }
 

@@ -16,7 +16,6 @@ import type { NodeEnvironment } from '../node-environment.ts';
 import type { Peers } from '../peers/peers.ts';
 import type { Cancel } from '../runtime/clock.ts';
 import { CommitMemory, describeDropped } from '../storage/commit-memory.ts';
-import { watchAcceptOrder } from './accept-order.ts';
 import { expiringCertificate } from './certificate-expiry.ts';
 import { describeCorruption } from './corruption.ts';
 import { Leaderless } from './leaderless.ts';
@@ -36,7 +35,6 @@ import {
 } from './tables.ts';
 import { watchCertificates } from './unusable-certificates.ts';
 import { describeTooOld } from './upgrade.ts';
-import { watchWrongState } from './wrong-state.ts';
 
 /** How often the commit index is saved. It is only a hint, so it may lag by this much. */
 const CHECKPOINT_INTERVAL_MS = 1000;
@@ -49,13 +47,12 @@ interface InForce {
   readonly configuration: Configuration;
 }
 
-export interface MonitorContext {
+interface MonitorContext {
   readonly environment: NodeEnvironment;
   readonly replica: Replica;
   readonly peers: Peers;
   readonly incarnation: string;
   readonly request: (request: ClientRequest) => Promise<ClientReply>;
-  readonly onWrongStateChange: () => void;
 }
 
 export class Monitor {
@@ -96,13 +93,7 @@ export class Monitor {
     problems.watch('WATCHES_REFUSED', () => (replica.lag.affectsWatches ? WATCHES_REFUSED : null));
     problems.watch('ADDRESS_DOUBTFUL', () => doubtfulAddresses(raft.configuration));
     problems.watch('MEMBER_TOO_OLD', () => describeTooOld(replica));
-    const takeAcceptOrder = watchAcceptOrder(environment, replica);
-    const followWrongState = watchWrongState(context);
-    problems.watch('STATE_CORRUPT', () => {
-      takeAcceptOrder();
-      followWrongState();
-      return describeCorruption(environment, replica);
-    });
+    problems.watch('STATE_CORRUPT', () => describeCorruption(environment, replica));
     problems.watch('STATE_DIVERGED', () => describeDifferences(replica, environment));
     problems.watch('STATE_LARGE', () => describeLargeState(environment));
     if (environment.supervisor !== null) {

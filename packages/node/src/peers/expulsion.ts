@@ -42,6 +42,6 @@ export class Expulsion {
   }
 }
 
-export function otherVoters(raft: Raft): readonly Member[] {
+function otherVoters(raft: Raft): readonly Member[] {
   return raft.configuration.members.filter(({ id, role }) => role === 'voter' && id !== raft.id);
 }

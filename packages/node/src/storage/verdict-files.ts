@@ -2,13 +2,16 @@
  * Remembers across restarts that a member's state is wrong. Each verdict is an empty file
  * `state-VERDICT-OWNER`. The name holds all the information, so the file is never incomplete.
  */
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { hash64, hexOf } from '../../../codec/src/index.ts';
 import type { Verdict, VerdictStore } from '../../../replica/src/index.ts';
 import { DurableFiles } from '../../../store/src/level/index.ts';
 
 const VERDICTS: readonly Verdict[] = ['corrupt', 'disputed', 'accepted'];
+
+/** A file is the order to accept a state, so that it also reaches a member without a client port. */
+export const acceptFileIn = (directory: string): string => path.resolve(directory, 'accept-state');
 
 export class VerdictFiles implements VerdictStore {
   readonly kept: readonly Verdict[];
@@ -37,6 +40,18 @@ export class VerdictFiles implements VerdictStore {
       return true;
     } catch {
       // A full or failing disk is reported elsewhere.
+      return false;
+    }
+  }
+
+  takeAcceptOrder(): boolean {
+    const file = acceptFileIn(this.#directory);
+    try {
+      if (!existsSync(file)) return false;
+      rmSync(file);
+      return true;
+    } catch {
+      // An order that cannot be deleted would be carried out again at every later verdict.
       return false;
     }
   }

@@ -39,6 +39,8 @@ export class BackupScheduler {
    * `#unanswered` says why it makes one.
    */
   readonly #answered = new Set<string>();
+  /** The role of the current task; null before the first. */
+  #isLeader: boolean | null = null;
 
   constructor(store: BackupStore, source: BackupSource, plan: BackupPlan) {
     this.#store = store;
@@ -49,9 +51,20 @@ export class BackupScheduler {
   }
 
   /**
+   * Call this at the start, and with each role that the member takes. If it returns a task, the
+   * driver runs that, and abandons the earlier one with its upload.
+   */
+  taskFor(isLeader: boolean): Task<void> | null {
+    if (isLeader === this.#isLeader) return null;
+    this.#isLeader = isLeader;
+    this.report.changeRole();
+    return isLeader ? this.#lead() : this.#follow();
+  }
+
+  /**
    * A follower lists the store once, with retries, so that access problems show before it leads.
    */
-  *follow(): Task<void> {
+  *#follow(): Task<void> {
     for (let failures = 0; ; failures += 1) {
       try {
         // Followers report the newest backup too, so that the alert on its age works without a
@@ -64,11 +77,8 @@ export class BackupScheduler {
     }
   }
 
-  /**
-   * The leader's loop, which runs until the driver stops it. The driver calls `report.changeRole`
-   * before each task.
-   */
-  *lead(): Task<never> {
+  /** The leader's loop, which runs until the driver stops it. */
+  *#lead(): Task<never> {
     const { lastIndex } = this.#source.status();
     let listing: Listing | undefined;
     for (let failures = 0; ;) {
@@ -254,12 +264,15 @@ export class BackupScheduler {
       history && !this.#plan.archive ? yield* examineHistory(this.#store, source, history) : 'own';
     if (standing === 'copy') return undefined;
 
+    this.#confirmSound(false);
     this.#logReason(before);
     const began = source.now();
     // The history may have changed since the listing.
     const isWanted = (index: number): boolean =>
       hasOwnHistory(source, index) && source.status().history?.id === history?.id;
-    const made = yield* source.backUp(isWanted, firstBackupOf(before));
+    const made = yield* source.backUp(isWanted, firstBackupOf(before), (isCorrupt) =>
+      this.#confirmSound(isCorrupt),
+    );
     if (made === null) return undefined;
     this.#inventory.noteWritten(made.key);
     if (this.#isNeeded(before)) this.#countEarly(began);
@@ -278,6 +291,18 @@ export class BackupScheduler {
       `this member has no --archive, so it deletes no backup that ${this.#store.archiveUrl(`${history!.id}/`)} may need. Add --archive, or delete that folder if no member uses --archive any more.`,
     );
     return listing;
+  }
+
+  /** A backup of a wrong state would count as recent, and make sound ones expire. */
+  #confirmSound(isCorrupt: boolean): void {
+    if (isCorrupt)
+      throw new ScheduleError(
+        'the rows of this member do not match their digest: see its problem STATE_CORRUPT',
+      );
+    if (this.#source.status().isStateWrong)
+      throw new ScheduleError(
+        'the state of this member is corrupt or disputed: see its problem STATE_CORRUPT or STATE_DIVERGED',
+      );
   }
 
   #countEarly(began: number): void {
@@ -314,6 +339,8 @@ export class BackupScheduler {
     this.report.noteMetadata(hasMetadata);
     const isSafe = this.#inventory.restorable(listing).obstacle === null;
     if (!hasMetadata || !isSafe || !hasOwnHistory(this.#source)) return listing;
+    // The new backup may be from after the first difference, and before the verdict.
+    if (this.#source.status().isStateWrong) return listing;
 
     let left = listing;
     try {

@@ -24,6 +24,8 @@ import { entryForSwitch } from './switch-request.ts';
 
 type ChangeRequest = Extract<AskedRequest['request'], { type: 'ChangeMembership' }>;
 
+type Answer = (reply: ClientReply) => void;
+
 const UNSTORABLE = {
   reason: "The state holds a value that cannot be stored; the member's log names it.",
 };
@@ -39,9 +41,9 @@ export class AdminRequests {
   /** Requested membership changes, by proposal id. */
   readonly #changes = new Map<number, readonly MemberChange[]>();
   /** Requests to transfer leadership, by their id in the core. */
-  readonly #transfers = new Map<number, { requestId: number; target: MemberId }>();
+  readonly #transfers = new Map<number, { target: MemberId; answer: Answer }>();
   /** Requests that wait for the snapshot being taken. */
-  #snapshotRequests: number[] = [];
+  #snapshotRequests: Answer[] = [];
 
   constructor(
     member: Member,
@@ -95,20 +97,27 @@ export class AdminRequests {
   }
 
   transfer(at: number, requestId: number, target: MemberId): null {
-    const id = this.#member.nextId();
-    this.#transfers.set(id, { requestId, target });
-    this.#member.put({ type: 'TransferLeadership', at, id, target });
+    this.handOver(at, target, (reply) => this.#answer(requestId, reply));
     return null;
+  }
+
+  /**
+   * Every planned handover begins here: that of an operator, and that of a graceful stop. A `target`
+   * of 0 means the best successor.
+   */
+  handOver(at: number, target: MemberId, answer: Answer): void {
+    const id = this.#member.nextId();
+    this.#transfers.set(id, { target, answer });
+    this.#member.put({ type: 'TransferLeadership', at, id, target });
   }
 
   onTransferReply(id: number, result: TransferOutcome): void {
     const transfer = this.#transfers.get(id);
     if (transfer === undefined) return;
-    const { requestId, target } = transfer;
+    const { target, answer } = transfer;
     this.#transfers.delete(id);
     const { commitIndex } = this.#member.raft;
-    this.#answer(
-      requestId,
+    answer(
       result.outcome === 'rejected'
         ? {
             ...refusal(this.#member, result.code, result.leader),
@@ -134,32 +143,43 @@ export class AdminRequests {
   }
 
   takeSnapshot(requestId: number): ClientReply | null {
+    return this.#beginSnapshot((reply) => this.#answer(requestId, reply));
+  }
+
+  /** Takes a snapshot as for an operator, but for this member itself. */
+  saveState(answer: Answer): void {
+    const reply = this.#beginSnapshot(answer);
+    if (reply !== null) answer(reply);
+  }
+
+  #beginSnapshot(answer: Answer): ClientReply | null {
     const snapshots = this.#snapshots;
     if (!snapshots.taker.isTaking) {
       const { index, isComplete } = this.#member.state;
       if (!snapshots.isReady || !isComplete) return refusal(this.#member, 'NOT_READY');
-      if (snapshots.base?.lastIncludedIndex === index) return takenReply(snapshots.base);
       // The code of a user's machine may change after this, and must not meet the entries again.
       if (this.#checksReplay) snapshots.compaction.dropApplied();
+      const isTaken = snapshots.base?.lastIncludedIndex === index;
+      if (isTaken && !snapshots.compaction.needsSnapshot) return takenReply(snapshots.base);
       snapshots.taker.take();
       if (!snapshots.taker.isTaking)
         return { ...refusal(this.#member, 'MACHINE_ERROR'), ...UNSTORABLE };
     }
-    this.#snapshotRequests.push(requestId);
+    this.#snapshotRequests.push(answer);
     return null;
   }
 
   onSnapshotTaken(snapshot: SnapshotMetadata): void {
     const requests = this.#snapshotRequests;
     this.#snapshotRequests = [];
-    for (const requestId of requests) this.#answer(requestId, takenReply(snapshot));
+    for (const answer of requests) answer(takenReply(snapshot));
   }
 
   /** Refuses the requests that waited for a snapshot that has failed. */
   onSnapshotFailed(code: RefusalCode): void {
     const requests = this.#snapshotRequests;
     this.#snapshotRequests = [];
-    for (const requestId of requests) this.#answer(requestId, refusal(this.#member, code));
+    for (const answer of requests) answer(refusal(this.#member, code));
   }
 
   /** A switch is proposed alone, so that it does not wait for the evaluation of commands. */

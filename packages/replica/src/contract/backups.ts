@@ -31,7 +31,7 @@ export interface BackupScheduleStatus {
 /**
  * @internal A generator in place of an async function, which the simulator cannot run: `yield*`
  * stands for `await`. The yielded values are private to the driver and its I/O ports. The driver
- * throws I/O errors into the generator, and stops resuming it when the member loses leadership.
+ * throws I/O errors into the generator, and stops resuming it when it gets another task.
  */
 export type Task<T> = Generator<unknown, T, unknown>;
 
@@ -113,15 +113,19 @@ export interface BackupSource {
      */
     readonly lineage: readonly string[];
     readonly archive?: ArchiveStatus | null | undefined;
+    /** Whether the member knows that its state is corrupt or disputed. */
+    readonly isStateWrong: boolean;
   };
   readonly directory: DataDirectory;
   /**
    * Freezes the state. If `isWanted` accepts its index, uploads it and reads it back; otherwise
-   * returns null.
+   * returns null. Once it has read the whole state, it calls `confirm` with whether the rows failed
+   * their check. If that throws, it must leave no backup.
    */
   backUp(
     isWanted: (index: Index) => boolean,
     first: FirstBackup | null,
+    confirm: (isCorrupt: boolean) => void,
   ): Task<Pick<ListedBackup, 'key' | 'index' | 'takenAt' | 'bytes'> | null>;
   /** Begins a new history, unless this member turns out to be deposed. */
   forkHistory(): void;

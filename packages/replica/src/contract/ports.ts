@@ -169,6 +169,8 @@ export interface RecoveredMember {
   };
   /** @internal The id of a snapshot whose bytes are still stored, although the rows replace it. */
   readonly replacedSnapshot?: string;
+  /** @internal Present if the state has left the disk, but records of the log still name rows. */
+  readonly isLeavingDisk?: true;
   /** Present if the directory was made by a restore or a forced configuration. */
   readonly jump?: PlannedJump;
 }
@@ -363,12 +365,14 @@ export interface ReplayLog {
  */
 export type Verdict = 'corrupt' | 'disputed' | 'accepted';
 
-/** @internal Keeps verdicts across restarts. */
+/** @internal Keeps verdicts across restarts, and receives an operator's answer to them. */
 export interface VerdictStore {
   /** Those that were in force at the end of the previous start. */
   readonly kept: readonly Verdict[];
   /** Replaces all verdicts durably, before it returns. Returns false if that has failed. */
   keep(verdicts: readonly Verdict[]): boolean;
+  /** Removes an operator's order to accept the state. Returns whether there was one. */
+  takeAcceptOrder(): boolean;
 }
 
 /** Describes a machine of `defineMachine`. */

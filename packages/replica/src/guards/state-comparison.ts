@@ -140,6 +140,9 @@ export class StateComparison {
     if (this.#hasRows && index === this.#askedIndex) this.#rounds.delete(index);
     this.#askedIndex = index;
     this.dispute.onRequest();
+    // Code that is not deterministic cannot rebuild this state from the log, and the operator may
+    // yet choose it.
+    if (state.isDisputed && this.#replay !== null) this.#snapshots.saveAt(state.index);
     if (state.isWrong) this.#hurry();
     if (state.isSuspended && state.disk?.isCorrupt) this.#send(index, NO_DIGEST);
     else this.#await(index);

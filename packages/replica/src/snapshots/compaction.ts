@@ -42,9 +42,10 @@ export class Compaction {
     this.#dropUpTo = this.#member.state.index;
   }
 
-  /** Whether entries that are to leave the log still wait for a snapshot. */
+  /** Whether entries that are to leave the log still wait for a snapshot. In a dispute they stay. */
   get needsSnapshot(): boolean {
-    return this.#dropUpTo > (this.#own.base?.lastIncludedIndex ?? 0);
+    if (this.#dropUpTo === 0 || this.#member.state.isDisputed) return false;
+    return this.#own.hasKeptLog || this.#dropUpTo > (this.#own.base?.lastIncludedIndex ?? 0);
   }
 
   /** Called when a snapshot begins. Returns the number of entries that will stay before it. */
@@ -55,7 +56,7 @@ export class Compaction {
 
   /** Compacts the log as planned, now that the snapshot is durable. */
   compactTo(snapshot: SnapshotMetadata): void {
-    this.#compact(snapshot, this.#keep);
+    this.#compact(snapshot, this.#own.hasKeptLog ? snapshot.lastIncludedIndex : this.#keep);
   }
 
   /**

@@ -37,6 +37,10 @@ interface Taking {
   readonly configurationIndex: Index;
   /** Entries to keep before it. */
   readonly keep: number;
+  /** False for a copy that replaces the state. */
+  readonly isOwnState: boolean;
+  /** Whether all entries stay in the log when it is sealed. */
+  keepsLog: boolean;
   /** The first entry that stays on the disk when it is sealed. */
   storedFrom: Index;
   /** Set once all bytes are written and the store was asked to seal it. */
@@ -49,11 +53,17 @@ export interface LatePieces extends Iterator<Uint8Array | null> {
 }
 
 export class OwnSnapshots {
+  /**
+   * Whether the base was sealed during a dispute, so that no entry has left the log for it. A start
+   * cannot tell, and assumes so if the log has entries that the base covers.
+   */
+  hasKeptLog: boolean;
   readonly #policy: SnapshotPolicy;
   readonly #chunkBytes: number;
   readonly #store: Store;
   readonly #neededAfter: () => Index;
   readonly #replacesLog: (snapshot: SnapshotMetadata) => boolean;
+  readonly #isDisputed: () => boolean;
   /**
    * The prefix of this boot's snapshot ids, unique because each boot has a new seed. Every snapshot
    * needs its own id: equal states need not have equal bytes, so a transfer must not switch
@@ -90,6 +100,7 @@ export class OwnSnapshots {
     firstIndex: Index,
     neededAfter: () => Index,
     replacesLog: (snapshot: SnapshotMetadata) => boolean = () => false,
+    isDisputed: () => boolean = () => false,
   ) {
     this.#policy = policy;
     this.#chunkBytes = chunkBytes;
@@ -98,6 +109,8 @@ export class OwnSnapshots {
     this.#base = base;
     this.#neededAfter = neededAfter;
     this.#replacesLog = replacesLog;
+    this.#isDisputed = isDisputed;
+    this.hasKeptLog = base !== null && firstIndex <= base.lastIncludedIndex;
     this.#firstStored = firstIndex;
     this.#marks = [{ index: base?.lastIncludedIndex ?? 0, bytes: 0 }];
     if (base !== null) this.#kept.set(base.id, 0);
@@ -171,13 +184,13 @@ export class OwnSnapshots {
     const rows = (hasBytes && state.disk?.snapshot()) || null;
     const pieces = rows?.pieces() ?? (hasBytes ? state.freeze() : null);
     if (pieces instanceof FrozenRows) pieces.onMore = () => this.#continue();
-    this.#take(snapshot, pieces, rows, keep);
+    this.#take(snapshot, pieces, rows, keep, true);
   }
 
   /** Like `begin`, but stores the given pieces as the state that `snapshot` describes. */
   beginCopy(snapshot: SnapshotMetadata, pieces: LatePieces, keep: number): void {
     pieces.onMore = () => this.#continue();
-    this.#take(snapshot, pieces, null, keep);
+    this.#take(snapshot, pieces, null, keep, false);
   }
 
   #take(
@@ -185,6 +198,7 @@ export class OwnSnapshots {
     pieces: Iterator<Uint8Array | null> | null,
     rows: RowSnapshot | null,
     keep: number,
+    isOwnState: boolean,
   ): void {
     const { lastIncludedIndex: index, lastIncludedTerm: term } = snapshot;
     this.#marks.push({ index, bytes: this.#bytes });
@@ -199,6 +213,8 @@ export class OwnSnapshots {
       configuration: snapshot.configuration,
       configurationIndex: snapshot.configurationIndex,
       keep,
+      isOwnState,
+      keepsLog: false,
       storedFrom: 0,
       sealing: null,
     };
@@ -229,7 +245,8 @@ export class OwnSnapshots {
       this.#store.dropSnapshot(id);
       return null;
     }
-    const { storedFrom, rows } = this.#taking!;
+    const { storedFrom, rows, keepsLog } = this.#taking!;
+    this.hasKeptLog = keepsLog;
     this.#storeFrom(storedFrom);
     this.#taking = null;
     if (rows !== null) this.#rows.set(id, rows);
@@ -269,6 +286,7 @@ export class OwnSnapshots {
   /** Makes a received snapshot the base, now that it is durable. */
   installed(metadata: SnapshotMetadata, retainSince: number): void {
     this.#entries = 0;
+    this.hasKeptLog = false;
     this.#marks = [{ index: metadata.lastIncludedIndex, bytes: this.#bytes }];
     this.#storeFrom(metadata.lastIncludedIndex + 1);
     // The rows are about to be replaced.
@@ -385,12 +403,15 @@ export class OwnSnapshots {
       checksum: writer?.checksum ?? 0,
     };
 
-    const compactTo = Math.max(0, taking.index - taking.keep);
+    // A disputed member sends its state to nobody, so a voter that returns can make a majority only
+    // from the entries. Any member may lead by then.
+    taking.keepsLog = taking.isOwnState && this.#isDisputed();
+    const compactTo = taking.keepsLog ? 0 : Math.max(0, taking.index - taking.keep);
     const stored = rows === null ? taking.sealing : { ...taking.sealing, size: 0, checksum: 0 };
     // A snapshot that replaces the log is installed instead of sealed.
     if (this.#replacesLog(stored)) return;
     if (this.#isStoring()) {
-      taking.storedFrom = this.#firstToStore(taking.index);
+      taking.storedFrom = taking.keepsLog ? this.#firstStored : this.#firstToStore(taking.index);
       this.#store.sealSnapshot(stored, compactTo, taking.storedFrom);
     } else this.#store.sealSnapshot(stored, compactTo);
   }

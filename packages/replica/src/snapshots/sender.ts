@@ -62,7 +62,6 @@ export class SnapshotSender {
     const isOnDisk = state.disk !== null;
     // The core repeats chunks for as long as a follower is down. Heartbeats notice its return.
     if (!this.#receivingFollowers().includes(message.to)) return true;
-    // A copy of a disputed state would make a majority for it.
     if (state.isDisputed) return true;
 
     const isNewest = id === raft.snapshot?.id;
@@ -80,6 +79,7 @@ export class SnapshotSender {
   /** Answers a request for a chunk. Returns false if it needs a new snapshot, and is repeated. */
   serve({ from: to, index, snapshot: begun, offset: asked }: FetchSnapshot): boolean {
     const { id: from, config, state, now } = this.#member;
+    if (state.isDisputed) return true;
     const continues = begun !== null && asked < begun.size && this.#own.hasBytes(begun.id);
     const newest = [this.#own.base, this.#requested].find(
       (one) => one?.size && this.#own.hasBytes(one.id),
@@ -112,8 +112,16 @@ export class SnapshotSender {
     else {
       // A new view costs a reading of all rows, so `releaseUnused` decides when this one goes.
       this.#own.noteSent(snapshot.id, this.#member.now);
-      rows.fill(message, (filled) => this.#member.transport.send(filled));
+      rows.fill(message, (filled) => this.transmit(filled));
     }
+  }
+
+  /**
+   * Sends a chunk whose bytes have been read. A copy of a disputed state would make a majority for
+   * it, and the dispute may have begun during the read.
+   */
+  transmit(chunk: InstallSnapshot): void {
+    if (!this.#member.state.isDisputed) this.#member.transport.send(chunk);
   }
 
   /** Called when a receiver reports how many bytes of a snapshot it has. */

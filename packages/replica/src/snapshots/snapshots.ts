@@ -7,7 +7,7 @@
  * the base snapshot is loaded, nor from the core's order to install a received snapshot until that
  * is loaded. Meanwhile committed entries wait, and the core continues.
  */
-import type { Entry, InstallSnapshot, SnapshotMetadata } from '../../../core/src/index.ts';
+import type { Entry, Index, InstallSnapshot, SnapshotMetadata } from '../../../core/src/index.ts';
 import type { FetchSnapshot } from '../contract/messages.ts';
 import type { SnapshotPolicy } from '../contract/settings.ts';
 import { writeFailed } from '../contract/stopped.ts';
@@ -32,6 +32,8 @@ export class Snapshots {
   readonly compaction: Compaction;
   readonly #member: Member;
   readonly #own: OwnSnapshots;
+  /** The end of the log at a start that moves the state into memory, or 0. */
+  #movedAt: Index = 0;
 
   constructor(
     member: Member,
@@ -46,6 +48,7 @@ export class Snapshots {
       ...([policy, config.snapshotChunkBytes, store, boot, base, raft.log.firstIndex] as const),
       () => raft.neededAfter(this.#retainSince()),
       (snapshot) => this.#replaceLog(snapshot),
+      () => member.state.isDisputed,
     );
     this.sender = new SnapshotSender(member, this.#own);
     this.receiver = new SnapshotReceiver(member, this.sender);
@@ -86,6 +89,26 @@ export class Snapshots {
   inherit(id: string): void {
     this.#own.inherit(id);
     this.taker.retryAt = this.#member.now;
+  }
+
+  /** Takes a snapshot once the state has reached `index`, unless one has that entry already. */
+  saveAt(index: Index): void {
+    this.taker.savedAt = index;
+    this.takeIfDue();
+  }
+
+  /**
+   * Ends a move of the state into memory. The store forgets the rows only when a snapshot has all
+   * entries that the log has now, since the rows may have been saved at any of them.
+   */
+  endMove(): void {
+    this.#movedAt = this.#member.raft.log.lastIndex;
+    this.taker.savedAt = this.#movedAt;
+  }
+
+  /** Whether a move into memory waits only for this member's own snapshot. */
+  get isEndingMove(): boolean {
+    return this.taker.lacks(this.#movedAt);
   }
 
   noteApplied(entry: Entry): void {
@@ -251,9 +274,8 @@ export class Snapshots {
    */
   read(id: string, offset: number, bytes: Uint8Array): boolean {
     if (this.loader.reading?.awaits(id, offset)) return this.loader.add(bytes);
-    for (const message of this.sender.outgoing.fill(id, offset, bytes)) {
-      this.#member.transport.send(message);
-    }
+    for (const message of this.sender.outgoing.fill(id, offset, bytes))
+      this.sender.transmit(message);
     return false;
   }
 

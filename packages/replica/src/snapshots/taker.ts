@@ -28,6 +28,8 @@ export class SnapshotTaker {
   isWanted = false;
   /** When to try a snapshot that must not wait for further entries, on the local clock. */
   retryAt = Infinity;
+  /** A snapshot is due as soon as the state has reached this index. */
+  savedAt: Index = 0;
   /** True while the snapshot being taken is one that is to replace the state. */
   isCopying = false;
   readonly #member: Member;
@@ -80,13 +82,25 @@ export class SnapshotTaker {
     const hasNewEntries =
       state.isComplete && state.index > (this.#own.base?.lastIncludedIndex ?? 0);
     // The log is compacted to rows without writing the state.
-    const isDue =
-      this.isWanted ||
-      this.#compaction.needsSnapshot ||
-      this.#own.isDue(state.disk === null ? state.size : 0);
+    const isDue = this.isWanted || this.#own.isDue(state.disk === null ? state.size : 0);
     const isNeeded =
       this.#sender.needsBytes || this.#loader.hasLeftoverRows || this.#isReplacedByRows();
-    if ((hasNewEntries && isDue) || isNeeded) this.take();
+    if ((hasNewEntries && isDue) || isNeeded || this.#isOwed()) this.take();
+  }
+
+  /** Whether the state has reached `index`, or the end of a log cut since, and no snapshot has. */
+  lacks(index: Index): boolean {
+    const { state, raft } = this.#member;
+    const saved = this.#own.base?.lastIncludedIndex ?? 0;
+    if (index <= saved) return false;
+    const reachable = Math.min(index, raft.log.lastIndex);
+    return state.isComplete && saved < reachable && reachable <= state.index;
+  }
+
+  /** Whether the state is to be saved, or entries are to leave the log. */
+  #isOwed(): boolean {
+    const { isComplete } = this.#member.state;
+    return this.lacks(this.savedAt) || (isComplete && this.#compaction.needsSnapshot);
   }
 
   /**
@@ -140,7 +154,7 @@ export class SnapshotTaker {
   /** Begins to store the pieces of a snapshot that is to replace the state. */
   copy(snapshot: SnapshotMetadata, pieces: () => LatePieces): void {
     this.isCopying = true;
-    this.#own.beginCopy(snapshot, pieces(), this.#compaction.entriesToKeep());
+    this.#own.beginCopy(snapshot, pieces(), this.#compaction.plan());
   }
 
   /** Abandons a copy, unless it is already being sealed. */
@@ -162,7 +176,8 @@ export class SnapshotTaker {
   failed(): void {
     const { isAheadOfLog, now, config } = this.#member;
     this.isCopying = false;
-    if (this.isWanted || this.#sender.needsBytes || isAheadOfLog || this.#isReplacedByRows())
+    const isAwaited = this.isWanted || this.#sender.needsBytes || this.#isOwed();
+    if (isAwaited || isAheadOfLog || this.#isReplacedByRows())
       this.retryAt = now + config.electionTimeoutMax;
   }
 }

@@ -12,7 +12,6 @@ import {
   type Index,
   type InstallSnapshot,
   type Message,
-  type PeerMessage,
   type RaftConfig,
   type SnapshotChunk,
   type SnapshotMetadata,
@@ -42,7 +41,7 @@ export class OutgoingSnapshots {
   /**
    * Completes the message that waited for these bytes. Returns the messages that can be sent now.
    */
-  fill(id: string, offset: number, bytes: Uint8Array): readonly PeerMessage[] {
+  fill(id: string, offset: number, bytes: Uint8Array): readonly InstallSnapshot[] {
     const at = this.#waiting.findIndex(
       (one) => one.data === null && one.snapshot.id === id && one.offset === offset,
     );

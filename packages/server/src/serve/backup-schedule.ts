@@ -42,7 +42,7 @@ export class BackupSchedule {
   #attached!: Attached;
   #isLeader = false;
   /** The running task, which is aborted when the member's role changes. */
-  #running: { readonly asLeader: boolean; readonly abort: AbortController } | null = null;
+  #running: AbortController | null = null;
   #isStopped = false;
   #work: Promise<void> = Promise.resolve();
 
@@ -92,7 +92,7 @@ export class BackupSchedule {
   onEvent(event: NodeEvent): void {
     if (event.type !== 'Raft' || event.event.type !== 'BecameRole') return;
     this.#isLeader = event.event.role === 'leader';
-    if (this.#running !== null && this.#running.asLeader !== this.#isLeader) this.#run();
+    if (this.#running !== null) this.#run();
   }
 
   /** Starts the schedule. It is called again whenever the node restarts. */
@@ -110,7 +110,7 @@ export class BackupSchedule {
   /** Aborts the current upload. The bucket stays open during `meanwhile`, for the archive. */
   async stop(meanwhile?: () => Promise<void>): Promise<void> {
     this.#isStopped = true;
-    this.#running?.abort.abort();
+    this.#running?.abort();
     this.#running = null;
     await Promise.race([this.#work, pause(STOP_MS, undefined, { ref: false })]);
     await meanwhile?.();
@@ -118,27 +118,24 @@ export class BackupSchedule {
   }
 
   #run(): void {
-    this.#running?.abort.abort();
-    const [scheduler, asLeader, abort] = [this.#scheduler!, this.#isLeader, new AbortController()];
-    this.#running = { asLeader, abort };
-    scheduler.report.changeRole();
+    const task = this.#scheduler!.taskFor(this.#isLeader);
+    if (task === null) return;
+    this.#running?.abort();
+    this.#running = new AbortController();
+    const { signal } = this.#running;
     // The node reports a role change in the middle of a Raft step, so start after that step.
     this.#work = nextTurn().then(async () => {
-      if (abort.signal.aborted) return;
-      await runTask(asLeader ? scheduler.lead() : scheduler.follow(), abort.signal);
+      if (!signal.aborted) await runTask(task, signal);
     });
   }
 }
 
-/** A scheduled backup of corrupt rows would count as recent, and make sound ones expire. */
-async function* unlessCorrupt(
+async function* confirmed(
   backup: Extract<Awaited<ReturnType<RunningNode['backup']>>, { ok: true }>,
+  confirm: (isCorrupt: boolean) => void,
 ): AsyncGenerator<Uint8Array, void> {
   yield* backup.chunks;
-  if (backup.isCorrupt())
-    throw new Error(
-      'the rows of this member do not match their digest: see its problem STATE_CORRUPT',
-    );
+  confirm(backup.isCorrupt());
 }
 
 function backupSource(
@@ -164,12 +161,13 @@ function backupSource(
       incarnation,
       members,
       lineage,
+      isStateWrong: node.isStateWrong,
     };
   };
   return {
     status,
     directory,
-    backUp: (isWanted, first) =>
+    backUp: (isWanted, first, confirm) =>
       awaited(async (signal) => {
         const backup = await node.backup();
         if (!backup.ok) throw new Error(`${backup.code}: ${backup.sentence}`);
@@ -178,7 +176,7 @@ function backupSource(
           const about = { ...backup.about, takenAt: Date.now() };
           const expectedBytes = node.status({ digest: false }).stateBytes;
           const options = { key: null, lineage: status().lineage, first, signal, expectedBytes };
-          return { ...about, ...(await backups.write(about, unlessCorrupt(backup), options)) };
+          return { ...about, ...(await backups.write(about, confirmed(backup, confirm), options)) };
         } finally {
           backup.close();
         }

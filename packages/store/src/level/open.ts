@@ -358,7 +358,7 @@ class Start {
       identity,
       store: later.wrap(store),
       rows: rows && new MemberRows(rows, events, identity.incarnation, thresholds?.valueLog),
-      recovered: member,
+      recovered: isLeavingDisk ? { ...member, isLeavingDisk } : member,
       warning,
       ...(isLeavingDisk && { rowsForgotten: new Promise<void>((done) => store.forgetRows(done)) }),
       settled: async () => {

@@ -68,15 +68,38 @@ export class Archive implements Observer {
     return { store: this.#store.portOf(member), interval, directory: directoryOf(member) };
   }
 
+  /** Whether the member must upload its last applied entry, and no segment has ever had that. */
+  lacksLastEntry(member: SimMember): boolean {
+    const { appliedIndex } = member.replica!;
+    if (this.#history === undefined || !this.#heldBy(member).has(appliedIndex)) return false;
+    const { segments, markedIndex } = this.#stored(true).catalog;
+    return markedIndex < appliedIndex && segments.every(({ last }) => last < appliedIndex);
+  }
+
   // --- Observer
 
   onBoot(member: MemberView, recovered: RecoveredMember): void {
     this.#heldBy(member).onBoot(recovered);
+    if (this.#isOver) return;
+    const world = this.#world;
+    const schedule = new ScheduledBackups(world.member(member.id), {
+      world,
+      plan: this.#plan,
+      store: this.#store,
+      operators: this.#nemesis.operators,
+      remove: (keys) => this.#remove(keys),
+    });
+    this.#schedules.set(member.id, schedule);
+    schedule.onRole(member.raft!.role === 'leader');
   }
   onDiskFault(member: MemberView): void {
     this.#heldBy(member).onLogLost(Infinity);
   }
-  onStep(member: MemberView, _message: Message, { persist }: Effects): void {
+  onStep(member: MemberView, _message: Message, { persist, events }: Effects): void {
+    for (const event of events) {
+      if (event.type === 'BecameRole' && !this.#isOver)
+        this.#schedules.get(member.id)!.onRole(event.role === 'leader');
+    }
     if (persist?.snapshot) this.#heldBy(member).onLogLost(persist.snapshot.lastIncludedIndex);
   }
 
@@ -141,18 +164,7 @@ export class Archive implements Observer {
     world.schedule(POLL, EventKind.Later, 0, () => this.#poll());
     for (const member of world.members) {
       if (member.replica === null) continue;
-      let schedule = this.#schedules.get(member.id);
-      if (schedule?.replica !== member.replica) {
-        schedule = new ScheduledBackups(member, {
-          world,
-          plan: this.#plan,
-          store: this.#store,
-          operators: this.#nemesis.operators,
-          remove: (keys) => this.#remove(keys),
-        });
-        this.#schedules.set(member.id, schedule);
-      }
-      schedule.poll();
+      const schedule = this.#schedules.get(member.id)!;
       if (schedule.isUpToDate && this.#isInformed(schedule)) this.#checkUpToDate(member);
     }
   }

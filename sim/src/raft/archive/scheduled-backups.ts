@@ -14,7 +14,9 @@ import {
 import type { ArchivePlan } from '../../plan/plan.ts';
 import { EventKind } from '../../time/choices.ts';
 import type { Micros } from '../../time/clock.ts';
-import type { CopiedState } from '../backup.ts';
+import { msg } from '../../violations/text.ts';
+import { violated } from '../../violations/violation.ts';
+import type { Backup, CopiedState } from '../backup.ts';
 import type { SimMember } from '../member.ts';
 import type { Operators } from '../operators.ts';
 import type { World } from '../world.ts';
@@ -65,12 +67,12 @@ export class ScheduledBackups {
   readonly #setting: ScheduleSetting;
   readonly #source: BackupSource;
   readonly #scheduler: BackupScheduler;
-  /** The scheduler's leader loop, and the term for which it was started. */
-  #leading: { readonly term: number; readonly task: Task<never> } | null = null;
+  /** The task for the member's role. Null once the run is over. */
+  #task: Task<void> | null = null;
   #listingSince: Micros = -1;
   #result: unknown = null;
   /** Ends the open request for a copy of the state, if there is one. */
-  #onCopy: ((copy: CopiedState | null) => void) | null = null;
+  #onCopy: NonNullable<Backup['onEnd']> | null = null;
 
   constructor(member: SimMember, setting: ScheduleSetting) {
     this.replica = member.replica!;
@@ -98,38 +100,29 @@ export class ScheduledBackups {
   }
 
   #restorable(): ReturnType<BackupScheduler['report']['restorable']> {
-    return this.#isLeading ? this.#scheduler.report.restorable(this.#source.status()) : null;
+    const isLeading = this.#member.replica === this.replica && this.replica.raft.role === 'leader';
+    return isLeading ? this.#scheduler.report.restorable(this.#source.status()) : null;
   }
 
-  get #isLeading(): boolean {
-    const { role, currentTerm } = this.replica.raft;
-    return (
-      this.#member.replica === this.replica &&
-      role === 'leader' &&
-      this.#leading?.term === currentTerm
-    );
-  }
-
-  /** Starts the scheduler's leader loop if the member has just become the leader. */
-  poll(): void {
-    const { role, currentTerm: term } = this.replica.raft;
-    if (role !== 'leader' || this.#leading?.term === term || this.#member.status !== 'up') return;
-    this.#scheduler.report.changeRole();
-    this.#leading = { term, task: this.#scheduler.lead() };
-    this.#resume(this.#leading.task, { value: undefined });
+  /** Called at the start, and in the step in which the member takes a role. */
+  onRole(isLeader: boolean): void {
+    const task = this.#scheduler.taskFor(isLeader);
+    if (task === null) return;
+    this.#task = task;
+    this.#later(0, () => this.#resume(task, { value: undefined }));
   }
 
   stop(): void {
-    this.#leading = null;
+    this.#task = null;
   }
 
   /** Fails a pending backup, since healing the faults cancels its request without an answer. */
   failOpenCopy(): void {
-    this.#onCopy?.(null);
+    this.#onCopy?.(null, false);
   }
 
-  #resume(task: Task<never>, result: { readonly value: unknown } | null): void {
-    if (!this.#isLeading || this.#leading!.task !== task) return;
+  #resume(task: Task<void>, result: { readonly value: unknown } | null): void {
+    if (this.#member.replica !== this.replica || this.#task !== task) return;
     if (this.#member.status !== 'up') {
       this.#later(THAW, () => this.#resume(task, result));
       return;
@@ -139,7 +132,7 @@ export class ScheduledBackups {
     const restorable = this.#restorable();
     if (restorable !== null && restorable !== this.#result) this.checkedSince = since;
     this.#result = restorable ?? this.#result;
-    (step.value as Action)((next) => this.#resume(task, next));
+    if (!step.done) (step.value as Action)((next) => this.#resume(task, next));
   }
 
   #later(delay: Micros, action: () => void): void {
@@ -201,9 +194,10 @@ export class ScheduledBackups {
         members: replica.raft.configuration.members.map((member) => member.incarnation),
         lineage: ['all'],
         archive: replica.archiveStatus(0),
+        isStateWrong: replica.whyWrong !== null,
       }),
       directory: directoryOf(this.#member),
-      backUp: (isWanted) => this.#backUp(isWanted),
+      backUp: (isWanted, _first, confirm) => this.#backUp(isWanted, confirm),
       forkHistory: () => replica.forkHistory(),
       now: () => Math.floor(world.now / 1000),
       date: world.roster.wallClocks.of(this.#member.id, () => false),
@@ -218,17 +212,24 @@ export class ScheduledBackups {
     };
   }
 
-  *#backUp(isWanted: (index: number) => boolean): ReturnType<BackupSource['backUp']> {
+  *#backUp(
+    isWanted: (index: number) => boolean,
+    confirm: (isCorrupt: boolean) => void,
+  ): ReturnType<BackupSource['backUp']> {
     const { world, operators, store } = this.#setting;
-    const copy = yield* awaited<CopiedState>((done) => {
-      const onCopy = (value: CopiedState | null): void => {
+    const [copy, isCorrupt] = yield* awaited<[CopiedState | null, boolean]>((done) => {
+      const onCopy = (...value: [CopiedState | null, boolean]): void => {
         if (this.#onCopy !== onCopy) return;
         this.#onCopy = null;
-        this.#later(0, () => done(value && { value }));
+        this.#later(0, () => done({ value }));
       };
       this.#onCopy = onCopy;
       operators.backUp(this.#member, 0, onCopy);
     });
+    confirm(isCorrupt);
+    if (isCorrupt || this.replica.whyWrong !== null)
+      throw violated('S34.sound', msg`${this.#member} makes a scheduled backup of a wrong state`);
+    if (copy === null) throw new PortError(FAILURE);
     const index = copy.snapshot.lastIncludedIndex;
     if (!isWanted(index)) return null;
 

@@ -30,6 +30,8 @@ interface User {
 }
 
 export class CheckedStore implements Store {
+  /** The index of the last snapshot that the member has asked to seal in this boot. */
+  sealedIndex: Index = 0;
   readonly #store: Store;
   readonly #user: User;
   readonly #keep: number;
@@ -165,14 +167,15 @@ export class CheckedStore implements Store {
     const first = Math.min(compactTo + 1, storedFrom ?? Infinity);
     // A leader may keep more entries on its disk, because its followers may need them.
     const own = this.#user.raft?.role === 'leader' ? compactTo + 1 : first;
-    const isForArchive = this.#mayKeepForArchive(own);
-    if (own < metadata.lastIncludedIndex - this.#keep && !isForArchive) {
+    const isHeld = this.#mayKeepForArchive(own) || this.#user.replica?.dispute != null;
+    if (own < metadata.lastIncludedIndex - this.#keep && !isHeld) {
       throw this.#violation(
         'S22.log-space',
         msg`keeps its entries from ${ref.index(own)} on, which is more than it needs beside a snapshot up to ${ref.index(metadata.lastIncludedIndex)}`,
       );
     }
     this.#sealing.set(metadata.id, first);
+    this.sealedIndex = metadata.lastIncludedIndex;
     this.#store.sealSnapshot(metadata, compactTo, storedFrom);
   }
 

@@ -3,11 +3,18 @@
  * reports its inputs and outputs here, and this class tells each checker what concerns it.
  */
 
-import type { ChangeMembership, Effects, Message } from '../../../../packages/core/src/index.ts';
+import type {
+  ChangeMembership,
+  Effects,
+  Index,
+  Message,
+  SnapshotMetadata,
+} from '../../../../packages/core/src/index.ts';
 import type {
   AskedRequest,
   ClientReply,
   MemberMessage,
+  RecoveredMember,
 } from '../../../../packages/replica/src/index.ts';
 import type { MemberConnections, Submission } from '../../clients/connection.ts';
 import type { ChangesByIndex } from '../../properties/watch-oracle.ts';
@@ -24,6 +31,7 @@ import { checkOrderedChange } from './ordered-changes.ts';
 import { ReadWork } from './read-work.ts';
 import { SnapshotAudit } from './snapshot-audit.ts';
 import { StateAudit } from './state-audit.ts';
+import { versionOf } from './stop-rules.ts';
 import { WakeUps } from './wake-ups.ts';
 import { WatchAge } from './watch-age.ts';
 import { WrongState } from './wrong-state.ts';
@@ -36,6 +44,11 @@ export class MemberChecks {
   readonly #requests: ReadonlyMap<number, Submission | Order>;
   readonly readWork: ReadWork;
   readonly wrongState: WrongState;
+  /** In this boot: whether a snapshot has failed, and the end of the log if the state left the disk. */
+  hasSnapshotFailed = false;
+  indexOfMove: Index = 0;
+  /** The newest snapshot that the member has taken itself, and the version of the machine in it. */
+  #taken: { readonly id: string; readonly version: number } | null = null;
   // Each boot gets new ones of these. The last four stay null in a run that does not need them.
   #progressRules: MemberProgressRules | null = null;
   #limits: Limits | null = null;
@@ -64,15 +77,30 @@ export class MemberChecks {
     return this.#snapshotAudit!.isInstalling;
   }
 
+  /** The version of the machine in the member's snapshot; Infinity if it has not taken that itself. */
+  get snapshotVersion(): number {
+    const { snapshot } = this.#member.raft!;
+    if (snapshot === null) return 1;
+    return snapshot.id === this.#taken?.id ? this.#taken.version : Infinity;
+  }
+
+  /** False while the member cannot tell the configuration that a snapshot must hold. */
+  get hasConfiguration(): boolean {
+    return !this.#progressRules!.lacksConfiguration(this.#member.replica!);
+  }
+
   // --- boots
 
-  beginBoot(host: MemberHost | null): void {
+  beginBoot(host: MemberHost | null, recovered: RecoveredMember): void {
     const member = this.#member;
     const { plan, rules } = this.#world;
     const isOn = (rule: string): boolean => rules?.includes(rule) ?? true;
     const isWatched = host !== null || (plan.workload.watchers ?? 0) > 0;
     this.#progressRules = new MemberProgressRules(member, plan);
     this.wrongState.onBoot();
+    this.hasSnapshotFailed = false;
+    const isMoving = recovered.rows !== undefined && !member.rows?.isUsed;
+    this.indexOfMove = isMoving ? member.raft!.log.lastIndex : 0;
     this.#limits = new Limits(member, plan);
     this.#snapshotAudit = new SnapshotAudit(member, plan);
     this.#stateAudit = isOn('S22') ? new StateAudit(member) : null;
@@ -114,6 +142,7 @@ export class MemberChecks {
         const { id, code } = item as { id: string; code: string };
         diskFaultState.failed(code);
         store!.failed(id);
+        this.hasSnapshotFailed = true;
         this.#snapshotAudit!.onFailed(id, code);
         this.#progressRules!.snapshotFailed(this.#member.replica!);
         return;
@@ -157,6 +186,8 @@ export class MemberChecks {
 
   onReceive(message: MemberMessage): void {
     if (message.type === 'StateDigest' && message.check === 'failed') this.#member.rows?.wanted();
+    else if (message.type === 'InstallSnapshot') this.wrongState.onChunk(message);
+    else if (message.type === 'FetchSnapshot') this.#snapshotAudit!.onFetch();
   }
 
   /** Called when a request has been added to the open ones. */
@@ -173,6 +204,7 @@ export class MemberChecks {
   onSend(message: MemberMessage): void {
     if (message.type === 'InstallSnapshot' && !message.term)
       this.#snapshotAudit!.onSend(message.snapshot);
+    if (message.type === 'InstallSnapshot') this.wrongState.onSendChunk(message);
     if (message.type === 'StateDigest') this.wrongState.onSend(message);
     if (message.to === 0)
       throw violated('S22.output', msg`${this.#member} sends ${message.type} without a receiver`);
@@ -211,6 +243,7 @@ export class MemberChecks {
     this.#watchAge?.onStep(message);
     this.#guardedChanges?.onStep(message);
     this.wrongState.onStep(message, effects);
+    this.#member.stopping?.rules.onStep(message);
     if (message.type === 'ChangeMembership') this.#checkChange(message);
     else if (message.type === 'Receive' && message.rpc.type === 'ForwardProposal')
       this.#limits!.forwarded(message.rpc, (effects.persist?.entries.length ?? 0) > 0);
@@ -224,11 +257,17 @@ export class MemberChecks {
 
   /** Called when the core has accepted a snapshot that the member took. */
   onSnapshot(id: string): void {
+    this.#taken = { id, version: versionOf(this.#member) };
     this.#snapshotAudit!.onReplaced(id);
   }
 
-  onRestore(): void {
-    this.wrongState.onRestore();
+  /** Called when a copy of an accepted state is durable. The core learns of it after the load. */
+  onCopy(id: string): void {
+    this.#snapshotAudit!.onReplaced(id);
+  }
+
+  onRestore(snapshot: SnapshotMetadata): void {
+    this.wrongState.onRestore(snapshot);
     this.#stateAudit?.hurry();
   }
 

@@ -72,16 +72,20 @@ export class MemberProgressRules {
   }
 
   isSnapshotDue(replica: Replica): boolean {
-    const { raft, appliedIndex } = replica;
     const entries = this.#entriesSinceSnapshot(replica);
-    const isDue = entries >= this.#everyEntries && appliedIndex > this.#base.applied;
-    // Without a snapshot, a member may wait for its first membership change, since only that gives
-    // it the configuration for certain. A log under repair may have lost such a change.
+    const isDue = entries >= this.#everyEntries && replica.appliedIndex > this.#base.applied;
+    return isDue && !this.lacksConfiguration(replica);
+  }
+
+  /**
+   * Without a snapshot, a member may wait for its first membership change, since only that gives it
+   * the configuration for certain. A log under repair may have lost such a change.
+   */
+  lacksConfiguration({ raft, appliedIndex }: Replica): boolean {
     const isUnknown =
       raft.configurationIndex > appliedIndex ||
       raft.configuration.members.length === 0 ||
       (raft.repairUntil > 0 && raft.configurationIndex === 0);
-    const waits = raft.snapshot === null && isUnknown;
-    return isDue && !waits;
+    return raft.snapshot === null && isUnknown;
   }
 }

@@ -27,6 +27,8 @@ export class SnapshotAudit {
   #replacedAt = -Infinity;
   #installing: { readonly seq: number; readonly id: string } | null = null;
   #incoming: SnapshotMetadata | null = null;
+  /** Whether a member has asked for the state since the last snapshot. The next one is for it. */
+  #isFetchWaiting = false;
   readonly #sentAt = new Map<string, number>();
   /** The snapshot that each follower was sent last. */
   readonly #sentTo = new Map<MemberId, SnapshotMetadata>();
@@ -51,6 +53,10 @@ export class SnapshotAudit {
 
   onSend({ id }: SnapshotMetadata): void {
     this.#sentAt.set(id, this.#member.clock());
+  }
+
+  onFetch(): void {
+    this.#isFetchWaiting = true;
   }
 
   /** The core repeats chunks for as long as a follower is down, and those need no snapshot. */
@@ -85,6 +91,8 @@ export class SnapshotAudit {
   onReplaced(by: string): void {
     this.#base = by;
     this.#replacedAt = this.#member.clock();
+    if (this.#isFetchWaiting) this.#sentAt.set(by, this.#replacedAt);
+    this.#isFetchWaiting = false;
     this.check();
   }
 

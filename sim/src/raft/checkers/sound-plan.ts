@@ -26,7 +26,16 @@ export function longestRoundTrip({ network, disk, turn }: Plan): Micros {
  * limits are not considered.
  */
 export function isSound(plan: Plan): boolean {
-  const { network, raft, workload } = plan;
+  const { workload } = plan;
+  const isServed =
+    (workload.kind === 'kv' || workload.kind === 'register') &&
+    workload.duplicates + (workload.strangers ?? 0) + (workload.mix.any ?? 0) === 0;
+  return isServed && hasSoundSettings(plan);
+}
+
+/** The same for the members, whatever their clients do. */
+export function hasSoundSettings(plan: Plan): boolean {
+  const { network, raft } = plan;
   const { drop, duplicate, reorder, corrupt, truncate } = network;
   const isLossless =
     drop + duplicate + reorder + corrupt + truncate === 0 &&
@@ -39,8 +48,5 @@ export function isSound(plan: Plan): boolean {
     largestDrift({ ...plan, faults: [] }) <= 10_000;
   const isPlain =
     plan.schedule === undefined && plan.mixed === undefined && plan.memberLimits === undefined;
-  const isServed =
-    (workload.kind === 'kv' || workload.kind === 'register') &&
-    workload.duplicates + (workload.strangers ?? 0) + (workload.mix.any ?? 0) === 0;
-  return isLossless && hasTime && isPlain && isServed;
+  return isLossless && hasTime && isPlain;
 }

@@ -7,20 +7,22 @@
 import {
   type Effects,
   type Index,
+  type InstallSnapshot,
   isVoterIn,
   type Message,
+  type SnapshotMetadata,
 } from '../../../../packages/core/src/index.ts';
 import type {
   AskedRequest,
   ClientReply,
   MemberMessage,
 } from '../../../../packages/replica/src/index.ts';
+import type { Evidence } from '../../engine/fault.ts';
 import { BOUNDS, type CheckId } from '../../violations/checks.ts';
-import { msg, type Text } from '../../violations/text.ts';
+import { msg, ref, type Text } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
 import type { MemberWorld, SimMember } from '../member.ts';
 
-export type Evidence = 'corrupt' | 'disputed' | 'outvoted';
 type StateDigest = Extract<MemberMessage, { type: 'StateDigest' }>;
 
 const FROM_STATE: readonly string[] = ['Query', 'Command', 'Batch'];
@@ -31,13 +33,25 @@ function salted(digest: string, salt: number): string {
   return first.toString(16).padStart(2, '0') + digest.slice(2);
 }
 
+/** Members whose states descend from one another share this. A sound state has the salt 0. */
+interface Descent {
+  salt: number;
+}
+
 export class WrongState {
+  /** Whether an operator has accepted the state while the member reported it as wrong. */
+  isAccepted = false;
   /** Whether a fault has ever given the member evidence of that kind. */
   readonly hasSeen = { corrupt: false, disputed: false, outvoted: false };
   readonly #member: SimMember;
   readonly #world: MemberWorld;
   /** The fault that changes the digests which the member hears. */
   #digestFault: Evidence | null = null;
+  #descent: Descent = { salt: 0 };
+  /** The last snapshot of which another member has sent a part. */
+  #offered: { readonly index: Index; readonly descent: Descent } | null = null;
+  /** Whether the member has never told the others that its state was accepted. */
+  #isAcceptanceUntold = true;
   /** Why the member must know that its state is wrong. */
   #isCorrupt = false;
   #hasStopped = false;
@@ -52,13 +66,31 @@ export class WrongState {
   }
 
   get #mustKnow(): boolean {
+    if (this.isAccepted) return false;
     return this.#isCorrupt || this.#hasStopped || this.#differingRounds >= BOUNDS.disputedRounds;
+  }
+
+  /** Two members see equal digests only if they have the same salt. */
+  get salt(): number {
+    return this.#descent.salt;
+  }
+
+  /** Called when an operator leaves the order to accept the state. */
+  onAcceptOrder(): void {
+    if (this.#member.replica?.whyWrong != null) this.isAccepted = true;
   }
 
   /** See `RaftFaultWorld.mislead`. */
   mislead(kind: Evidence): (() => void) | null {
     const member = this.#member;
     if (member.status !== 'up' || this.#digestFault !== null) return null;
+    if (kind === 'diverged') {
+      const descent = { salt: 1 + (member.id % 255) };
+      this.#descent = descent;
+      return () => {
+        descent.salt = 0;
+      };
+    }
     if (kind === 'corrupt' && !member.rows?.isUsed) return null;
     this.hasSeen[kind] = true;
     if (kind === 'corrupt') {
@@ -88,6 +120,14 @@ export class WrongState {
       return { ...message, ...check, digest: salted(digest, salt) };
     }
 
+    const apart = this.salt ^ (this.#world.roster?.member(from).checks.wrongState.salt ?? 0);
+    if (apart !== 0) {
+      rows?.wanted();
+      this.hasSeen.disputed = true;
+      this.hasSeen.outvoted = true;
+      return { ...message, digest: salted(digest, apart) };
+    }
+
     // In memory, builds with other levels stand for versions of a class with other digests.
     const otherLevel = this.#world.roster?.member(from).level ?? level;
     if (otherLevel === level || this.#world.plan.state !== undefined) return message;
@@ -99,10 +139,33 @@ export class WrongState {
     };
   }
 
+  onChunk({ from, snapshot }: InstallSnapshot): void {
+    const sender = this.#world.roster?.member(from).checks.wrongState;
+    if (sender) this.#offered = { index: snapshot.lastIncludedIndex, descent: sender.#descent };
+  }
+
+  onSendChunk({ to }: InstallSnapshot): void {
+    if (!this.#member.replica?.dispute) return;
+    this.#fail(
+      'S23.dispute-copy',
+      msg`${this.#member} sends its disputed state to ${ref.member(to)}`,
+    );
+  }
+
   onSend(message: StateDigest): void {
+    if (message.isAccepted) this.#onAcceptance();
     // The rows have passed a later check.
     if (message.check !== undefined && message.check !== 'failed') this.#isCorrupt = false;
     this.#noteDigest(message);
+  }
+
+  #onAcceptance(): void {
+    this.#isAcceptanceUntold = false;
+    if (this.isAccepted) return;
+    this.#fail(
+      'S23.accept',
+      msg`${this.#member} takes its state as accepted, although no operator has ordered that while it reported a wrong state`,
+    );
   }
 
   /** Counts the rounds in which the member and another voter have had different, checked digests. */
@@ -127,8 +190,11 @@ export class WrongState {
     this.#isCorrupt = true;
   }
 
-  onRestore(): void {
+  onRestore({ lastIncludedIndex }: SnapshotMetadata): void {
     this.#isCorrupt = false;
+    if (this.#offered?.index !== lastIncludedIndex) return;
+    this.#descent = this.#offered.descent;
+    this.#offered = null;
   }
 
   /** Called when the member has stopped, because a majority contradicts it. */
@@ -138,6 +204,9 @@ export class WrongState {
 
   /** A start checks its rows again, and counts its rounds anew unless it has a verdict. */
   onBoot(): void {
+    // A start discards an order that the member has not carried out.
+    const isLost = this.#isAcceptanceUntold && !this.#member.verdicts.includes('accepted');
+    if (isLost) this.isAccepted = false;
     this.#isCorrupt = false;
     if (!this.#mustKnow) this.#differingRounds = 0;
     this.#forgetRound();
