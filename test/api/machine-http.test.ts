@@ -110,7 +110,6 @@ describe.each([
       MACHINE_ERROR: 500,
       COMMANDS_PAUSED: 423,
       TOO_MANY_EFFECTS: 503,
-      LEVEL_TOO_LOW: 503,
       TRY_AGAIN: 503,
       STATE_LIMIT: 507,
     })) {

@@ -1,13 +1,18 @@
 /**
  * Proves on real members that a new cluster starts at the newest feature level, and that a cluster
- * of the previous release at level 1 is upgraded under transfers that fail halfway. Below level 6
- * such a transfer is an error, and at level 6 it is undone.
+ * which the previous release holds at level 5 is upgraded and rolled back under transfers that fail
+ * halfway. Under the old leader such a transfer is an error, and after the raise it is undone.
  */
+import { execFile } from 'node:child_process';
 import path from 'node:path';
+import { promisify } from 'node:util';
 import { connect } from 'seedraft/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { HIGHEST_LEVEL } from '../../packages/replica/src/index.ts';
-import { LocalCluster } from '../../packages/server/src/local-cluster/local-cluster.ts';
+import {
+  LocalCluster,
+  type LocalMember,
+} from '../../packages/server/src/local-cluster/local-cluster.ts';
 import { ROOT } from '../mutants/root.ts';
 import { programThatKeepsLevel } from '../released/below-level.ts';
 import { releasedBuild } from '../released/build.ts';
@@ -35,17 +40,25 @@ test.each([{}, { raiseLevelAfter: DAY }])(
   },
 );
 
-/** An old cluster at level 1, in which a client of this version transfers between two accounts. */
-async function releasedBank(flags: readonly string[]) {
-  let program = programThatKeepsLevel(released!);
+/** An old cluster at level 5, in which a client of this version transfers between two accounts. */
+async function releasedBank() {
+  const programs = new Map<LocalMember, string>();
+  const held = programThatKeepsLevel(released!);
   const lines: string[] = [];
   const cluster = await LocalCluster.plan({
     cluster: 'rising',
     folder: path.join(temporaryFolder(), 'rising'),
     size: 3,
     ports: await memberPorts(3),
-    flags: ['--election-timeout', '300ms', '--heartbeat-interval', '60ms', ...flags],
-    program: () => program,
+    flags: [
+      '--election-timeout',
+      '300ms',
+      '--heartbeat-interval',
+      '60ms',
+      '--raise-level-after',
+      '1d',
+    ],
+    program: (member) => programs.get(member) ?? held,
     onLine: (_, line) => void lines.push(line),
     onExit: () => {},
   });
@@ -54,8 +67,15 @@ async function releasedBank(flags: readonly string[]) {
   await Promise.all(members.map((member) => cluster.start(member).ready));
   const client = await connect({ endpoints: members.map((member) => member.client) });
   onTestFinished(() => client.close());
+  const statuses = (of = members) =>
+    Promise.all(of.map((one) => client.status({ address: one.client })));
   const kv = client.kv();
   await kv.put('closed', 'no number');
+  // In 0.10.0, a pause takes the cluster to level 5.
+  const endpoints = members.map((member) => member.client).join();
+  await expect.poll(async () => (await statuses()).every((one) => !one.heldBack)).toBe(true);
+  for (const verb of ['pause', 'resume'])
+    await promisify(execFile)(process.execPath, [held, verb, 'commands', '--endpoints', endpoints]);
 
   /** The outcomes of the transfers to the closed account, without repetitions. */
   const outcomes: string[] = [];
@@ -79,7 +99,7 @@ async function releasedBank(flags: readonly string[]) {
         ({ status }) => status,
         ({ code }) => code,
       );
-      if (outcome === 'PARTLY_APPLIED') lost += 1;
+      if (outcome === 'UNKNOWN_OUTCOME') lost += 1;
       if (outcome !== outcomes.at(-1)) outcomes.push(outcome);
     }
   })();
@@ -88,21 +108,33 @@ async function releasedBank(flags: readonly string[]) {
     await Promise.race([load, expect.poll(() => transfers).toBeGreaterThan(wanted)]);
   };
 
-  const statuses = () => Promise.all(members.map((one) => client.status({ address: one.client })));
-  const levels = async (): Promise<number[]> => (await statuses()).map(({ level }) => level);
+  const stop = async (member: LocalMember): Promise<void> => {
+    await cluster.processOf(member)!.stop(11_000);
+    await moreTransfers();
+  };
+  const start = async (member: LocalMember, build: string): Promise<void> => {
+    programs.set(member, path.join(build, BIN));
+    await cluster.start(member).ready;
+    await moreTransfers();
+  };
   return {
-    client,
-    levels,
-    moreTransfers,
-    statuses,
-    async restartOn(build: string, count = members.length): Promise<void> {
-      program = path.join(build, BIN);
-      for (const member of members.slice(0, count)) {
-        await cluster.processOf(member)!.stop(11_000);
-        await moreTransfers();
-        await cluster.start(member).ready;
-        await moreTransfers();
-      }
+    start,
+    stop,
+    levels: async (of = members): Promise<number[]> =>
+      (await statuses(of)).map(({ level }) => level),
+    /** The members, with the leader last. */
+    async inOrder(): Promise<LocalMember[]> {
+      const leads = (await statuses()).map(({ role }) => Number(role === 'leader'));
+      return members.toSorted((a, b) => leads[members.indexOf(a)]! - leads[members.indexOf(b)]!);
+    },
+    async lead(member: LocalMember): Promise<void> {
+      const [status] = await statuses([member]);
+      await client.transfer(status!.id);
+      await moreTransfers();
+    },
+    async restart(member: LocalMember, build: string): Promise<void> {
+      await stop(member);
+      await start(member, build);
     },
     /** Checks the sum and the digests, and returns `outcomes`. */
     async close(): Promise<string[]> {
@@ -119,29 +151,31 @@ async function releasedBank(flags: readonly string[]) {
 }
 
 test.skipIf(released === null)(
-  'a cluster at level 1 rises to level 5 at once, and can be rolled back',
+  'a cluster that is held at level 5 is upgraded, raised by its first new leader, and rolled back',
   async () => {
-    const bank = await releasedBank([]);
-    expect(await bank.levels()).toEqual([1, 1, 1]);
-    await bank.restartOn(ROOT);
-    await expect.poll(bank.levels).toEqual([5, 5, 5]);
-    // The third member stays upgraded, so that the digests of both versions are compared.
-    await bank.restartOn(released!, 2);
-    await expect.poll(bank.levels).toEqual([5, 5, 5]);
-    expect(await bank.close()).toEqual(['PARTLY_APPLIED']);
+    const bank = await releasedBank();
+    await expect.poll(() => bank.levels()).toEqual([5, 5, 5]);
+    const members = await bank.inOrder();
+    for (const member of members) await bank.restart(member, ROOT);
+    await expect.poll(() => bank.levels()).toEqual([6, 6, 6]);
+
+    // One member stays upgraded, so that the digests of both versions are compared.
+    for (const member of members.slice(1)) await bank.restart(member, released!);
+    expect(await bank.close()).toEqual(['UNKNOWN_OUTCOME', 'NOT_AN_INTEGER']);
   },
 );
 
 test.skipIf(released === null)(
-  'the raise to level 6 makes the transfers of a running client atomic',
+  'the raise needs only a majority, and a member of 0.10.0 that was down follows it',
   async () => {
-    const bank = await releasedBank(['--raise-level-after', '1d']);
-    await bank.restartOn(ROOT);
-    await expect.poll(async () => (await bank.statuses()).every((one) => !one.heldBack)).toBe(true);
-    await bank.moreTransfers();
-    expect(await bank.levels()).toEqual([1, 1, 1]);
-    expect(await bank.client.raiseLevel()).toBe(6);
-    await bank.moreTransfers();
-    expect(await bank.close()).toEqual(['PARTLY_APPLIED', 'NOT_AN_INTEGER']);
+    const bank = await releasedBank();
+    const [absent, follower, leader] = await bank.inOrder();
+    await bank.restart(follower!, ROOT);
+    await bank.stop(absent!);
+    await bank.lead(follower!);
+    await expect.poll(() => bank.levels([follower!, leader!])).toEqual([6, 6]);
+    await bank.start(absent!, released!);
+    await expect.poll(() => bank.levels()).toEqual([6, 6, 6]);
+    expect(await bank.close()).toEqual(['UNKNOWN_OUTCOME', 'NOT_AN_INTEGER']);
   },
 );

@@ -9,7 +9,7 @@ import { temporaryFolder } from '../tools/members.ts';
 
 export const RAISE_LEVEL = 'packages/replica/dist/membership/raise-level.js';
 
-/** Returns a program like the command `seedraft` of this build, which raises only on request. */
+/** Returns a program like the command `seedraft` of this build of 0.10.0, which raises only on request. */
 export function programThatKeepsLevel(build: string): string {
   const urlOf = (file: string) => JSON.stringify(pathToFileURL(path.join(build, file)));
   const program = path.join(temporaryFolder(), 'seedraft.mjs');

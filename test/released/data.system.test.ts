@@ -8,6 +8,7 @@ import { connect } from 'seedraft/client';
 import { describe, expect, test } from 'vitest';
 import { CATALOG, decodeCatalog } from '../../packages/machine/src/index.ts';
 import { rowsInChunk } from '../../packages/machine/src/tables/rows/snapshot.ts';
+import { HIGHEST_LEVEL } from '../../packages/replica/src/contract/levels.ts';
 import { MACHINE, PieceReader } from '../../packages/replica/src/contract/snapshot-stream.ts';
 import { Replica } from '../../packages/replica/src/replica.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
@@ -133,6 +134,7 @@ async function expectWhole(fixture, place, whileUnchanged = async (_node) => {})
   expect(node.status().paused).toEqual(expect.arrayContaining(paused));
   await whileUnchanged(node);
   await resume(node, node.status().paused);
+  await until('the raise of the level', () => node.status().level === HIGHEST_LEVEL);
   expect(await answersOf(node, round, options)).toEqual(recorded);
 
   for (const next of [round + 1, round + 2]) await write(node, next);

@@ -219,9 +219,6 @@ withRelease(
     await check(restored, 4);
     expect(restored.status().rows.builtIn).toMatchObject({ keys: 4, backlogs: [{ waiting: 1 }] });
 
-    // After the raise, an effect of the old format waits beside one that has an owner.
-    expect(restored.status().level).toBe(5);
-    await seedraft('level', 'raise', '--timeout', '60s');
     await buy(5);
     expect(restored.status()).toMatchObject({ level: 6, rows: { effects: { waiting: 2 } } });
     await restored.stop();

@@ -13,13 +13,7 @@ const INTERVAL = 101;
 const ALL = [1, 2, 3];
 
 /** Clusters with the same requests have the same disks, so two with one `objects` are clones. */
-function archiving({
-  objects = new Map(),
-  pageSize = 1000,
-  old = 0,
-  raft = {},
-  everyEntries = 5,
-} = {}) {
+function archiving({ objects = new Map(), pageSize = 1000, raft = {}, everyEntries = 5 } = {}) {
   const store = { objects, downFor: [], writers: [], moved: [], copies: 0, recordedAt: 0 };
   const namesIn = (folder) =>
     [...objects.keys()]
@@ -93,7 +87,6 @@ function archiving({
         !names().some(({ first, last }) => first <= index && index <= last),
     );
 
-  if (old > 0) cluster.member(old).build = 4;
   restart(...ALL);
   rest();
   return { cluster, store, rest, restart, write, lead, leader, names, missing };
@@ -298,17 +291,4 @@ test('a command that a restarted leader takes before it has applied its log is n
     store.objects.get(logFolder(id) + formatSegmentName(name)),
   );
   expect(entries.at(-1).date).toBeGreaterThanOrEqual(sentAt);
-});
-
-test('the archive waits while one member is below level 5', () => {
-  const { cluster, store, rest, restart, write, leader, missing } = archiving({ old: 3 });
-  write(3);
-  rest();
-  expect([leader().archiveStatus(0), store.objects.size]).toEqual([null, 0]);
-  cluster.member(3).build = 5;
-  restart(3);
-  rest();
-  write(3);
-  rest();
-  expect([leader().level, missing()]).toEqual([5, []]);
 });

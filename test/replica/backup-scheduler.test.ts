@@ -19,15 +19,14 @@ const ARCHIVE = { retention: 3 * HOUR, interval: 4000 };
  * Runs a leader's backup scheduler on a fake store. A test can replace `refuses` in the result: it
  * is called for each request to the store, and makes it fail by returning an error code.
  */
-function leader({ keep = 0, archive = undefined, level = 5, directory = ORIGINAL } = {}) {
-  const history = level < 5 ? undefined : { id: 'h', parent: '', forkIndex: 0, firstIndex: 1 };
+function leader({ keep = 0, archive = undefined, directory = ORIGINAL } = {}) {
+  const history = { id: 'h', parent: '', forkIndex: 0, firstIndex: 1 };
   const it = {
     now: 0,
     turns: 0,
     /** By how much the member's clock and the store's are wrong. */
     skew: { member: 0, store: 0 },
     member: {
-      level,
       history,
       term: 3,
       lastIndex: 1,
@@ -281,19 +280,19 @@ describe('what can be restored', () => {
 });
 
 describe('backup-keep', () => {
-  test('below feature level 5, deletes backups by former members, but not by another cluster', () => {
-    const it = leader({ keep: 2, level: 4 });
+  test('deletes backups from below feature level 5 by former members, but not by another cluster', () => {
+    const it = leader({ keep: 2 });
     it.member.lastIndex = 9;
     for (const [index, ...members] of ['1yz', '2xy', '3uv', '4ax'])
-      it.addBackup(+index, { members });
+      it.addBackup(+index, { members, history: '' });
     it.run(HOUR);
     expect(it.indexes()).toEqual([3, 4, 9]);
     expect(it.log.filter((line) => /@3.* belongs to another cluster/.test(line))).toHaveLength(1);
   });
 
   test("a backup ahead of the leader's log is neither counted nor deleted", () => {
-    const it = leader({ keep: 1, level: 4 });
-    it.addBackup(99);
+    const it = leader({ keep: 1 });
+    it.addBackup(99, { history: '' });
     it.runHours(2);
     expect(it.indexes()).toEqual([99, 3]);
   });
@@ -350,7 +349,7 @@ describe('backup-keep', () => {
   );
 
   test('if the store drops metadata, one backup is made per interval and none is deleted', () => {
-    const it = leader({ keep: 1, level: 4 });
+    const it = leader({ keep: 1 });
     it.keepsMetadata = false;
     it.run();
     it.runHours(2);
@@ -506,11 +505,11 @@ describe('copies of a cluster', () => {
     ['a copy', 3, true],
     ['an earlier leader on a moved directory', 2, false],
   ])(
-    'below feature level 5, the term decides whether a backup by %s is reported as foreign',
+    'the term decides whether a backup from below feature level 5 by %s is reported as foreign',
     (_, term, isProblem) => {
-      const it = leader({ level: 4, keep: 2 });
+      const it = leader({ keep: 2 });
       it.run(MINUTE);
-      it.addBackup(1, { members: ['a+1'], term, first: null });
+      it.addBackup(1, { members: ['a+1'], history: '', term, first: null });
       it.run(10 * MINUTE);
       expect(/^BACKUP_STORE Another cluster/.test(it.problems())).toBe(isProblem);
     },

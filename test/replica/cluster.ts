@@ -59,6 +59,8 @@ export interface ClusterOptions {
   readonly tracer?: (id: number) => Tracer;
   readonly seed?: number;
   readonly raiseLevelAfter?: number;
+  /** The feature level of the build on which members start. Lower ones run `earlier`. */
+  readonly build?: number;
   /** Options in which members differ. */
   readonly own?: (id: number, options: ReplicaOptions) => Partial<ReplicaOptions>;
   /**
@@ -215,8 +217,8 @@ export class TestCluster {
       highestLevel: member.build,
       raiseLevelAfter: this.options.raiseLevelAfter ?? Infinity,
     };
-    const { earlier = Replica } = this.options;
-    member.replica = new (member.build < HIGHEST_LEVEL ? earlier : Replica)({
+    const { earlier = Replica, build = HIGHEST_LEVEL } = this.options;
+    member.replica = new (member.build < build ? earlier : Replica)({
       ...options,
       ...this.options.own?.(id, options),
     });
@@ -349,7 +351,7 @@ export class TestCluster {
       replica: null,
       machine: new Ledger(),
       boots: 0,
-      build: HIGHEST_LEVEL,
+      build: this.options.build ?? HIGHEST_LEVEL,
       clock: id * 10_000,
       death: null,
       applied: new Map(),

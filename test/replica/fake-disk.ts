@@ -161,9 +161,9 @@ export class FakeDisk implements Store {
   }
 
   /** Flips one bit of a snapshot. */
-  damage(id: string): void {
+  damage(id: string, text?: string): void {
     const bytes = this.#bytes.get(id)!;
-    const at = bytes.length >> 1;
+    const at = text === undefined ? bytes.length >> 1 : Buffer.from(bytes).indexOf(text);
     bytes[at]! ^= 1;
     this.#damaged.set(id, { at, strike: arm('a damaged snapshot') });
   }

@@ -5,6 +5,8 @@
 
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
+import { crc32c } from '../../packages/codec/src/index.ts';
+import { EMPTY_CONFIGURATION } from '../../packages/core/src/index.ts';
 import { KvMachine } from '../../packages/kv/src/index.ts';
 import {
   decodeAnswer,
@@ -13,8 +15,15 @@ import {
   reject,
   resultOf,
 } from '../../packages/machine/src/index.ts';
-import { decodeEnvelope } from '../../packages/replica/src/contract/envelope.ts';
+import {
+  COMMAND,
+  decodeEnvelope,
+  encodeEnvelope,
+  encodeRaise,
+} from '../../packages/replica/src/contract/envelope.ts';
 import { HIGHEST_LEVEL } from '../../packages/replica/src/index.ts';
+import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
+import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
 import { TestCluster } from './cluster.ts';
 
 const amount = z.int();
@@ -89,7 +98,7 @@ describe('the feature level', () => {
     expect(cluster.replica(leader).level).toBe(HIGHEST_LEVEL);
   });
 
-  test('of a cluster with entries stays until it is raised, and old entries keep their meaning', () => {
+  test('of an old entry decides its meaning', () => {
     const times = [];
     const timers = {
       due: {
@@ -100,29 +109,20 @@ describe('the feature level', () => {
         },
       },
     };
-    const cluster = new TestCluster({
-      members: 1,
-      machine: wallet({}, { timers }),
-      own: () => ({ highestLevel: 2 }),
-    });
-    const command = { type: 'Command', sessionId: 0, sequence: 0, firstIncomplete: 0 };
-    const call = (...words) =>
-      decodeAnswer(
-        cluster.call(cluster.leader(), { ...command, command: encodeRequest(...words) }).value,
-      );
-    cluster.settle();
-    call('deposit', 1);
+    const machine = wallet({}, { timers })();
+    const state = new ReplicatedState(machine, new ClusterTime(0), EMPTY_CONFIGURATION, undefined);
+    const apply = (data) => {
+      const place = { index: state.index + 1, term: 1, kind: 'command', configuration: null };
+      return state.apply({ ...place, data, checksum: crc32c(data) }, 0).value;
+    };
+    const deposit = (time, input) =>
+      apply(encodeEnvelope(COMMAND, time, 0, 0, 0, encodeRequest('deposit', input)));
 
-    cluster.options.own = () => ({});
-    cluster.crash(1);
-    cluster.start(1);
-    cluster.run(1000);
-    expect(cluster.replica(1).level).toBe(1);
-    expect(call('deposit', '\ud800').details).toMatch(/need feature level 3/);
-    expect(cluster.call(1, { type: 'RaiseLevel' }).value).toBe(HIGHEST_LEVEL);
-    call('deposit', 1);
-    expect(times).toEqual([0, 0, cluster.replica(1).clusterTime]);
-    expect(times[2]).toBeGreaterThan(1000);
+    deposit(10, 1);
+    expect(decodeAnswer(deposit(20, '\ud800')).details).toMatch(/need feature level 3/);
+    apply(encodeRaise(HIGHEST_LEVEL, 30));
+    deposit(40, 1);
+    expect(times).toEqual([0, 40]);
   });
 });
 

@@ -1,21 +1,81 @@
 /**
- * Proves that the feature level rises, on request or automatically, only when every member is
- * present and supports it, and never falls across restarts and snapshots. A member that does not
- * support it stops before applying the entry or snapshot that needs it. At level 1, all bytes match
- * those of the first release.
+ * Proves that a leader raises the feature level to the floor before it takes a command, with a
+ * majority alone. Beyond the floor, the level rises only when every member is present and supports
+ * it, and never falls. A member that does not support it stops before applying the entry or snapshot
+ * that needs it. At level 1, all bytes match those of the first release.
  */
 import { crc32c } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
 import { encodeRequest } from '../../packages/replica/src/contract/envelope.ts';
-import { HIGHEST_LEVEL, ROLLBACK_LEVEL } from '../../packages/replica/src/index.ts';
+import { FLOOR_LEVEL, HIGHEST_LEVEL } from '../../packages/replica/src/index.ts';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
-import { NEVER, TestCluster } from './cluster.ts';
+import { CONFIG, NEVER, TestCluster } from './cluster.ts';
 
+/** The level of a future version. */
+const NEXT = HIGHEST_LEVEL + 1;
 const RAISE = { type: 'RaiseLevel' } as const;
 const levels = (cluster: TestCluster) => cluster.members.map(({ replica }) => replica?.level);
 
-test('a demotion is marked permanently once all members can read the mark', () => {
+describe('the floor', () => {
+  const ADD = {
+    type: 'Command',
+    sessionId: 0,
+    sequence: 0,
+    firstIncomplete: 0,
+    command: { add: 1, to: 'a' },
+  } as const;
+  const RAFT = { ...CONFIG, forwardProposals: true };
+
+  /** A new cluster whose leader is known, but whose followers have not confirmed any entry. */
+  function uncommitted() {
+    const cluster = new TestCluster({ raft: RAFT });
+    cluster.passes = (message) => message.type !== 'AppendEntries' || message.entries.length === 0;
+    const knowsLeader = ({ replica }) => replica.raft.leader !== 0;
+    while (!cluster.members.every(knowsLeader)) cluster.run(1);
+    const { leader } = cluster.replica(1).raft;
+    return { cluster, leader, follower: (leader % 3) + 1 };
+  }
+
+  test('commands of the leader and of a follower wait until the raise is applied', () => {
+    const { cluster, leader, follower } = uncommitted();
+    const asked = [leader, follower].map((id) => cluster.ask(id, ADD));
+    cluster.run(20);
+    expect(cluster.replica(leader).raft.log.lastIndex).toBe(1);
+    cluster.heal();
+    cluster.run(200);
+    // The log begins with the no-op and the raise.
+    expect(asked.map((id) => cluster.replies.get(id))).toMatchObject([
+      { type: 'Ok', index: 3 },
+      { type: 'Ok', index: 4 },
+    ]);
+    expect(levels(cluster)).toEqual([FLOOR_LEVEL, FLOOR_LEVEL, FLOOR_LEVEL]);
+  });
+
+  test('a leader that cannot commit the raise refuses them in the end', () => {
+    const { cluster, leader } = uncommitted();
+    expect(cluster.call(leader, ADD)).toMatchObject({ type: 'Refused', code: 'NOT_READY' });
+    expect(cluster.replica(leader).raft.log.lastIndex).toBe(1);
+  });
+
+  test.each([1, 2, 3, 4, 5])('a majority raises a log of level %i at once', (build) => {
+    const cluster = new TestCluster({ build, raiseLevelAfter: Infinity });
+    cluster.add(cluster.leader(), 'a', 1);
+    cluster.settle();
+    expect(levels(cluster)).toEqual([build, build, build]);
+    for (const member of cluster.members) {
+      cluster.crash(member.id);
+      member.build = HIGHEST_LEVEL;
+    }
+    for (const id of [1, 2]) cluster.start(id);
+    expect(cluster.add(cluster.leader(), 'a', 1)).toMatchObject({ type: 'Ok', value: 2 });
+    cluster.settle();
+    expect(levels(cluster)).toEqual([FLOOR_LEVEL, FLOOR_LEVEL, undefined]);
+    expect(cluster.replica(1).history).toBeDefined();
+  });
+});
+
+test('a demotion is marked until the next promotion', () => {
   const cluster = new TestCluster();
   const id = cluster.follower();
   const change = (type: 'demote' | 'promote') => {
@@ -24,26 +84,22 @@ test('a demotion is marked permanently once all members can read the mark', () =
     expect(cluster.call(cluster.leader(), request)).toMatchObject({ type: 'Ok' });
     return cluster.replica(cluster.leader()).raft.configuration.members.find((m) => m.id === id);
   };
-  expect(change('demote')).not.toHaveProperty('demoted');
-  change('promote');
-  cluster.introduce();
-  cluster.call(cluster.leader(), RAISE);
   expect(change('demote')).toMatchObject({ role: 'learner', demoted: true });
   expect(change('promote')).not.toHaveProperty('demoted');
 });
 
 describe('on request', () => {
   test('the level rises on all members when all support it, and survives restarts and snapshots', () => {
-    const cluster = new TestCluster({ snapshot: { ...NEVER, everyEntries: 20 } });
+    const cluster = new TestCluster({ build: NEXT, snapshot: { ...NEVER, everyEntries: 20 } });
     cluster.add(cluster.leader(), 'a', 1);
     cluster.introduce();
     expect(cluster.call(cluster.follower(), RAISE)).toMatchObject({ code: 'NOT_LEADER' });
-    expect(cluster.call(cluster.leader(), RAISE)).toMatchObject({ value: HIGHEST_LEVEL });
+    expect(cluster.call(cluster.leader(), RAISE)).toMatchObject({ value: NEXT });
     cluster.settle();
-    expect(levels(cluster)).toEqual([HIGHEST_LEVEL, HIGHEST_LEVEL, HIGHEST_LEVEL]);
+    expect(levels(cluster)).toEqual([NEXT, NEXT, NEXT]);
     const digests = cluster.members.map(({ replica }) => replica!.digest());
     expect(new Set(digests.map(({ hi, lo }) => `${hi} ${lo}`)).size).toBe(1);
-    expect(cluster.call(cluster.leader(), RAISE)).toMatchObject({ value: HIGHEST_LEVEL });
+    expect(cluster.call(cluster.leader(), RAISE)).toMatchObject({ value: NEXT });
     for (let i = 0; i < 30; i += 1) cluster.add(cluster.leader(), 'a', 1);
     const one = cluster.follower();
     cluster.crash(one);
@@ -51,12 +107,13 @@ describe('on request', () => {
     cluster.add(cluster.leader(), 'a', 1);
     cluster.settle();
     expect(cluster.replica(one).raft.snapshot).not.toBeNull();
-    expect(levels(cluster)).toEqual([HIGHEST_LEVEL, HIGHEST_LEVEL, HIGHEST_LEVEL]);
+    expect(levels(cluster)).toEqual([NEXT, NEXT, NEXT]);
   });
 
   test('a silent, absent or older member holds the level back, and is named', () => {
-    const cluster = new TestCluster();
+    const cluster = new TestCluster({ build: NEXT });
     const leader = cluster.leader();
+    cluster.add(leader, 'a', 1);
     const [one, other] = cluster.members.filter(({ id }) => id !== leader);
     const refused = (...ids: number[]) => {
       expect(cluster.call(leader, RAISE)).toMatchObject({ code: 'LEVEL_HELD_BACK' });
@@ -66,24 +123,24 @@ describe('on request', () => {
     cluster.introduce();
     cluster.crash(one!.id);
     refused(one!.id);
-    one!.build = 1;
+    one!.build = HIGHEST_LEVEL;
     cluster.start(one!.id);
     cluster.introduce();
     refused(one!.id);
     cluster.crash(one!.id);
-    one!.build = HIGHEST_LEVEL;
+    one!.build = NEXT;
     cluster.start(one!.id);
     cluster.introduce();
-    expect(cluster.call(leader, RAISE)).toMatchObject({ value: HIGHEST_LEVEL });
+    expect(cluster.call(leader, RAISE)).toMatchObject({ value: NEXT });
     expect(cluster.replica(leader).levelHeldBackBy).toEqual([]);
   });
 });
 
 test('a leader that has not applied its log does not raise the level again', () => {
-  const cluster = new TestCluster({ raiseLevelAfter: 0 });
+  const cluster = new TestCluster({ build: NEXT, raiseLevelAfter: 0 });
   cluster.introduce();
   cluster.run(2000);
-  expect(levels(cluster)).toEqual([HIGHEST_LEVEL, HIGHEST_LEVEL, HIGHEST_LEVEL]);
+  expect(levels(cluster)).toEqual([NEXT, NEXT, NEXT]);
   const { lastIndex } = cluster.replica(cluster.leader()).raft.log;
   for (const id of [1, 2, 3]) cluster.crash(id);
   for (const id of [1, 2, 3]) cluster.start(id);
@@ -94,7 +151,7 @@ test('a leader that has not applied its log does not raise the level again', () 
 });
 
 test('the level rises automatically once all members have supported it for long enough', () => {
-  const cluster = new TestCluster({ raiseLevelAfter: 5000 });
+  const cluster = new TestCluster({ build: NEXT, raiseLevelAfter: 5000 });
   const leader = cluster.leader();
   const other = cluster.follower();
   cluster.introduce();
@@ -105,48 +162,16 @@ test('the level rises automatically once all members have supported it for long 
   cluster.introduce();
   cluster.run(4900);
   expect(cluster.leader()).toBe(leader);
-  expect(cluster.replica(leader).level).toBe(1);
+  expect(cluster.replica(leader).level).toBe(FLOOR_LEVEL);
   cluster.run(300);
-  expect(levels(cluster)).toEqual([HIGHEST_LEVEL, HIGHEST_LEVEL, HIGHEST_LEVEL]);
-});
-
-test('the levels of the previous release come at once, and only the next one waits', () => {
-  const cluster = new TestCluster({ raiseLevel: { after: 5000, atOnceUpTo: ROLLBACK_LEVEL } });
-  cluster.leader();
-  cluster.introduce();
-  cluster.run(4900);
-  expect(levels(cluster)).toEqual([ROLLBACK_LEVEL, ROLLBACK_LEVEL, ROLLBACK_LEVEL]);
-  cluster.run(300);
-  expect(levels(cluster)).toEqual([HIGHEST_LEVEL, HIGHEST_LEVEL, HIGHEST_LEVEL]);
-});
-
-test('a founder waits for a level that another founder lacked', () => {
-  let isUpgraded = false;
-  const cluster = new TestCluster({
-    raiseLevel: { after: 5000, isFounder: true },
-    own: (id) => (id === 3 && !isUpgraded ? { highestLevel: ROLLBACK_LEVEL } : {}),
-  });
-  cluster.leader();
-  cluster.introduce();
-  cluster.run(500);
-  expect(levels(cluster)).toEqual([ROLLBACK_LEVEL, ROLLBACK_LEVEL, ROLLBACK_LEVEL]);
-
-  isUpgraded = true;
-  cluster.crash(3);
-  cluster.start(3);
-  expect(cluster.leader()).not.toBe(3);
-  cluster.introduce();
-  cluster.run(4900);
-  expect(levels(cluster)).toEqual([ROLLBACK_LEVEL, ROLLBACK_LEVEL, ROLLBACK_LEVEL]);
-  cluster.run(300);
-  expect(levels(cluster)).toEqual([HIGHEST_LEVEL, HIGHEST_LEVEL, HIGHEST_LEVEL]);
+  expect(levels(cluster)).toEqual([NEXT, NEXT, NEXT]);
 });
 
 test.each([
   ['an entry', NEVER],
   ['a snapshot', { everyEntries: 10, everyBytes: 1e12, keep: 0 }],
 ])('a member of the version before stops at %s of the new level', (_, snapshot) => {
-  const cluster = new TestCluster({ snapshot });
+  const cluster = new TestCluster({ build: NEXT, snapshot });
   const old = cluster.member(cluster.follower());
   cluster.add(cluster.leader(), 'a', 1);
   cluster.introduce();
@@ -158,9 +183,9 @@ test.each([
   const leader = cluster.leader();
   cluster.replica(leader).receive(cluster.now, old.id.toString(16).padStart(32, '0'), said);
   const raised = cluster.call(leader, RAISE);
-  expect(raised).toMatchObject({ value: HIGHEST_LEVEL });
+  expect(raised).toMatchObject({ value: NEXT });
   for (let i = 0; i < 30; i += 1) cluster.add(cluster.leader(), 'a', 1);
-  old.build = 1;
+  old.build = HIGHEST_LEVEL;
   cluster.start(old.id);
   cluster.run(1000);
   expect(old.death).toMatchObject({ code: 'NEWER_FORMAT' });

@@ -42,6 +42,7 @@ export class ReferenceModel {
     this.time = Math.max(this.time, stamp);
     this.sessions = this.sessions.filter((s) => s.lastActive + s.timeout > this.time);
     if (kind === 5) return null;
+    if (kind === 6) return body;
     if (kind === 1) {
       this.sessions.push({
         id: entry.index,

@@ -15,6 +15,8 @@ import { CONFIG, TestCluster } from './cluster.ts';
 const released = await releasedBuild();
 const previous = released && (await releasedReplica(released));
 
+/** The current members stand for a future version, so that there is a level to raise. */
+const NEXT = HIGHEST_LEVEL + 1;
 const ADD = { add: 1, to: 'total' };
 
 /** Draws that depend on the seed alone. */
@@ -45,6 +47,7 @@ class Rolling {
     this.cluster = new TestCluster({
       seed,
       raft: CONFIG,
+      build: NEXT,
       ...(earlier && { earlier }),
       snapshot: { everyEntries: 12, everyBytes: 1e12, keep: 3 },
       tracer: (id) => ({
@@ -82,7 +85,7 @@ class Rolling {
         if (this.#hasQuorum) cluster.add(cluster.leader(), `k${draw(5)}`, 1);
     }
     for (const one of cluster.members) {
-      if (one.replica === null) this.#restart(one.id, 1 + draw(HIGHEST_LEVEL));
+      if (one.replica === null) this.#restart(one.id, draw(4) === 0 ? HIGHEST_LEVEL : NEXT);
     }
     cluster.run(draw(200));
     this.check();
@@ -92,9 +95,9 @@ class Rolling {
   finish(): void {
     const { cluster } = this;
     for (const { id, build } of cluster.members) {
-      if (build === HIGHEST_LEVEL && cluster.member(id).replica !== null) continue;
+      if (build === NEXT && cluster.member(id).replica !== null) continue;
       cluster.crash(id);
-      this.#restart(id, HIGHEST_LEVEL);
+      this.#restart(id, NEXT);
     }
     cluster.add(cluster.leader(), 'last', 1);
     cluster.settle();
@@ -106,7 +109,7 @@ class Rolling {
   check(): void {
     for (const { replica, applied, death, build } of this.cluster.members) {
       if (death !== null) expect(death).toMatchObject({ code: 'NEWER_FORMAT' });
-      if (death !== null) expect(build).toBeLessThan(HIGHEST_LEVEL);
+      if (death !== null) expect(build).toBeLessThan(NEXT);
       for (const [index, line] of applied) {
         const known = this.#lines.get(index) ?? line;
         // Some 100,000 of them, so only a difference is worth an expectation.
@@ -175,13 +178,13 @@ class Rolling {
     if (!this.#hasQuorum) return;
     const leader = cluster.leader();
     // A leader that lacks the highest level cannot raise the cluster to it.
-    if (cluster.member(leader).build < HIGHEST_LEVEL) return;
+    if (cluster.member(leader).build < NEXT) return;
     const before = cluster.replica(leader).level;
     const canAll = cluster.members.every(
-      ({ replica, build }) => replica !== null && build === HIGHEST_LEVEL,
+      ({ replica, build }) => replica !== null && build === NEXT,
     );
     const reply = cluster.call(leader, { type: 'RaiseLevel' });
-    if (reply.type === 'Ok' && reply.value === HIGHEST_LEVEL && before < HIGHEST_LEVEL) {
+    if (reply.type === 'Ok' && reply.value === NEXT && before < NEXT) {
       expect(canAll).toBe(true);
       this.raised += 1;
     }
@@ -194,19 +197,19 @@ class Rolling {
     if (member.death !== null) this.stopped += 1;
     member.death = null;
     // A member that stopped for being too old returns upgraded, as an operator would do it.
-    member.build = member.build === 1 && this.#needsNewer(id) ? HIGHEST_LEVEL : build;
+    member.build = member.build < NEXT && this.#needsNewer(id) ? NEXT : build;
     cluster.start(id);
     cluster.introduce();
   }
 
   #needsNewer(id: number): boolean {
-    return this.cluster.members.some((one) => one.id !== id && (one.replica?.level ?? 1) > 1);
+    return this.cluster.members.some((one) => one.id !== id && (one.replica?.level ?? 1) === NEXT);
   }
 }
 
 test.for([
-  ['this code at a lower level', undefined],
-  [`${PREVIOUS} at a lower level`, previous],
+  ['this code', undefined],
+  [PREVIOUS, previous],
 ] as const)(
   'if the older members run %s, no member diverges and no level is lost',
   ([, earlier], { skip }) => {
@@ -227,7 +230,7 @@ test('a member of the released version that is far behind takes several chunks o
   skip,
 }) => {
   if (previous === null) return skip('the released version is not here');
-  const cluster = new TestCluster({ earlier: previous });
+  const cluster = new TestCluster({ earlier: previous, build: NEXT });
   const behind = cluster.follower();
   cluster.crash(behind);
   for (let i = 0; i < 20; i += 1) cluster.add(cluster.leader(), `key number ${i}`, i);
@@ -240,7 +243,7 @@ test('a member of the released version that is far behind takes several chunks o
     if (type === 'InstallSnapshotReply') underWay = 0;
     else if (type === 'InstallSnapshot') most = Math.max(most, ++underWay);
   });
-  cluster.member(behind).build = 1;
+  cluster.member(behind).build = HIGHEST_LEVEL;
   cluster.start(behind);
   cluster.settle();
   expect(most).toBeGreaterThan(2);

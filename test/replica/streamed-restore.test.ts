@@ -175,7 +175,7 @@ test('damage is reported as such, although the class has thrown at it', () => {
   const damage = (disk) => {
     const { readSnapshot } = disk;
     disk.readSnapshot = (id, ...rest) => {
-      if (rest[0] === 0) disk.damage(id);
+      if (rest[0] === 0) disk.damage(id, 'key number 20');
       readSnapshot.call(disk, id, ...rest);
     };
   };

@@ -119,7 +119,6 @@ test('only with tables do commands run while timers are paused', () => {
   const cluster = start(replayed);
   const refusal = { code: 'BAD_REQUEST', reason: expect.stringContaining('name both') };
   expect(cluster.call(1, pause('timers'))).toMatchObject(refusal);
-  expect(cluster.replica(1).level).toBe(1);
   cluster.call(1, pause('commands', 'timers'));
   expect(cluster.call(1, resume('commands'))).toMatchObject(refusal);
   expect(cluster.call(1, resume('timers'))).toMatchObject({ value: ['commands'] });
@@ -165,30 +164,17 @@ test('the result of a running effect waits for the end of the pause, without ano
   expect([cluster.query(1, 'paid'), runs.length]).toEqual([1, 1]);
 });
 
-test('a class pauses its commands once no member is unknown or too old', () => {
+test('a class pauses its commands', () => {
   const cluster = new TestCluster();
   const leader = cluster.leader();
   cluster.settle();
   const reasonFor = (name) => cluster.call(leader, pause(name)).reason;
-  expect(reasonFor('commands')).toMatch('is not connected');
-  const other = cluster.member(cluster.follower());
-  const restart = (build) => {
-    cluster.crash(other.id);
-    other.build = build;
-    cluster.start(other.id);
-    cluster.introduce();
-  };
-  restart(4);
-  expect(reasonFor('commands')).toMatch('still runs');
-  expect(cluster.call(leader, resume('commands'))).toMatchObject({ value: [] });
-  restart(5);
   expect(reasonFor('effects')).toMatch('Only a definition with tables');
   expect(reasonFor('timers')).toMatch('name both');
   cluster.member(leader).machine.onTime = undefined;
   expect(reasonFor('timers')).toMatch('no onTime()');
-  expect(cluster.replica(leader).level).toBe(1);
 
-  expect(cluster.call(other.id, pause('commands'))).toMatchObject({ code: 'NOT_LEADER' });
+  expect(cluster.call(cluster.follower(), pause('commands'))).toMatchObject({ code: 'NOT_LEADER' });
   cluster.call(leader, pause('commands'));
   expect(cluster.add(leader, 'a', 1)).toMatchObject({ code: REFUSED });
 });

@@ -40,7 +40,7 @@ test.each([
   const { raft } = cluster.replica(1);
   const member = { ...raft.configuration.members[0], id, incarnation: '', role: 'learner' };
   const changes = [type === 'add' ? { type, member } : { type, id }];
-  cluster.ask(1, { type: 'ChangeMembership', changes, mode: 'single' });
+  cluster.ask(1, { type: 'ChangeMembership', changes, mode: 'single', force: true });
   expect(raft.configurationIndex).toBeGreaterThan(raft.commitIndex);
   expect(visit(cluster, id)).toEqual([true, true]);
 });

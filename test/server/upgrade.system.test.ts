@@ -176,6 +176,7 @@ test.each([
     await expect.poll(() => statusOf(endpoint)).toMatchObject({ level, version: PREVIOUS });
 
   for (const member of members) await restart(member, CURRENT);
+  await expect.poll(() => statusOf(endpoints[0]!)).toMatchObject({ level: 6 });
   for (const member of members) await restart(member, old);
   expect(lines.filter((line) => line.includes('BAD_MESSAGE'))).toEqual([]);
   await expectOneHistory(load, endpoints);

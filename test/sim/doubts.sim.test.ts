@@ -13,23 +13,22 @@ const plansOf = (scenario, count) =>
 test('writes in doubt meet each refusal, in clusters at each level, and every run passes', () => {
   const missing = new Set([...REFUSALS_IN_DOUBT.map((code) => `in doubt:${code}`), ...LEVELS]);
   for (const plan of plansOf(DOUBTS, 200)) {
-    let level = 0;
-    const onApply = ({ replica }) => {
-      level = Math.max(level, replica.level);
+    const onApply = ({ replica }, _entry, result) => {
+      if (result?.status !== undefined) missing.delete(replica.level);
     };
     const { verdict, sentence, notes } = run(plan, { observers: () => [{ onApply }] });
     expect(verdict, `seed ${plan.seed}: ${sentence}`).toBe('pass');
-    for (const reached of [...Object.keys(notes), level]) missing.delete(reached);
+    for (const reached of Object.keys(notes)) missing.delete(reached);
     if (missing.size === 0) break;
   }
   expect([...missing]).toEqual([]);
 });
 
-test('the swarm has members at each level', () => {
-  const levels = plansOf(SWARM, 200).flatMap(({ mixed = [] }) =>
+test('the swarm has members at each old level, and at a future one', () => {
+  const levels = plansOf(SWARM, 400).flatMap(({ mixed = [] }) =>
     mixed.flatMap((one) => one.level ?? []),
   );
-  expect(new Set(levels)).toEqual(new Set(LEVELS));
+  expect(new Set(levels)).toEqual(new Set([1, 2, 3, 4, 5, 7]));
 });
 
 test('a situation refuses the settings that it would replace', () => {

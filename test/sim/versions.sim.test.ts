@@ -17,6 +17,6 @@ it.each(['1', '2', '3'])(
     if (!loaded.ok) throw new Error(loaded.problems[0]?.message);
     const { verdict, sentence, notes } = run(scenarioToPlan(loaded.scenario, seed));
     expect({ verdict, sentence }).toEqual({ verdict: 'pass', sentence: null });
-    expect(notes).toMatchObject({ 'level:raised': 1, 'stopped:NEWER_FORMAT': expect.any(Number) });
+    expect(notes).toMatchObject({ 'level:raised': 2, 'stopped:NEWER_FORMAT': expect.any(Number) });
   },
 );

@@ -144,7 +144,7 @@ export function createComponents(options: ReplicaOptions): Components {
   raiseLevel.reconsider(at);
   const limit = { bytes: options.maxStateBytes, heapBytes: options.maxHeapBytes };
   const limits = new StateLimits(member, peers, limit, options.isDiskNearlyFull);
-  const tables = createTables(options, { member, peers, snapshots, jump, limits });
+  const tables = createTables(options, { member, peers, snapshots, jump, raiseLevel, limits });
   const clients = new Clients(member, snapshots, options, raiseLevel, limits, jump, peers, tables);
 
   const bootstrap = new Bootstrap(id, recovered, config.heartbeatInterval, at, member);
@@ -255,8 +255,9 @@ function createTables(
     peers,
     snapshots,
     jump,
+    raiseLevel,
     limits,
-  }: Pick<Components, 'member' | 'peers' | 'snapshots' | 'jump' | 'limits'>,
+  }: Pick<Components, 'member' | 'peers' | 'snapshots' | 'jump' | 'raiseLevel' | 'limits'>,
 ): Tables | null {
   if (machine === undefined || info === undefined) return null;
   const isFull = (): boolean => limits.fullMember !== 0;
@@ -267,6 +268,7 @@ function createTables(
     peers,
     snapshots,
     jump,
+    raiseLevel,
     wallClock,
     isFull,
     freeBytes,

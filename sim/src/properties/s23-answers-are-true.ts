@@ -58,6 +58,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
       'FORWARD',
       'FALSE-REJECTION',
       'EARLY-TRANSFER',
+      'EARLY-COMMAND',
       'EARLY-CHANGE',
       'READ-FOR-EVER',
       'SWALLOW',

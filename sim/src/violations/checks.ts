@@ -172,6 +172,7 @@ const DEFINITIONS = {
   'S23.transfer': safety(
     'A leadership transfer succeeds only if its target leads, and is refused only for a true reason.',
   ),
+  'S23.floor': safety('A leader of this version appends no command below feature level 6.'),
   'S23.level': safety(
     'Raising the feature level fails while a member does not support the higher level.',
   ),

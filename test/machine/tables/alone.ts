@@ -37,8 +37,6 @@ export class Alone {
   /** What the machine has proposed by itself. */
   proposed = [];
   isRestored = false;
-  /** The feature level. Default: the highest. */
-  level = undefined;
   paused = [];
   /** Whether a hard stop strikes at the end of the next job, after its last task. */
   stopsNextJob = false;
@@ -105,9 +103,9 @@ export class Alone {
     const requests = proposals.map((calls) =>
       calls.map((call) => (Array.isArray(call) ? encodeRequest(...call) : call)),
     );
-    const { date, maxBytes, isFull, isRestored, budget, level, paused } = this;
+    const { date, maxBytes, isFull, isRestored, budget, paused } = this;
     const freeBytes = this.maxStateBytes - this.machine.size();
-    const context = { date, maxBytes, isFull, freeBytes, isRestored, budget, level, paused };
+    const context = { date, maxBytes, isFull, freeBytes, isRestored, budget, paused };
     const { entries } = this.machine.evaluation.evaluate(requests, context);
     this.pending.push(...entries);
     return entries.map(({ results }) => results.map(resultOf));

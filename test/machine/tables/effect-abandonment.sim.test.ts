@@ -1,7 +1,6 @@
 /** Proves: an effect that is cancelled or reaches a bound stops, and exactly one command is told. */
 import { defineMachine, reject, table } from 'seedraft';
 import { afterEach, expect, test, vi } from 'vitest';
-import { encodeRequest } from '../../../packages/machine/src/index.ts';
 import { describeFailingEffects } from '../../../packages/node/src/health/tables.ts';
 import { anything, handlers, START } from './alone.ts';
 import { Leading } from './leading.ts';
@@ -252,15 +251,13 @@ test.each([true, false])(
 const pause = (leader) => leader.send({ effects: ['pause'] });
 
 test.each([
-  ['a restore below level 6', true, 5, restore],
-  ['a pause after a restore', true, 6, (leader) => [restore(leader), pause(leader)]],
-  ['a restore during a pause', true, 6, (leader) => [pause(leader), restore(leader)]],
-  ['a mere pause', false, 6, pause],
-])('an effect that is emitted during %s may have run: %s', (_, mayHaveRun, level, begin) => {
+  ['a restore', true, restore],
+  ['a pause after a restore', true, (leader) => [restore(leader), pause(leader)]],
+  ['a restore during a pause', true, (leader) => [pause(leader), restore(leader)]],
+  ['a mere pause', false, pause],
+])('an effect that is emitted during %s may have run: %s', (_, mayHaveRun, begin) => {
   const leader = new Leading(definitionOf());
-  leader.level = level;
   begin(leader);
-  leader.level = 6;
   for (const key of [1, 2]) leader.command('emit', key);
   leader.command('cancel', 1);
   leader.send({ effects: ['resume'] });
@@ -268,14 +265,13 @@ test.each([
   expect(outcomesOf(leader)).toEqual(Array(2).fill({ reason: 'cancelled', mayHaveRun }));
 });
 
-test.each([5, 6])('a timer that was due before the resume at level %i may have run', (level) => {
+test('a timer that was due before the resume may have run', () => {
   const leader = new Leading(definitionOf());
-  leader.level = level;
   restore(leader);
   leader.paused = ['timers'];
   leader.command('schedule', [leader.date, leader.date + 1]);
   leader.send({ effects: ['resume'] });
-  Object.assign(leader, { level: 6, paused: [] });
+  leader.paused = [];
   leader.restart();
   leader.tick(10);
   for (const key of [0, 1]) {
@@ -436,26 +432,6 @@ test('an effect without bounds counts its attempts too, and needs no grant', () 
     return run.attempt;
   });
   expect(attempts).toEqual([1, 2, 3]);
-});
-
-test('below feature level 6 cancel is refused, and bounds apply once the level has risen', () => {
-  const leader = new Leading(definitionOf({ ...CANCELLABLE, maxAttempts: 2 }));
-  leader.level = 5;
-  leader.command('emit', 1);
-  for (let left = 3; left > 0; left -= 1) leader.end(settle(leader, 10_000)[0], DOWN);
-  expect(Object.keys(leader.listed[0]).sort().join()).toBe(
-    'dueAt,emittedAt,error,failures,input,key,name',
-  );
-  const keyed = { call: encodeRequest('cancel', 1), key: ['', 'k'] };
-  expect(leader.send(keyed)).toEqual({
-    rejected: 'LEVEL_TOO_LOW',
-    details: expect.stringContaining('npx seedraft level raise'),
-  });
-
-  leader.level = 6;
-  expect(leader.send(keyed)).toBe(0);
-  leader.end(settle(leader, 10_000)[0], DOWN);
-  expect(outcomesOf(leader)).toEqual(ended('maxAttempts', true));
 });
 
 test('a wrong use of cancel names its remedy', () => {

@@ -173,15 +173,3 @@ test('choosing an effect reads as little beside 2,500 owners that wait as beside
   const [, reads] = readsBeside(10);
   expect(readsBeside(2500)).toEqual([2, reads]);
 });
-
-test('below feature level 6 an effect has no owner, and later it has the shared one', () => {
-  const leader = leaderWith({ concurrency: 1, owner: () => 'tenant' });
-  leader.level = 5;
-  emitAs(leader, 'old', 3);
-  leader.level = 6;
-  const [hanging] = leader.begin();
-  emitAs(leader, 'new');
-  expect(ownersOf(leader)).toEqual({ old: undefined, new: 'tenant' });
-  leader.end(hanging, DOWN);
-  expect(inputsOf(leader.begin())).toEqual(['new']);
-});

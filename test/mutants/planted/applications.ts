@@ -45,6 +45,14 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
     test: CHANGING,
   },
   {
+    id: 'EFFECT-WITHOUT-HANDLE',
+    title: 'an effect is stored without the key under which it is cancelled (S30.emit)',
+    file: `${TABLES}/evaluation/emitter.ts`,
+    find: '      ...(handle && { handle }),',
+    replace: '      ...(handle === name && { handle }),',
+    test: ABANDONING,
+  },
+  {
     id: 'KEY-FOR-EACH-RUN',
     title: 'each run of an effect gets a new key (S30.commit)',
     file: RUNNER,

@@ -227,7 +227,7 @@ export const machine: readonly Mutant[] = [
     find: 'if (this.#keys.isIsolated && isAtomic(command)) {',
     replace: 'if (this.#keys.isIsolated && isAtomic(command) && guards.length === 0) {',
     expectedRule: 'S28',
-    scenarios: [],
+    scenarios: ['commands'],
     source: 'docs/key-value/key-value.md: a transaction is all or nothing',
   },
   {

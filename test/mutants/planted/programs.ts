@@ -162,8 +162,8 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     id: 'UNGUARDED-SCRIPT',
     title: 'a script writes results computed from values that have since changed',
     file: 'packages/api/src/resp/optimistic/transaction.ts',
-    find: 'transact([...work.guards, ...guards, ...usable], steps);',
-    replace: 'transact([...work.guards, ...usable], steps);',
+    find: 'transact([...work.guards, ...guards, ...ofNamespaces], steps);',
+    replace: 'transact([...work.guards, ...ofNamespaces], steps);',
     test: {
       file: 'test/api/resp-scripts.system.test.ts',
       name: 'scripts at every member that count the same key lose nothing',

@@ -112,6 +112,16 @@ export const promises: readonly Mutant[] = [
     source: 'a rolling upgrade: what the older version cannot read would stop it',
   },
   {
+    id: 'EARLY-COMMAND',
+    title: 'a leader takes commands before it has raised the feature level to the floor',
+    file: 'packages/replica/src/membership/early-proposals.ts',
+    find: '    if (!this.#mustWait()) return false;',
+    replace: '    if (!this.#mustWait() || input.at >= 0) return false;',
+    expectedRule: 'S23',
+    scenarios: ['regressions/commands-before-the-raise'],
+    source: 'seedraft 0.10.0: the first effects of a new cluster could not be cancelled',
+  },
+  {
     id: 'BATCH-INDEX',
     title: 'all commands of a batch are answered with the index of the first',
     file: 'packages/core/src/proposal.ts',

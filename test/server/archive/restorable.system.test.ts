@@ -3,10 +3,7 @@
  * and that a copy of a data directory deletes none of the original's backups.
  */
 import { cpSync } from 'node:fs';
-import { expect, onTestFinished, test } from 'vitest';
-import { ROOT } from '../../mutants/root.ts';
-import { programThatKeepsLevel } from '../../released/below-level.ts';
-import { MemberProcess } from '../../tools/members.ts';
+import { expect, test } from 'vitest';
 import { until } from '../../tools/until.ts';
 import { deployment, PREFIX } from './deployment.ts';
 
@@ -61,50 +58,39 @@ test('failed or lost backups are reported, and --bootstrap is refused even if on
   );
 });
 
-test.for(['below feature level 5', 'with a history'])(
-  'without an archive, %s, a copied cluster deletes no backup of the original, and restore --latest is refused once both have run',
-  async (kind) => {
-    const { store, members, list, start, file, text, seedraft, refuses } = await deployment(
-      1,
-      '--backup-every 1s --backup-keep 1 --raise-level-after 1d',
-    );
-    const [member] = members;
-    const founding = '--bootstrap --cluster shop --data original';
-    if (kind === 'below feature level 5') {
-      const listen = `--peer-listen ${member.peerAddress} --client-listen ${member.clientAddress} --http-listen off`;
-      const args = [programThatKeepsLevel(ROOT), ...`serve ${founding} ${listen}`.split(' ')];
-      const old = new MemberProcess({ file: process.execPath, args, cwd: file('.') }).start();
-      onTestFinished(() => old.end('SIGKILL'));
-      await until('a write', () => text('kv put key value').catch(() => null));
-      await old.end('SIGTERM');
-    }
-    await start(member, founding, NO_ARCHIVE);
-    await member.process.said(/deleted 1 old backup/);
-    await member.process.end('SIGTERM');
-    const before = backupsIn(store);
+test('without an archive, a copied cluster deletes no backup of the original, and restore --latest is refused once both have run', async () => {
+  const { store, members, list, start, file, seedraft, refuses } = await deployment(
+    1,
+    '--backup-every 1s --backup-keep 1',
+  );
+  const [member] = members;
+  const founding = '--bootstrap --cluster shop --data original';
+  await start(member, founding, NO_ARCHIVE);
+  await member.process.said(/deleted 1 old backup/);
+  await member.process.end('SIGTERM');
+  const before = backupsIn(store);
 
-    cpSync(file('original'), file('copy'), { recursive: true });
-    await start(member, '--data copy', NO_ARCHIVE);
-    await member.process.said(
-      /before this data directory was copied or moved.*deleted 1 old backup/s,
-    );
-    await member.process.end('SIGTERM');
-    expect(backupsIn(store)).toEqual(expect.arrayContaining(before));
+  cpSync(file('original'), file('copy'), { recursive: true });
+  await start(member, '--data copy', NO_ARCHIVE);
+  await member.process.said(
+    /before this data directory was copied or moved.*deleted 1 old backup/s,
+  );
+  await member.process.end('SIGTERM');
+  expect(backupsIn(store)).toEqual(expect.arrayContaining(before));
 
-    const restore = `restore ${PREFIX} --latest --members ${list} --data`;
-    expect(await seedraft(`${restore} moved`)).toMatchObject({
-      code: 0,
-      stderr: expect.stringMatching(/following.*copy for a test/s),
-    });
-    // Run the original again, and then the copy, which deletes its own earlier backup.
-    for (const data of ['original', 'copy']) {
-      await start(member, `--data ${data}`, NO_ARCHIVE);
-      await member.process.said(/deleted \d old backup/);
-      await member.process.end('SIGTERM');
-    }
-    await refuses(`${restore} refused`, /--latest: several/);
-  },
-);
+  const restore = `restore ${PREFIX} --latest --members ${list} --data`;
+  expect(await seedraft(`${restore} moved`)).toMatchObject({
+    code: 0,
+    stderr: expect.stringMatching(/following.*copy for a test/s),
+  });
+  // Run the original again, and then the copy, which deletes its own earlier backup.
+  for (const data of ['original', 'copy']) {
+    await start(member, `--data ${data}`, NO_ARCHIVE);
+    await member.process.said(/deleted \d old backup/);
+    await member.process.end('SIGTERM');
+  }
+  await refuses(`${restore} refused`, /--latest: several/);
+});
 
 test('status names a member with other settings for backups', async () => {
   const { members, list, start, text, archived } = await deployment(2);

@@ -411,6 +411,7 @@ export const RULE_PROOFS = {
     bug: 'EARLY-TRANSFER',
     in: scenario({ faults: [{ at: '500ms', transfer: 'follower' }] }),
   },
+  'S23.floor': { bug: 'EARLY-COMMAND', in: 'regressions/commands-before-the-raise' },
   'S23.level': {
     bug: patch(
       'replica/src/clients/admin-requests.ts',
@@ -418,7 +419,7 @@ export const RULE_PROOFS = {
       "return { type: 'Ok', index: 0, value: 1 };",
     ),
     in: scenario({
-      cluster: { mixed: [{ level: 1 }, {}, {}] },
+      cluster: { mixed: [{}, { level: 7 }, { level: 7 }] },
       faults: [
         { at: '0s', campaign: 'n2' },
         { at: '500ms', crash: 'n1', restart: '100ms' },
@@ -464,7 +465,6 @@ export const RULE_PROOFS = {
       'if (!this.#hasDifferedInRound) return;',
       'this.#member.state.isDisputed = true;',
     ),
-    in: scenario({ cluster: { mixed: [{ level: 5 }] } }),
   },
   'S23.dispute-copy': {
     bug: 'DISPUTED-COPY',

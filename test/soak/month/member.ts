@@ -32,7 +32,6 @@ const EXPECTED_PROBLEMS: ReadonlySet<string> = new Set([
   'DISK_SLOW',
   'BACKUP_NEEDED',
   'BACKUP_FAILED',
-  'ARCHIVE_WAITS',
   'ARCHIVE_LAGS',
 ]);
 

@@ -42,11 +42,6 @@ export function watchArchive(
   now: () => number,
 ): void {
   const status = (): ArchiveStatus | null => replica.archiveStatus(now());
-  problems.watch('ARCHIVE_WAITS', () =>
-    status() === null && replica.raft.role === 'leader' && replica.levelHeldBackBy.length > 0
-      ? 'The log is not archived until all members are connected. `npx seedraft status` names the members that you need to start.'
-      : null,
-  );
   problems.watch('ARCHIVE_LAGS', () => {
     const { lag = 0, gap, failure } = status() ?? {};
     if (gap || lag < LAGGING_INTERVALS * interval) return null;

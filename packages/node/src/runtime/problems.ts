@@ -96,11 +96,6 @@ export const PROBLEMS = {
     meaning:
       "the object store refuses deletions, drops metadata, uses cold storage, or holds another cluster's backups",
   },
-  ARCHIVE_WAITS: {
-    level: 'warn',
-    meaning: 'the log is not archived until all members are upgraded',
-    patience: 3000,
-  },
   ARCHIVE_LAGS: { level: 'warn', meaning: 'the archive of the log lags', worse: 'ARCHIVE_GAP' },
   ARCHIVE_GAP: {
     level: 'error',

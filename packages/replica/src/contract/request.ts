@@ -68,8 +68,8 @@ export type Switch = 'commands' | 'timers' | 'effects';
 export const SWITCHES: readonly Switch[] = ['commands', 'timers', 'effects'];
 
 /**
- * Pauses or resumes commands and timers; the answer lists those that are paused afterwards. A pause
- * raises the feature level to 5. Only the leader accepts it. For `effects` it only checks that the
+ * Pauses or resumes commands and timers; the answer lists those that are paused afterwards. Only the
+ * leader accepts it. For `effects` it only checks that the
  * machine can have some, since a command of the tables pauses them.
  */
 export interface SwitchRequest {

@@ -4,13 +4,13 @@
 import type { Entry, MemberId, Propose, Receive } from '../../../core/src/index.ts';
 import { decodeProposal, TICK } from '../contract/envelope.ts';
 import type { Evaluation } from '../contract/evaluation.ts';
-import { FLOOR_LEVEL } from '../contract/levels.ts';
 import type { About } from '../contract/messages.ts';
 import type { MachineInfo } from '../contract/ports.ts';
 import { whyWrong } from '../guards/wrong-state.ts';
 import type { Member } from '../member.ts';
 import { type IndexJump, MIN_JUMP } from '../membership/index-jump.ts';
 import type { KnownPeers } from '../membership/known-peers.ts';
+import type { RaiseLevel } from '../membership/raise-level.ts';
 import type { Snapshots } from '../snapshots/snapshots.ts';
 import { Announcements } from './announcements.ts';
 import { Budget, type Work } from './budget.ts';
@@ -25,6 +25,7 @@ export interface TablesOptions {
   readonly peers: KnownPeers;
   readonly snapshots: Snapshots;
   readonly jump: IndexJump;
+  readonly raiseLevel: RaiseLevel;
   readonly wallClock: () => number;
   isFull(): boolean;
   freeBytes(): number;
@@ -158,8 +159,8 @@ export class Tables {
   }
 
   #dateToEvaluate(): number | null {
-    const hasFloor = this.#member.state.level >= FLOOR_LEVEL;
-    return hasFloor && this.#isCurrentLeader && this.#deployment.mayEvaluate
+    if (this.#options.raiseLevel.isBelowFloor()) return null;
+    return this.#isCurrentLeader && this.#deployment.mayEvaluate
       ? this.#announcements.date()
       : null;
   }

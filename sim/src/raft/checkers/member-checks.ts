@@ -23,6 +23,7 @@ import { msg } from '../../violations/text.ts';
 import { Violation, violated } from '../../violations/violation.ts';
 import type { MemberWorld, Order, SimMember } from '../member.ts';
 import type { MemberHost } from '../member-host.ts';
+import { checkFloor } from './floor.ts';
 import { GuardedChanges } from './guarded-changes.ts';
 import { checkHandshakeFrames } from './handshake.ts';
 import { Limits } from './limits.ts';
@@ -244,6 +245,7 @@ export class MemberChecks {
     this.#guardedChanges?.onStep(message);
     this.wrongState.onStep(message, effects);
     this.#member.stopping?.rules.onStep(message);
+    checkFloor(this.#member, effects);
     if (message.type === 'ChangeMembership') this.#checkChange(message);
     else if (message.type === 'Receive' && message.rpc.type === 'ForwardProposal')
       this.#limits!.forwarded(message.rpc, (effects.persist?.entries.length ?? 0) > 0);

@@ -109,11 +109,13 @@ test.each(['memory', 'disk'])(
   async (state) => {
     // The cluster is founded as by 0.9.0, which leaves tables at level 4.
     const neverRaises = vi.spyOn(RaiseLevel.prototype, 'dueAt', 'get').mockReturnValue(Infinity);
+    const hasNoFloor = vi.spyOn(RaiseLevel.prototype, 'isBelowFloor').mockReturnValue(false);
     const old = await terminalWithMember({ machine: shop() });
     await old.text('call order');
     await old.text('backup saved');
     expect(old.node.status().level).toBe(4);
     neverRaises.mockRestore();
+    hasNoFloor.mockRestore();
     await old.refuses('cluster up --pause timers', '--pause requires --restore');
     const [address, clientAddress] = [await freeAddress(), await freeAddress()];
     const members = `--members 1=${address}/${clientAddress} --json`;
@@ -132,7 +134,7 @@ test.each(['memory', 'disk'])(
     });
     await node.commands.order();
     expect(await node.queries.count()).toBe(2);
-    expect(node.status()).toMatchObject({ level: 5, paused: ['timers', 'effects'] });
+    expect(node.status()).toMatchObject({ level: 6, paused: ['timers', 'effects'] });
     await text('resume timers');
     await until('the timer', async () => (await node.queries.count()) === 1);
   },
