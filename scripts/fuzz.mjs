@@ -6,7 +6,8 @@ import { fileURLToPath } from 'node:url';
 
 const COMMAND = new URL('../packages/seedraft/bin/seedraft.js', import.meta.url);
 const LOCKS = ['--config', 'test/locks/seedraft.config.ts', '--seeds', '3'];
-const CLUSTERS = ['bare', 'swarm', 'steady', 'steps', 'doubts', 'commands', '--for', '55s'];
+const SCENARIOS = ['bare', 'swarm', 'steady', 'steps', 'doubts', 'commands', 'membership/mistyped-removal'];
+const CLUSTERS = [...SCENARIOS, '--for', '55s'];
 
 if (process.argv.length === 2) {
   console.error(
@@ -20,7 +21,7 @@ if (process.argv.length === 2) {
 
   console.error(
     `\nnpx seedraft fuzz ${CLUSTERS.join(' ')}\n` +
-      'Each seed tests bare Raft cores, and whole members under random faults, under lasting ones, step by step, with writes in doubt, and with every command of the store. For all scenarios: npx seedraft fuzz\n',
+      'Each seed tests bare Raft cores, and whole members under random faults, under lasting ones, step by step, with writes in doubt, with every command of the store, and with removals that would end the majority. For all scenarios: npx seedraft fuzz\n',
   );
   process.argv.push(...CLUSTERS);
 }

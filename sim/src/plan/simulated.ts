@@ -18,6 +18,7 @@ export const SMALLER = {
     cacheBytes: 4096,
     pageRows: 10,
     fewestPrefetched: 1,
+    slowCheckBytes: 8192,
   },
   raiseLevelAfter: 300,
 } as const;

@@ -76,6 +76,9 @@ export class AnswersAreTrue extends Rule implements Hooks {
       'SKIPPED-WRITE',
       'M35',
       'OLD-ROWS',
+      'NO-GUARD',
+      'HALF-IS-ENOUGH',
+      'FULL-VOTER-COUNTS',
     ],
   };
   readonly steps = ['Read', 'Tick', 'replies'] as const;

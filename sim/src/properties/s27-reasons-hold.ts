@@ -32,7 +32,14 @@ export class ReasonsHold extends Rule implements Hooks {
     definition:
       'The reason given for a refusal is true, for example that another member leads or that the log is full. A member emits an event whenever it changes its role or truncates its log. A leader reports its backlog of uncommitted entries with the events `HighWater` and `LowWater`, which must alternate.',
     antecedent: 'requests that a member refused',
-    catches: ['FULL-TOO-SOON', 'OPEN-LEAK', 'LOCK-AT-LIMIT', 'QUOTA-LEAK'],
+    catches: [
+      'FULL-TOO-SOON',
+      'OPEN-LEAK',
+      'LOCK-AT-LIMIT',
+      'QUOTA-LEAK',
+      'NEVER-FORWARDS',
+      'ONE-HOP-SHORT',
+    ],
   };
   readonly steps = ['persist', 'replies', 'events'] as const;
   /** By leader: the uncommitted bytes at its high-water report, or null if it is not above it. */
@@ -58,10 +65,13 @@ export class ReasonsHold extends Rule implements Hooks {
     if (persist !== null && persist.truncateFrom > 0 && persist.snapshot === null) {
       this.#checkTruncation(step, persist.truncateFrom);
     }
-    if (replies.length === 0 || (message.type === 'Receive' && RELAYED.has(message.rpc.type)))
-      return;
+    if (replies.length === 0) return;
+    const isRelayed = message.type === 'Receive' && RELAYED.has(message.rpc.type);
     for (const reply of replies) {
-      if (reply.result.outcome === 'rejected') this.#checkRefusal(step, reply, reply.result);
+      const { result } = reply;
+      // All members allow the same number of hops.
+      if (result.outcome === 'rejected' && (!isRelayed || result.code === 'TOO_MANY_HOPS'))
+        this.#checkRefusal(step, reply, result);
     }
   }
 
@@ -76,10 +86,20 @@ export class ReasonsHold extends Rule implements Hooks {
 
   #holds(step: CoreStep, { type, id }: Reply, code: Refused['code']): boolean {
     const { shadow, raft, member, message } = step;
-    const { maxUncommittedBytes, maxLogBytes } = this.ledger.config;
+    const { maxUncommittedBytes, maxLogBytes, forwardProposals, maxForwardHops } =
+      this.ledger.config;
     switch (code) {
       case 'NOT_LEADER':
+        // A follower that forwards has no reason to send a command's client elsewhere.
+        if (
+          message.type === 'Propose' &&
+          forwardProposals &&
+          message.proposals.some((one) => one.id === id)
+        )
+          return false;
         return step.role !== 'leader' && (type === 'ReadReply' || raft.leader !== 0);
+      case 'TOO_MANY_HOPS':
+        return maxForwardHops === 0;
       case 'NO_LEADER':
         // A read that timed out gets the same answer.
         return (

@@ -34,6 +34,8 @@ export interface CoreWorld extends FaultWorld, Pick<RaftFaultWorld, 'changeMembe
    * member that is busy or paused.
    */
   messagesUnderWay(): Iterable<MemberMessage>;
+  /** Whether a change of members waits for the voters' answers. Bare cores hold none. */
+  isChangeHeld?(): boolean;
 }
 
 /** Thrown if the state before the phase makes liveness impossible. The run is then inconclusive. */
@@ -69,6 +71,8 @@ class CorePicker {
     const configurations = [...known, ...this.#promotable(known, candidates)];
     const preferred = draw.pick('preferred', PREFERENCES);
     const order = inOrder(draw.shuffle('core', candidates), preferred);
+    // A change that has not begun may need any of them.
+    if (this.#world.isChangeHeld?.()) for (const shadow of order) this.#admit(shadow);
     const missing = () => configurations.find((one) => !isQuorum(one, (id) => this.#counts(id)));
     for (const shadow of order) {
       const lacking = missing();

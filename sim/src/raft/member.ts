@@ -44,7 +44,7 @@ import type { Digest, MemberView, RowStep, StoreStep } from '../plan/observer.ts
 import { unhandledError } from '../properties/s22-bounds.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Clock, Micros } from '../time/clock.ts';
-import type { CheckedRows } from './checkers/checked-rows.ts';
+import type { CheckDone, CheckedRows } from './checkers/checked-rows.ts';
 import type { CheckedStore } from './checkers/checked-store.ts';
 import { MemberChecks } from './checkers/member-checks.ts';
 import { DiskEvents } from './disk-events.ts';
@@ -209,6 +209,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
 
   override stopped(): void {
     super.stopped();
+    this.replica?.releaseMachine();
     closeMachine(this.machine);
     this.replica = null;
     this.machine = null;
@@ -365,6 +366,9 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
         return;
       case EventKind.RowsFailed:
         replica.rowsFailed(at, ordinal, item as string);
+        return;
+      case EventKind.RowsCheckDue:
+        this.rows!.checkPage((done) => replica.rowsCheckDue(at, done), item as CheckDone);
         return;
       case EventKind.BootstrapWritten:
         replica.bootstrapWritten(at);

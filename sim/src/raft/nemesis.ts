@@ -259,6 +259,10 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     this.#world.roster.wallClocks.step(id, by);
   }
 
+  isChangeHeld(): boolean {
+    return this.#world.members.some(({ isRunning, checks }) => isRunning && checks.holdsChange);
+  }
+
   revive(id: MemberId): boolean {
     const member = this.#world.member(id);
     if (member.gone || member.hasAmnesia) return false;

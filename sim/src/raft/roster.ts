@@ -262,7 +262,6 @@ export class Roster {
     member.startedAt = this.#world.now;
     member.store = new CheckedStore(member.disk, member, this.#world.plan);
 
-    const steady = this.#world.plan.steady && { slowCheckBytes: SIMULATED.rows.mostBytes };
     const replica = new Replica({
       id: member.id,
       raft,
@@ -278,7 +277,7 @@ export class Roster {
       skipEntries: [],
       transport: member,
       store: member.store,
-      ...(member.rows && { rows: { store: member.rows, isUsed, ...SIMULATED.rows, ...steady } }),
+      ...(member.rows && { rows: { store: member.rows, isUsed, ...SIMULATED.rows } }),
       tracer: member,
       ...memberLimits(this.#world.plan),
       highestLevel: member.level,

@@ -18,6 +18,7 @@ import { EventKind } from '../time/choices.ts';
 import { msg } from '../violations/text.ts';
 import type { Order, SimMember } from './member.ts';
 import { Roster } from './roster.ts';
+import { RowVerifier } from './row-verifier.ts';
 
 export interface WorldOptions {
   readonly plan: Plan;
@@ -48,7 +49,7 @@ export class World extends Engine<SimMember> implements WorldView {
 
   /** Attaches observers, and starts the planned members. */
   start(observers: readonly Observer[]): void {
-    this.attach(observers);
+    this.attach([...observers, new RowVerifier(this)]);
     try {
       this.roster.start();
     } catch (thrown) {

@@ -40,6 +40,7 @@ export const EventKind = {
   Arriving: 29,
   /** The signal for a graceful stop. */
   Stop: 30,
+  RowsCheckDue: 31,
 } as const;
 
 const kindNames: readonly string[] = (() => {

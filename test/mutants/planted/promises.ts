@@ -2,6 +2,27 @@ import type { Mutant } from '../mutant.ts';
 
 export const promises: readonly Mutant[] = [
   {
+    id: 'NEVER-FORWARDS',
+    title: 'a follower refuses commands instead of forwarding them',
+    file: 'packages/core/src/proposal.ts',
+    find: "  if (!raft.config.forwardProposals || isSilenced(raft)) {\n    reject(raft, id, 0, raft.config.forwardProposals ? 'NOT_READY' : 'NOT_LEADER');",
+    replace:
+      "  if (raft.leader > 0) {\n    reject(raft, id, 0, isSilenced(raft) ? 'NOT_READY' : 'NOT_LEADER');",
+    expectedRule: 'S27',
+    scenarios: ['membership/mistyped-removal'],
+    source: 'clients of other protocols cannot follow a redirect: dissertation, section 6.2',
+  },
+  {
+    id: 'ONE-HOP-SHORT',
+    title: 'the leader refuses a forwarded command at the allowed number of hops',
+    file: 'packages/core/src/proposal.ts',
+    find: 'rpc.hops > raft.config.maxForwardHops',
+    replace: 'rpc.hops >= raft.config.maxForwardHops',
+    expectedRule: 'S27',
+    scenarios: ['membership/mistyped-removal'],
+    source: 'production allows exactly one hop, so every forwarded command would fail',
+  },
+  {
     id: 'SWALLOW',
     title: 'reads that are pending when a leader is deposed get no answer',
     file: 'packages/core/src/read.ts',

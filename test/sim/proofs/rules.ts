@@ -407,6 +407,10 @@ export const RULE_PROOFS = {
     bug: 'UPDATE-PRIORITY',
     in: scenario({ faults: [{ at: '500ms', update: 'n2', priority: 2 }] }),
   },
+  'S23.majority': {
+    bug: 'NO-GUARD',
+    in: scenario({ faults: [{ at: '500ms', remove: 'n2' }] }),
+  },
   'S23.transfer': {
     bug: 'EARLY-TRANSFER',
     in: scenario({ faults: [{ at: '500ms', transfer: 'follower' }] }),

@@ -1,6 +1,6 @@
 /**
  * Wraps a member's row store and checks its use in one boot. A state on disk may be very large, so
- * it is read as a whole only for a follower, a backup, or after a member's rows have failed their
+ * it is read as a whole only for a follower, a backup, the verifier, or after a member's rows have failed their
  * check (S25). Frozen views and dropped rows take
  * space until they are released (S22).
  */
@@ -12,6 +12,8 @@ import type { Part } from '../../violations/text.ts';
 import { msg, ref } from '../../violations/text.ts';
 import type { Violation } from '../../violations/violation.ts';
 import { violated } from '../../violations/violation.ts';
+
+export type CheckDone = (isOver: boolean) => void;
 
 export class CheckedRows implements RowStore {
   readonly #rows: RowStore;
@@ -26,6 +28,9 @@ export class CheckedRows implements RowStore {
   /** The backups that were handed to an operator, and are neither read nor abandoned. */
   #openBackups = 0;
   readonly #views = new Set<number>();
+  /** True while the verifier's step runs, and the view of its pass, or 0. */
+  #isChecking = false;
+  #checkedView = 0;
   /** The last view that belongs to no snapshot yet, or 0. */
   #newest = 0;
   #beforeNewest = 0;
@@ -103,7 +108,29 @@ export class CheckedRows implements RowStore {
     throw this.#violation('S22.rows-space', 'keeps a frozen view of its rows that nobody reads');
   }
 
+  /**
+   * Runs a step of the verifier, which may read the whole state. It is left out while the rows are
+   * busy, since a view that is frozen later could not be told from that of a snapshot.
+   */
+  checkPage(step: (done: CheckDone) => void, done: CheckDone): void {
+    if (this.isBusy && this.#checkedView === 0) {
+      done(false);
+      return;
+    }
+    this.#isChecking = true;
+    step((isOver) => {
+      this.#isChecking = false;
+      if (isOver && this.#checkedView !== 0)
+        throw this.#violation('S22.rows-space', 'keeps the frozen view of a check that is over');
+      done(isOver);
+    });
+  }
+
   freeze(): number {
+    if (this.#isChecking) {
+      this.#checkedView = this.#rows.freeze();
+      return this.#checkedView;
+    }
     if (!this.#isWanted)
       throw this.#violation(
         'S25.scan',
@@ -116,6 +143,7 @@ export class CheckedRows implements RowStore {
   }
 
   release(view: number): void {
+    if (view === this.#checkedView) this.#checkedView = 0;
     this.#views.delete(view);
     this.#rows.release(view);
   }

@@ -50,12 +50,12 @@ export class MemberChecks {
   indexOfMove: Index = 0;
   /** The newest snapshot that the member has taken itself, and the version of the machine in it. */
   #taken: { readonly id: string; readonly version: number } | null = null;
-  // Each boot gets new ones of these. The last four stay null in a run that does not need them.
+  // Each boot gets new ones of these. The last three stay null in a run that does not need them.
   #progressRules: MemberProgressRules | null = null;
   #limits: Limits | null = null;
   #snapshotAudit: SnapshotAudit | null = null;
-  #stateAudit: StateAudit | null = null;
   #guardedChanges: GuardedChanges | null = null;
+  #stateAudit: StateAudit | null = null;
   #wakeUps: WakeUps | null = null;
   #watchAge: WatchAge | null = null;
 
@@ -90,6 +90,10 @@ export class MemberChecks {
     return !this.#progressRules!.lacksConfiguration(this.#member.replica!);
   }
 
+  get holdsChange(): boolean {
+    return this.#guardedChanges!.held > 0;
+  }
+
   // --- boots
 
   beginBoot(host: MemberHost | null, recovered: RecoveredMember): void {
@@ -105,8 +109,8 @@ export class MemberChecks {
     this.#limits = new Limits(member, plan);
     this.#snapshotAudit = new SnapshotAudit(member, plan);
     this.#stateAudit = isOn('S22') ? new StateAudit(member) : null;
-    this.#guardedChanges = isOn('S23') ? new GuardedChanges(member) : null;
-    this.#wakeUps = this.#guardedChanges && new WakeUps(member, host, this.#guardedChanges);
+    this.#guardedChanges = new GuardedChanges(member, isOn('S23'));
+    this.#wakeUps = isOn('S23') ? new WakeUps(member, host, this.#guardedChanges) : null;
     this.#watchAge = isOn('S23') && isWatched ? new WatchAge(member) : null;
   }
 
@@ -195,7 +199,7 @@ export class MemberChecks {
   onRequest(requestId: number, asked: Submission | Order): void {
     this.#wakeUps?.asked(requestId, asked);
     if (asked.request.type === 'ChangeMembership')
-      this.#guardedChanges?.asked(requestId, asked.request);
+      this.#guardedChanges!.asked(requestId, asked.request);
     this.#limits!.asked(requestId, asked.request, this.#requests.size);
     if (!('client' in asked) && asked.request.type === 'Capture') this.#member.rows?.wanted();
   }
@@ -225,7 +229,7 @@ export class MemberChecks {
     this.wrongState.onReply(asked.request as AskedRequest['request'], reply);
     this.#limits!.answered(requestId, reply, this.#requests.size);
     this.#wakeUps?.answered(requestId);
-    this.#guardedChanges?.answered(requestId);
+    this.#guardedChanges!.answered(requestId);
     if (member.rows?.isUsed && reply.type === 'Ok' && asked.request.type === 'Capture')
       member.rows.backupBegan();
   }
