@@ -5,6 +5,8 @@
 
 import { expect, test } from 'vitest';
 import members from '../../packages/chaos/src/members/config.ts';
+import { machineOf } from '../../packages/chaos/src/members/ports.ts';
+import { campaignOf } from '../../packages/programs/src/run/cluster-members.ts';
 import { checkAgainstModel, defineScenario, scenarioToPlan } from '../../sim/src/index.ts';
 import { membersWith } from '../mutants/members.ts';
 import { PROGRAMS } from '../mutants/planted/programs.ts';
@@ -90,6 +92,34 @@ test.each(['mixed', 'restarts', 'cuts', 'joins'])('the scenario %s is short', as
   expect(result).toMatchObject({ verdict: 'pass', sentence: null });
   expect(result.faults).not.toEqual({});
   expect(result.events).toBeLessThan(20_000);
+});
+
+/** The first seed that draws this machine for a scenario. */
+function seedWith(name, kind) {
+  const programs = { machines: ['store-1', 'store-2', 'store-3'] };
+  const drawnBy = (seed) =>
+    campaignOf(scenarioToPlan(defineScenario({ name }), `${seed}`, { programs })).drawn;
+  return Array.from({ length: 50 }, (_, at) => at + 1).find(
+    (seed) => machineOf(name, drawnBy(seed)) === kind,
+  );
+}
+
+test('graceful stops deploy a second version of tables, and every effect ends', async () => {
+  const { result, system } = await play(scenarioNamed('stops'), seedWith('stops', 'tables'));
+  expect(result).toMatchObject({ verdict: 'pass', sentence: null, missedFaults: [] });
+  expect(system.world.printed.map(({ line }) => line).join('\n')).toMatch(/version 2/);
+});
+
+test.for([
+  ['class', '14s'],
+  ['replayed', '1s'],
+])('a %s that miscounts is replaced after an outage of %s', async ([kind, restart]) => {
+  const { faults, ...usual } = scenarioNamed('miscount');
+  const workload = { ...usual.workload, for: `${Number.parseInt(restart, 10) + 3}s` };
+  const scenario = { ...usual, workload, faults: [{ ...faults[0], restart }] };
+  const { result, system } = await play(scenario, seedWith('miscount', kind));
+  expect(result).toMatchObject({ verdict: 'pass', sentence: null, missedFaults: [] });
+  expect(system.world.hostNamed('store-2').wasWiped).toBe(true);
 });
 
 test('each long scenario takes the place of a short one for about one seed in twenty', () => {

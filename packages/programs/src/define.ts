@@ -77,6 +77,8 @@ export interface MemberStart {
   readonly isBefore: boolean;
   /** @internal The name of the scenario, for `fuzz members`. */
   readonly scenario?: string;
+  /** @internal A number that is the same for all hosts of a run, for `fuzz members`. */
+  readonly drawn?: number;
   /** Returns an element chosen by the seed. */
   pick<T>(list: readonly T[]): T;
 }

@@ -45,7 +45,7 @@ export const openNative: OpenStore = async (endpoints, timeout) => {
   };
 };
 
-async function answerOf<T>(answer: Promise<T>): Promise<T> {
+export async function answerOf<T>(answer: Promise<T>): Promise<T> {
   try {
     return await answer;
   } catch (error) {

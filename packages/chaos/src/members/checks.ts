@@ -1,7 +1,8 @@
 /** What the first client checks once the faults have ended, in this order. Each throws an error. */
 import { checkBackgroundWork } from './background-checks.ts';
+import { checkNotices } from './client/machine-stores.ts';
 import { GUARANTEES } from './guarantees.ts';
-import { control, within } from './inspect.ts';
+import { control, MACHINE_KIND, within } from './inspect.ts';
 import { MEMBERS } from './ports.ts';
 import { checkRoles } from './roles.ts';
 import { checkAlarms, checkStatus } from './status-checks.ts';
@@ -20,7 +21,11 @@ type Checks = Readonly<Record<string, () => Promise<void>>>;
 /** The only checks of a short run. The others are a fixed script, which costs more than that run. */
 export const FIRST_CHECKS: Checks = {
   'joiners become voters, and a demoted member stays a learner': checkRoles,
-  "each member's status is true": () => within(GUARANTEED_WITHIN, setClocks).then(checkStatus),
+  'every bounded effect ends': async () => {
+    await within(GUARANTEED_WITHIN, setClocks);
+    if (MACHINE_KIND === 'tables') await within(GUARANTEED_WITHIN, checkNotices);
+  },
+  "each member's status is true": checkStatus,
 };
 
 export const CHECKS: Checks = {

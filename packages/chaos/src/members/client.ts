@@ -15,13 +15,14 @@ import { CHECKS, FIRST_CHECKS } from './checks.ts';
 import { coordinate, exposeWatched } from './client/coordination.ts';
 import { pick } from './client/draw.ts';
 import { drawImport } from './client/imports.ts';
+import { openMachine } from './client/machine-stores.ts';
 import { meetOtherClusters } from './client/other-clusters.ts';
 import { pipelinedQuery } from './client/pipelining.ts';
 import { drawRound, type Round, roundOf, runTasks, titleOf, withClients } from './client/round.ts';
 import { costOf } from './client/task.ts';
 import { drawTimedRounds } from './client/timed-rounds.ts';
 import { askRedis, PAGES } from './guarantees.ts';
-import { control } from './inspect.ts';
+import { control, MACHINE_KIND } from './inspect.ts';
 import {
   BALANCER,
   BUCKET,
@@ -65,8 +66,9 @@ const CHANGES_AT = 1500;
 const MAX_OUTAGE = 3500;
 
 const scenario = process.env.SCENARIO ?? '';
+const isStore = MACHINE_KIND === 'store';
 const api: ChaosApi =
-  isBalanced(scenario) || Math.random() < NATIVE_SHARE ? 'native' : pick(CHAOS_APIS);
+  isBalanced(scenario) || !isStore || Math.random() < NATIVE_SHARE ? 'native' : pick(CHAOS_APIS);
 const own = api === 'redis' ? BYTES : KEYS;
 const readable = api === 'native' ? [...KEYS, ...BYTES] : own;
 let store: Store | null = null;
@@ -106,7 +108,9 @@ async function get(store: Store, key: string): Promise<void> {
 
 /** Opens a store. Resolves with null if no member answers. */
 const open = (api: ChaosApi, hosts = MEMBERS): Promise<Store | null> =>
-  STORES[api](() => hosts.map((name) => `${name}:${PORTS[api]}`), TIMEOUT_MS);
+  isStore
+    ? STORES[api](() => hosts.map((name) => `${name}:${PORTS[api]}`), TIMEOUT_MS)
+    : openMachine(MACHINE_KIND, TIMEOUT_MS);
 
 export default async function iterate({ client, iteration }: ClientIteration): Promise<void> {
   if (isTimed(scenario) || scenario === IMPORTS) {
@@ -133,7 +137,7 @@ export default async function iterate({ client, iteration }: ClientIteration): P
     void rollOut(() => stage !== 'faults');
   if (isBalanced(scenario) && performance.now() - servedAt > MAX_OUTAGE)
     expose('outage', `${hostname()} has had no answer since ${Math.round(servedAt)} ms`);
-  if (isJoining(scenario)) return readOrWrite(client, iteration);
+  if (isJoining(scenario) || !isStore) return readOrWrite(client, iteration);
 
   if (scenario === PIPELINING) await runAmidFaults(roundOf(pipelinedQuery));
   if (performance.now() >= nextRoundAt) {
@@ -216,8 +220,8 @@ export async function afterwards(): Promise<void> {
   if (stage === 'checked') return;
   if (stage === 'faults') {
     stage = 'healed';
-    if (isShort(scenario)) void exposeWatched();
-    const reading = setInterval(() => void exposeWatched(), 1000);
+    if (isShort(scenario) && isStore) void exposeWatched();
+    const reading = setInterval(() => isStore && void exposeWatched(), 1000);
     setTimeout(() => {
       clearInterval(reading);
       expose('isLate', true);

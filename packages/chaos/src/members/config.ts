@@ -27,8 +27,10 @@ import {
   isPlain,
   isShort,
   isTimed,
+  MACHINE_HTTP_PORT,
   MEMBERS,
   MIXED,
+  machineOf,
   OTHER_CLUSTERS,
   PEER_PORTS,
   PORTS,
@@ -90,6 +92,15 @@ const RECOVERY_MS = 6000;
 const { native: _, ...api } = PORTS;
 const MOVING = MEMBERS.at(-1);
 
+/** Each restart deploys the second version of the tables. */
+function settingsOfMachine({ machine: host, start, scenario, drawn }: MemberStart): Settings {
+  const kind = machineOf(scenario, drawn);
+  if (kind === 'store') return {};
+  const api = `http=${host}:${MACHINE_HTTP_PORT}`;
+  if (kind !== 'tables') return { machine: kind, api, state: 'memory' };
+  return { machine: start > 1 ? 'tables-2' : kind, api };
+}
+
 function drawSettings({ machine, start, pick, scenario }: MemberStart): Settings {
   if (isTimed(scenario) || scenario === OTHER_CLUSTERS || scenario === IMPORTS) return {};
   const hosts = isBalanced(scenario) ? [BALANCER] : MEMBERS.filter((one) => one !== machine);
@@ -132,7 +143,11 @@ export default defineConfig({
       ...cluster({
         members: MEMBERS.length,
         api,
-        settings: (start) => ({ 'state-cache': `${STATE_CACHE}B`, ...drawSettings(start) }),
+        settings: (start) => ({
+          'state-cache': `${STATE_CACHE}B`,
+          ...drawSettings(start),
+          ...settingsOfMachine(start),
+        }),
       }),
     },
   },
@@ -186,6 +201,8 @@ export default defineConfig({
       exposed['client-1']?.replaced === MEMBERS.length,
     'a change that would end the majority is refused': ({ exposed }) =>
       `${exposed['client-1']?.refusal}`.includes('no majority'),
+    'a member that miscounts is replaced': ({ log }) =>
+      log.some(({ line }) => line.includes('STATE_DIVERGED')),
     'an answer is lost': ({ operations }) => operations.some(({ outcome }) => outcome === 'failed'),
   },
   scenarios: SHORT_SCENARIOS,

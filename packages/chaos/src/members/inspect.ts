@@ -4,11 +4,13 @@ import { expose } from 'seedraft/programs';
 import type { Member } from '../../../core/src/index.ts';
 import { exchange } from '../clients/http.ts';
 import { call } from './json-calls.ts';
-import { CONTROL_PORT, HTTP_PORT, isPlain, MEMBERS } from './ports.ts';
+import { CONTROL_PORT, HTTP_PORT, isPlain, type MachineKind, MEMBERS, machineOf } from './ports.ts';
 import type { ClusterName, Inspection } from './preload.ts';
 
 /** In ms. */
 const POLL_INTERVAL = 700;
+
+export const MACHINE_KIND: MachineKind = machineOf(process.env.SCENARIO, Number(process.env.DRAWN));
 
 export const CLUSTERS: readonly ClusterName[] = isPlain(process.env.SCENARIO)
   ? ['store']

@@ -5,20 +5,11 @@
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { defineMachine, table } from '../../../machine/src/index.ts';
+import { unchecked } from './unchecked.ts';
 
 /** In ms. */
 const DELAY = 300;
 const FAILING_RUNS = 0.2;
-
-/** A Standard Schema that accepts anything, since loading zod would slow every start. */
-const unchecked = <T>() => ({
-  '~standard': {
-    version: 1 as const,
-    vendor: 'seedraft',
-    validate: (value: unknown) => ({ value: value as T }),
-    types: undefined as { input: T; output: T } | undefined,
-  },
-});
 
 /** A job fails at most once in a process, which bounds its delay. */
 const failed = new Set<string>();

@@ -25,9 +25,31 @@ export const isJoining = (scenario = ''): boolean =>
   ['joins', 'promotions', DEMOTIONS].includes(scenario) || isBalanced(scenario);
 /** The scenario whose place a long one sometimes takes. */
 export const MIXED = 'mixed';
-/** These run the store alone, without the cluster with tables and without backups. */
+/** The scenario in which members only stop gracefully. */
+export const STOPS = 'stops';
+/** The scenario in which a user's machine meets every fault. */
+export const ANY_MACHINE = 'machines';
+/** The scenario in which the machine of one member miscounts, while another member is down. */
+export const MISCOUNT = 'miscount';
+export const MISCOUNTER = 'store-2';
+
+export type MachineKind = 'store' | 'tables' | 'class' | 'replayed';
+const MACHINES_OF: Readonly<Record<string, readonly MachineKind[]>> = {
+  [STOPS]: ['store', 'tables', 'class', 'replayed'],
+  [ANY_MACHINE]: ['tables', 'tables', 'class', 'replayed'],
+  // With tables only the leader runs a command, so members cannot differ.
+  [MISCOUNT]: ['class', 'replayed'],
+};
+
+/** What the members serve. `drawn` is the number that the seed gives to all hosts of a run. */
+export function machineOf(scenario = '', drawn = 0): MachineKind {
+  const kinds = MACHINES_OF[scenario] ?? ['store'];
+  return kinds[drawn % kinds.length]!;
+}
+
+/** These run one cluster, without that of jobs.ts and without backups. */
 export const isPlain = (scenario = ''): boolean =>
-  isJoining(scenario) || ['restarts', 'cuts'].includes(scenario);
+  isJoining(scenario) || ['restarts', 'cuts'].includes(scenario) || scenario in MACHINES_OF;
 /** In these, clients wait only briefly, and most of the checks after healing are left out. */
 export const isShort = (scenario = ''): boolean => isPlain(scenario) || scenario === MIXED;
 /** The scenario in which the client often sends a query without awaiting the command before it. */
@@ -39,6 +61,8 @@ export const OTHER_CLUSTERS = 'other-clusters';
 export const SPARE_PEER_PORTS = { own: 7200, stranger: 7210 };
 export const SPARE_CLIENT_PORT = 7201;
 export const HTTP_PORT = 7002;
+/** The HTTP API of a machine of machines.ts. */
+export const MACHINE_HTTP_PORT = 8080;
 export const PEER_PORTS = [7000, 7010];
 /**
  * The ports that preload.ts opens: the peer, client and HTTP ports of the cluster that runs

@@ -7,9 +7,11 @@ import type { EventEmitter } from 'node:events';
 import { hostname } from 'node:os';
 import type { NetworkKnobs } from '../../../../sim/src/index.ts';
 import type { HeldSocket } from '../../../programs/src/index.ts';
+import type { StateMachine } from '../../../replica/src/index.ts';
 import { createNode, NODE_STARTED, type NodeHandle } from '../../../server/src/index.ts';
 import { jobs } from './jobs.ts';
 import { serveCalls } from './json-calls.ts';
+import { isMiscounter, MACHINES } from './machines.ts';
 import {
   CONTROL_PORT,
   isPlain,
@@ -58,6 +60,8 @@ export interface Observation {
   readonly writtenBytes: number;
 }
 
+/** The user's machine that `serve` runs, if any. */
+let served: StateMachine | undefined;
 const snapshotEntries = Number(process.env.SEEDRAFT_SNAPSHOT_ENTRIES);
 
 async function startJobs(store: Node) {
@@ -98,6 +102,9 @@ async function startJobs(store: Node) {
 async function accompany(store: Node): Promise<void> {
   // The simulator aims its faults at the node that was announced last.
   process.removeAllListeners(NODE_STARTED);
+  // The operator replaces a member that has stopped with good reason. Any other stop is a failure.
+  if (isMiscounter)
+    void store.stopped.then(({ code }) => code === 'STATE_DIVERGED' && MACHINE.wipe(100));
   const node = isPlain(process.env.SCENARIO) ? null : await startJobs(store);
 
   const nodes: Record<ClusterName, Node> = { store, jobs: node! };
@@ -113,11 +120,10 @@ async function accompany(store: Node): Promise<void> {
     transfer: ([name, target]: [ClusterName, number]) =>
       nodes[name].request({ type: 'TransferLeadership', target }),
     add: (id: string) => node!.commands.add(id),
-    date: () =>
-      Math.max(
-        Date.now(),
-        node ? (node.stateMachine as NodeHandle['stateMachine']).evaluation!.head().date : 0,
-      ),
+    date: () => {
+      const machine = (node?.stateMachine as StateMachine | undefined) ?? served;
+      return Math.max(Date.now(), machine?.evaluation?.head().date ?? 0);
+    },
     advanceDate: (to: number) => MACHINE.stepDate(Math.max(0, to - Date.now())),
     live: () => live,
     wipe: (ms: number) => MACHINE.wipe(ms),
@@ -137,6 +143,12 @@ async function accompany(store: Node): Promise<void> {
   for await (const open of node?.live.open() ?? [])
     Object.assign(live, { results: live.results + 1, open });
 }
+
+/** `serve` gets its `--machine` from here, since a run of this campaign has no project. */
+export const importMachine = (name: keyof typeof MACHINES) => (): unknown => {
+  served = (name === 'class' ? new MACHINES.class() : MACHINES[name]()) as StateMachine;
+  return served;
+};
 
 /** The simulator accepts this end only after a fault of the disk. */
 function exit(reason: unknown): never {

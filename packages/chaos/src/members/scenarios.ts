@@ -1,15 +1,18 @@
 /** The scenarios of `seedraft fuzz members`. */
 import {
+  ANY_MACHINE,
   CUT_OFF,
   DEMOTIONS,
   IMPORTS,
   JOBS_PORT,
+  MISCOUNT,
   MIXED,
   OTHER_CLUSTERS,
   PEER_PORTS,
   PIPELINING,
   PORTS,
   ROLLOUT,
+  STOPS,
   TIMED_RUNS,
   WRONG_ID,
 } from './ports.ts';
@@ -20,6 +23,15 @@ const BRIEF = { clients: 2, rate: 20, for: '2500ms' };
 const LIGHT = { clients: 1, rate: 10, for: '2500ms' };
 
 const SPARSE = { clients: 1, rate: 5 };
+
+/** Restarts the members in turn. With tables, none keeps the first version. */
+const DEPLOYMENT = ['1100ms', '1700ms', '2300ms'].map((at, position) => ({
+  at,
+  own: 'SIGTERM',
+  target: `n${position + 1}`,
+  for: '50ms..500ms',
+}));
+const DEPLOYING = { clients: 2, rate: 10, for: '3s' };
 
 /** Every seed runs these. */
 export const SHORT_SCENARIOS: Scenarios = [
@@ -61,6 +73,21 @@ export const SHORT_SCENARIOS: Scenarios = [
       { at: '100ms..1200ms', wipe: 'n3', rejoin: '1ms..100ms' },
       { at: '1500ms..2400ms', crash: 'n3', restart: '1ms..300ms' },
     ],
+  },
+  { name: ANY_MACHINE, swarm: 'all', workload: DEPLOYING, faults: DEPLOYMENT },
+  {
+    name: STOPS,
+    workload: DEPLOYING,
+    faults: [
+      { at: '500ms..800ms', own: 'SIGTERM', target: 'leader', for: '50ms..300ms' },
+      ...DEPLOYMENT,
+    ],
+  },
+  {
+    name: MISCOUNT,
+    // After a long outage the other two dispute. After a short one the third voter decides at once.
+    workload: { ...SPARSE, rate: 2, for: '20s' },
+    faults: [{ at: '1200ms..1500ms', crash: 'n3', restart: '1s..18s' }],
   },
   { name: ROLLOUT, workload: { ...SPARSE, for: '4s' } },
   {

@@ -17,6 +17,7 @@ import {
   JOBS_CLIENT_PORT,
   JOBS_HTTP_PORT,
   JOBS_PORT,
+  MACHINE_HTTP_PORT,
   MEMBERS,
   PEER_PORTS,
   PORTS,
@@ -90,7 +91,11 @@ function checkRaft(
   });
   if (status.rows !== undefined) {
     const { tables, version } = leader.rows!;
-    assertFields(`the tables of ${who}`, status.rows, { tables, version, liveQueries: 1 });
+    assertFields(`the tables of ${who}`, status.rows, {
+      tables,
+      version,
+      liveQueries: status.clusterId === 'jobs' ? 1 : 0,
+    });
   }
 
   const sinceSnapshot = status.appliedIndex - status.snapshotIndex;
@@ -127,7 +132,12 @@ function checkConnections(who: string, { status, metrics, sockets }: Inspection)
   const acceptedAt = (ports: readonly number[]): Inspection['sockets'] =>
     sockets.filter(({ isDialed, port }) => !isDialed && ports.includes(port));
   // All members in one process share one connection count.
-  const accepted = acceptedAt([...Object.values(PORTS), JOBS_CLIENT_PORT, JOBS_HTTP_PORT]);
+  const accepted = acceptedAt([
+    ...Object.values(PORTS),
+    JOBS_CLIENT_PORT,
+    JOBS_HTTP_PORT,
+    MACHINE_HTTP_PORT,
+  ]);
   const dead = accepted.find(({ isWorking }) => !isWorking);
   if (dead !== undefined)
     throw new Error(`${who} keeps a dead connection from ${dead.peer} to port ${dead.port}`);

@@ -1,6 +1,13 @@
 /** The machines of a run that are members of a seedraft `cluster()`. */
 
-import { join, msg, type Phase, Violation } from '../../../../sim/src/index.ts';
+import {
+  join,
+  msg,
+  type Phase,
+  type Plan,
+  Randomness,
+  Violation,
+} from '../../../../sim/src/index.ts';
 import type { RunningNode } from '../../../node/src/index.ts';
 import type { MemberStart } from '../define.ts';
 import type { Host } from './host.ts';
@@ -15,6 +22,11 @@ const CONVERGE_TIMEOUT = 15_000_000;
 
 /** The exit code of a member that is stopped during startup. */
 const INTERRUPTED = 130;
+
+/** What the members and clients of `fuzz members` know of their run. */
+export function campaignOf({ scenario, root }: Plan): { scenario: string; drawn: number } {
+  return { scenario, drawn: new Randomness(root).stream('campaign', 0).below(1 << 16) };
+}
 
 export class ClusterMembers {
   readonly #world: ProgramWorld;
@@ -58,7 +70,7 @@ export class ClusterMembers {
   describeStart({ id, name, boots, isBefore }: Host): MemberStart {
     const draws = this.#world.randomness.stream('settings', id);
     const pick: MemberStart['pick'] = (list) => list[draws.below(list.length)]!;
-    return { machine: name, start: boots, isBefore, pick, scenario: this.#world.plan.scenario };
+    return { machine: name, start: boots, isBefore, pick, ...campaignOf(this.#world.plan) };
   }
 
   /** Whether the member was stopped on purpose or had a disk fault. */

@@ -25,7 +25,7 @@ import type { ProgramsConfig } from '../define.ts';
 import { type Activity, unlessLimited } from './activity.ts';
 import { Causes } from './causes/causes.ts';
 import { assertClient, ClientIterations, type ClientModule } from './client-iterations.ts';
-import { ClusterMembers, SAME } from './cluster-members.ts';
+import { ClusterMembers, campaignOf, SAME } from './cluster-members.ts';
 import { databasesOf } from './databases.ts';
 import { DRIVER, Drivers } from './drivers.ts';
 import { Exchanges } from './exchange.ts';
@@ -95,6 +95,7 @@ export class ProgramsSystem implements System {
     const machines = machinesOf(config);
     const all = [...machines, ...clientMachines(config, plan.workload.clients)];
     const isOwnCampaign = machines.some(({ member }) => member?.definition.additions !== undefined);
+    const { scenario, drawn } = campaignOf(plan);
     this.world = new ProgramWorld({
       // TCP's checksum would drop damaged segments, so real bytes add nothing.
       plan: { ...plan, bytes: false },
@@ -103,7 +104,9 @@ export class ProgramsSystem implements System {
         program: readyProgramOf(loaded, machine) ?? programOf(loaded, machine, machine.file),
         ...(machine.before !== undefined && { before: programOf(loaded, machine, machine.before) }),
         ...(machine.files && { files: new InstalledFiles(machine.files, copies) }),
-        env: isOwnCampaign ? { ...machine.env, SCENARIO: plan.scenario } : machine.env,
+        env: isOwnCampaign
+          ? { ...machine.env, SCENARIO: scenario, DRAWN: `${drawn}` }
+          : machine.env,
         ends: machine.file !== config.client,
         ...(machine.member && {
           ended: (code) => this.#memberEnded(machine.name, code),

@@ -44,26 +44,35 @@ const WITHOUT_MACHINE: Plugin = {
  * Replacements for modules of `support` in a member that sees the project. `serve` compiles no
  * `--machine`: the file is loaded like that of any program, so a run folder saves it.
  */
-const SUPPORT_MODULES: Readonly<Record<string, string>> = {
+const supportModules = (importMachine: string): Readonly<Record<string, string>> => ({
   // The member is not the project's installation of seedraft, and must not look for itself there.
   'package-manager': `export const packageManager = () => ({ runs: 'npx' }), foldersUp = () => [];`,
   // `serve` deletes the folder of `module` afterwards.
   bundle: `export const bundleToImport = async (file) => ({ file, module: '/tmp/seedraft-config/none' });`,
   'repeatable-bundle': `
-    import * as server from 'seedraft/server';
+    ${importMachine}
     import { defaultOf, loading } from './import-bundle.js';
     export async function importRepeatable({ file }) {
       // The settings have been read. This turns off the time limits, which use real time.
       process.env.SEEDRAFT_SIMULATION = '1';
-      return () => loading(file, async () => defaultOf(await MACHINE.importMachine(file, server)));
+      return () => loading(file, async () => defaultOf(await importMachine(file)));
     }`,
-};
+});
 
-const MACHINE_OF_PROJECT: Plugin = {
-  name: 'machine of the project',
+const FROM_PROJECT = `
+  import * as server from 'seedraft/server';
+  const importMachine = (file) => MACHINE.importMachine(file, server);`;
+
+const fromPreload = (preload: string): string => `
+  import { importMachine as machineNamed } from ${JSON.stringify(preload)};
+  const importMachine = (file) => ({ default: machineNamed(file) });`;
+
+/** `importMachine` is the code that declares a function of that name. */
+const withMachine = (importMachine: string): Plugin => ({
+  name: 'with a machine',
   setup: (build) => {
-    build.onLoad({ filter: /[/\\]support[/\\]dist[/\\][\w-]+\.js$/ }, (file) => {
-      const contents = SUPPORT_MODULES[path.basename(file.path, '.js')];
+    build.onLoad({ filter: /[/\\]support[/\\](dist|src)[/\\][\w-]+\.[jt]s$/ }, (file) => {
+      const contents = supportModules(importMachine)[path.parse(file.path).name];
       return contents === undefined ? undefined : { contents };
     });
     build.onResolve({ filter: /^esbuild$/ }, () => ({ path: 'esbuild', namespace: 'unused' }));
@@ -71,7 +80,7 @@ const MACHINE_OF_PROJECT: Plugin = {
       contents: 'export const stop = () => {};',
     }));
   },
-};
+});
 
 interface MemberVariant {
   readonly additions?: ClusterDefinition['additions'];
@@ -108,11 +117,12 @@ export async function bundleMember(
     sharedFrom: path.dirname(main),
     ...options,
     plugins: [
+      ...(additions
+        ? [withMachine(fromPreload(additions.preload)), replaceSdk(additions.s3)]
+        : [loadsMachine ? withMachine(FROM_PROJECT) : WITHOUT_MACHINE]),
       ...plugins,
       installedAs(version()),
       SERVE_ONLY,
-      loadsMachine ? MACHINE_OF_PROJECT : WITHOUT_MACHINE,
-      ...(additions ? [replaceSdk(additions.s3)] : []),
     ],
   });
 }
