@@ -237,13 +237,11 @@ export class TestCluster {
     }
   }
 
-  /** Orders a member to accept its wrong state, and runs until it has looked at the order. */
-  accept(id: number): void {
-    this.#acceptOrders.add(id);
-    for (let left = 2 * CONFIG.electionTimeoutMax; left > 0; left -= 1) {
-      if (!this.#acceptOrders.has(id)) return;
-      this.run(1);
-    }
+  /** Orders members to accept their wrong states, and runs until they have looked at the order. */
+  accept(...ids: number[]): void {
+    const orders = this.#acceptOrders;
+    for (const id of ids) orders.add(id);
+    for (let left = CONFIG.electionTimeoutMax; left > 0 && orders.size > 0; left -= 1) this.run(1);
   }
 
   /** Sets the member's timer again, after its deadline has moved without an input. */

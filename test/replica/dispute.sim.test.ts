@@ -179,6 +179,16 @@ describe('members without a majority', () => {
     ]);
   });
 
+  test('save their state, and drop the log only once a state is accepted', () => {
+    const { cluster, accept } = disputed([1, 2], { snapshot: { everyEntries: 1e9, keep: 0 } });
+    const { raft, appliedIndex } = cluster.replica(2);
+    expect(cluster.call(2, { type: 'Snapshot' }).type).toBe('Ok');
+    expect([raft.snapshot.lastIncludedIndex, raft.log.firstIndex]).toEqual([appliedIndex, 1]);
+    accept(2);
+    cluster.run(100);
+    expect(raft.log.firstIndex).toBe(appliedIndex + 1);
+  });
+
   test('give their state to no member that lags, since that would make a majority', () => {
     const snapshot = { everyEntries: 3, everyBytes: 1e9, keep: 0 };
     const { cluster, reads, send, restart, accept } = clusterOf([1, 2, 3], { snapshot });
@@ -238,8 +248,11 @@ describe('an accepted state', () => {
   });
 
   test('is disputed again if another one was accepted too', () => {
-    const { cluster, reads, accept } = disputed([1, 2]);
-    for (const id of [1, 2]) accept(id);
+    const { cluster, reads } = disputed([1, 2]);
+    // Neither hears of the other's choice before it has seen its own order.
+    cluster.passes = ({ isAccepted }) => !isAccepted;
+    cluster.accept(1, 2);
+    cluster.passes = () => true;
     expect(reads()).toEqual([1, 2]);
     cluster.run(2500);
     expect(reads()).toEqual(['NOT_READY', 'NOT_READY']);

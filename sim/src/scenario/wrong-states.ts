@@ -84,7 +84,7 @@ export function withDispute(plan: Plan, draw: Draw): Plan {
     ...calm,
     members: calm.members.slice(0, 3),
     // An earlier snapshot may drop entries that the absent voter needs.
-    snapshot: { ...calm.snapshot, everyEntries: draw.pick('every', [60, 1_000, 1_000]), keep: 5 },
+    snapshot: { ...calm.snapshot, everyEntries: draw.pick('every', [10, 1_000, 1_000]), keep: 5 },
     bytes: draw.chance('bytes', 300_000),
     ...(hasBackups && { archive: planArchive({ archive: FREQUENT_BACKUPS }, plan.root) }),
     workload: { ...CALM_WORKLOAD, rate: 10, ...(kind === 'own' && { kind, operations }) },

@@ -73,6 +73,10 @@ test('late-messages with types holds only those', () => {
   expect(repliesWith(['InstallSnapshotReply'])).toBeGreaterThan(0);
 });
 
+test('a member of a Raft cluster takes no other own fault than SIGTERM', () => {
+  expectRefusal('key-value store', scenarioOf({}, { own: 'hoarse' }), 'own: SIGTERM');
+});
+
 describe.each(KINDS)('in a run of a %s', (kind) => {
   test.each(Object.keys(FAULT_PROOFS))('%s', (name) => {
     const proof = proofIn(kind, FAULT_PROOFS[name]);

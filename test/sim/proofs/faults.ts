@@ -352,6 +352,14 @@ export const FAULT_PROOFS = {
     with: { workload: { for: '2s' } },
     effect: ({ crashes }) => crashes.length > 0,
   }),
+  'accept-state': raft({
+    before: [{ at: '500ms', 'wrong-state': 'all', kind: 'diverged', for: '6500ms' }],
+    fault: { at: '5500ms', 'accept-state': 'n2' },
+    with: { workload: { for: '7s', clients: 4, rate: 8 } },
+    effect: ({ crashes, operations }) =>
+      crashes.length === 0 && operations.some(({ at, took }) => at > 5500 && at + took < 7000),
+    protocol: { before: [], fault: { 'accept-state': 'n2' }, effect: REFUSED },
+  }),
   'old-store:log': oldStore('log'),
   'old-store:tail-marker': oldStore('tail-marker', {
     effect: ({ events }) => has(events, 'has another tail marker'),
@@ -476,8 +484,13 @@ export const FAULT_PROOFS = {
     protocol: { effect: ({ sent, received }) => to(received, 'n2').length > to(sent, 'n2').length },
   },
   own: {
-    fault: { own: 'hoarse', ...HALF_A_SECOND },
-    effect: REFUSED,
-    protocol: { effect: ({ received }) => has(received, 'Croak') },
+    fault: { own: 'SIGTERM', target: 'leader', ...HALF_A_SECOND },
+    // A successor leads long before an election timeout has passed.
+    effect: ({ leaders, restarts }) =>
+      restarts.length === 1 && during(leaders, 500, 550).length > 0,
+    protocol: {
+      fault: { own: 'hoarse', ...HALF_A_SECOND },
+      effect: ({ received }) => has(received, 'Croak'),
+    },
   },
 };

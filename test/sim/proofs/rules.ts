@@ -201,7 +201,7 @@ export const RULE_PROOFS = {
   L7: {
     bug: patch(
       'replica/src/clients/admin-requests.ts',
-      'for (const requestId of requests) this.#answer(requestId, takenReply(snapshot));',
+      'for (const answer of requests) answer(takenReply(snapshot));',
       '',
     ),
     in: scenario({ liveness: true, faults: [{ at: '500ms', snapshot: 'all' }] }),
