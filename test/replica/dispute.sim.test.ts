@@ -250,9 +250,10 @@ describe('an accepted state', () => {
   test('is disputed again if another one was accepted too', () => {
     const { cluster, reads } = disputed([1, 2]);
     // Neither hears of the other's choice before it has seen its own order.
-    cluster.passes = ({ isAccepted }) => !isAccepted;
+    let isOrdered = false;
+    cluster.passes = ({ isAccepted }) => isOrdered || !isAccepted;
     cluster.accept(1, 2);
-    cluster.passes = () => true;
+    isOrdered = true;
     expect(reads()).toEqual([1, 2]);
     cluster.run(2500);
     expect(reads()).toEqual(['NOT_READY', 'NOT_READY']);

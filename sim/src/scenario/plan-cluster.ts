@@ -38,7 +38,8 @@ import {
 import { withLastingState } from './plan-steady.ts';
 import { type Scenario, SWARM_GROUPS } from './schema.ts';
 import { withSituations } from './situations.ts';
-import { drawFaults, drawStops, hasMembershipFault, touchesDisk } from './swarm.ts';
+import { drawStops } from './stops.ts';
+import { drawFaults, hasMembershipFault, touchesDisk } from './swarm.ts';
 import { type FaultDrawer, variedFaults } from './variation.ts';
 
 export function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {

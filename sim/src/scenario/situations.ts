@@ -16,6 +16,7 @@ import { CALM_DISK, CALM_RAFT } from './defaults.ts';
 import { withLongFault } from './long-fault.ts';
 import { crash, fault, withFaults } from './planned-faults.ts';
 import { atADistance, withSlowLinks } from './slow-links.ts';
+import { withUnfinishedWork } from './stops.ts';
 import { withDispute, withWrongStates } from './wrong-states.ts';
 
 type Fault = Omit<FaultPlan, 'id'>;
@@ -67,6 +68,8 @@ const LONG_FAULT_SHARE = 80_000;
 const WRONG_STATES_SHARE = 40_000;
 /** The same for a run in which states differ without a majority, until an operator acts. */
 const DISPUTE_SHARE = 50_000;
+/** The same for a run of graceful stops that have work to finish. */
+const UNFINISHED_WORK_SHARE = 40_000;
 
 export function withSituations(plan: Plan, randomness: Randomness, isCalm: boolean): Plan {
   const draw = randomness.draw('plan.slow links', 0);
@@ -81,6 +84,9 @@ export function withSituations(plan: Plan, randomness: Randomness, isCalm: boole
     return withWrongStates(plan, wrong);
   const dispute = randomness.draw('plan.dispute', 0);
   if (!isCalm && dispute.chance('included', DISPUTE_SHARE)) return withDispute(plan, dispute);
+  const stops = randomness.draw('plan.unfinished work', 0);
+  if (!isCalm && !isUserMachine(plan) && stops.chance('included', UNFINISHED_WORK_SHARE))
+    return withUnfinishedWork(plan, stops);
   const situated = withOtherSituations(plan, randomness, isCalm);
   return isSlow ? withSlowLinks(situated, draw) : situated;
 }

@@ -25,7 +25,6 @@ import { rollingRestart } from '../faults/programs/rolling-restart.ts';
 import { trafficCut } from '../faults/programs/traffic-cut.ts';
 import type { FaultPlan } from '../plan/plan.ts';
 import type { Draw, Randomness } from '../time/random.ts';
-import { crash, gracefulStop } from './planned-faults.ts';
 import { isOnInProduction } from './production.ts';
 import type { Scenario } from './schema.ts';
 
@@ -99,7 +98,7 @@ function shuffledClasses(draw: Draw, switches: ReadonlySet<string>): FaultClass[
 }
 
 /** Earliest time of the first fault, when a leader is elected and clients have begun. */
-const WARM_UP = 600_000;
+export const WARM_UP = 600_000;
 
 /** Draws faults for the whole run, with ids from `firstId` on. */
 export function drawFaults(
@@ -161,31 +160,6 @@ export function drawUserFaults(
     }
   }
   return faults;
-}
-
-/**
- * Draws graceful stops of a cluster's members, in half of the seeds. Some meet the crash of a
- * member, which may be the one that stops, its successor, or the voter that makes the majority.
- */
-export function drawStops(
-  randomness: Randomness,
-  intensity: Intensity,
-  duration: number,
-  firstId: number,
-): FaultPlan[] {
-  const draw = randomness.draw('plan.stops', 0);
-  if (intensity === 'calm' || (intensity === 'swarm' && !draw.chance('included', HALF))) return [];
-  const faults: Omit<FaultPlan, 'id'>[] = [];
-  for (let left = draw.between('times', 1, 3); left > 0; left -= 1) {
-    const at = draw.between('start', WARM_UP, Math.max(WARM_UP, duration - 1));
-    const target = draw.pick('target', ['leader', 'leader', 'follower', 'random', 'all']);
-    const downtime = draw.pick('downtime', [1_000, 50_000, 300_000, 1_000_000]);
-    faults.push(gracefulStop(at, target, Math.max(1, Math.min(downtime, duration - at))));
-    if (!draw.chance('beside a crash', 300_000)) continue;
-    const apart = draw.pick('apart', [-400_000, -1_000, 500, 3_000, 20_000]);
-    faults.push(crash(at + apart, draw.pick('crashing', [target, 'follower']), 500_000));
-  }
-  return faults.filter(({ at }) => at < duration).map((one, n) => ({ id: firstId + n, ...one }));
 }
 
 /**

@@ -75,11 +75,14 @@ const REPLAYED = ['definition', 'class'];
 const stopped = (target, at = '700ms') => ({ at, own: 'SIGTERM', target, for: '100ms' });
 const LEADER_STOPS = scenario({ workload: { for: '1s' }, faults: [stopped('leader')] });
 /** n1 and n2 have a verdict after 5 s. */
-const disputed = (length, faults, cluster = {}) =>
+const disputed = (seconds, faults, cluster = {}) =>
   scenario({
     cluster,
-    workload: { for: length, rate: 5 },
-    faults: [{ at: '600ms', 'wrong-state': 'n2', kind: 'diverged', for: length }, ...faults],
+    workload: { for: `${seconds}s`, rate: 5 },
+    faults: [
+      { at: '600ms', 'wrong-state': 'n2', kind: 'diverged', for: `${1000 * seconds - 600}ms` },
+      ...faults,
+    ],
   });
 const absentFor = (restart) => ({ at: '500ms', crash: 'n3', restart });
 
@@ -472,7 +475,7 @@ export const RULE_PROOFS = {
   },
   'S23.dispute-copy': {
     bug: 'DISPUTED-COPY',
-    in: disputed('7s', [absentFor('5500ms')], COMPACTING),
+    in: disputed(7, [absentFor('5500ms')], COMPACTING),
   },
   'S23.dispute-saved': {
     bug: patch(
@@ -480,25 +483,25 @@ export const RULE_PROOFS = {
       'this.#snapshots.saveAt(state.index);',
       ';',
     ),
-    in: disputed('9s', [absentFor('9s')]),
+    in: disputed(9, [absentFor('8400ms')]),
     only: REPLAYED,
   },
   'S23.dispute-ends': {
     bug: 'DISPUTE-DROPS-LOG',
-    in: disputed('12s', [absentFor('6s'), { at: '6s', snapshot: 'all' }], {
+    in: disputed(12, [absentFor('6s'), { at: '6s', snapshot: 'all' }], {
       snapshot: { keep: 0 },
     }),
   },
   'S23.accept': {
     bug: 'EARLY-ORDER-COUNTS',
-    in: disputed('7s', [absentFor('7s'), { at: '500ms', 'accept-state': 'n1' }]),
+    in: disputed(7, [absentFor('6400ms'), { at: '500ms', 'accept-state': 'n1' }]),
   },
   'S23.stop-time': {
     bug: 'STOP-OVERRUNS',
     in: scenario({
-      cluster: { raft: { electionTimeout: [300, 600] } },
-      faults: [{ at: '1s', 'disk-stall': 'all', stall: '9s' }, stopped('leader', '1100ms')],
-      workload: BUSY,
+      archive: { latency: '5s' },
+      workload: { for: '3500ms', rate: 5 },
+      faults: [stopped('follower')],
     }),
   },
   'S23.stop-handover': { bug: 'STOP-KEEPS-LEAD', in: LEADER_STOPS },
