@@ -134,7 +134,8 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
     const checked: Partial<Evaluation> = {
       evaluate: (proposals, context) => {
         this.#maxBytes = context.maxBytes - NUMBER_BYTES;
-        const isRestored = version.spec.effects.size > 0 && effects.seemsRestored;
+        const isRestored =
+          context.isRestored === true || (version.spec.effects.size > 0 && effects.seemsRestored);
         const evaluated = evaluate(proposals, { ...context, maxBytes: this.#maxBytes, isRestored });
         const entries = evaluated.entries.map((entry) => this.#numbered(entry as EntryWithSteps));
         this.#ran.clear();
