@@ -41,6 +41,7 @@ import {
 } from './system.ts';
 
 type QueryContext = Parameters<StateMachine['query']>[1];
+type Optional = Required<StateMachine>;
 type Digest = { readonly hi: number; readonly lo: number };
 
 type Watched = <T>(method: string, action: () => T) => T;
@@ -131,7 +132,11 @@ class CheckedClass implements SampledMachine {
   readonly machine: StateMachine;
   readonly [WRAPPED]: StateMachine;
   readonly inputSchemas: StateMachine['inputSchemas'];
+  // A member behaves differently if a class lacks one of these.
   readonly disk?: MachineOnDisk;
+  readonly neverGrows?: Optional['neverGrows'];
+  readonly mostBytesOf?: Optional['mostBytesOf'];
+  readonly neededBytesOf?: Optional['neededBytesOf'];
   readonly #watched: Watched;
   readonly #shared: Shared;
   /** The latest step that this member has executed. */
@@ -156,6 +161,9 @@ class CheckedClass implements SampledMachine {
     this[WRAPPED] = machine;
     this.inputSchemas = machine.inputSchemas;
     if (machine.disk !== undefined) this.disk = machine.disk;
+    if (machine.neverGrows) this.neverGrows = (one) => machine.neverGrows!(one);
+    if (machine.mostBytesOf) this.mostBytesOf = (all) => machine.mostBytesOf!(all);
+    if (machine.neededBytesOf) this.neededBytesOf = (all, room) => machine.neededBytesOf!(all, room);
     shared.directories.open(machine, () => {
       for (const iterator of this.#iterators) iterator.return?.();
     });
@@ -230,6 +238,14 @@ class CheckedClass implements SampledMachine {
   size(): number {
     this.#assertUsable('size');
     return this.machine.size?.() ?? 0;
+  }
+
+  heapBytes(): number {
+    return this.#beforeRestore === null ? (this.machine.heapBytes?.() ?? 0) : 0;
+  }
+
+  heapBytesOfChunk(chunk: unknown): number {
+    return this.machine.heapBytesOfChunk?.(chunk) ?? 0;
   }
 
   digest(): Digest {

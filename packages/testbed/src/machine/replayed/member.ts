@@ -186,6 +186,14 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
     return this.#machine.size();
   }
 
+  heapBytes(): number {
+    return this.#machine.heapBytes();
+  }
+
+  heapBytesOfChunk(chunk: unknown): number {
+    return this.#machine.heapBytesOfChunk(chunk);
+  }
+
   neverGrows(command: unknown): boolean {
     return this.#machine.neverGrows(command);
   }
