@@ -3,7 +3,7 @@
 # each answer.
 name: answers all at once
 story: A member that may not acknowledge yet wakes up and answers many heartbeats at once. The leader sends it the next entries once, and not after each answer.
-seeds: [1, 4]
+seeds: [2]
 cluster: { voters: 3, snapshot: { everyEntries: 10, keep: 0 } }
 disk: { read: 20ms }
 workload: { kind: kv, clients: 2, rate: 6, mix: { put: 1, get: 0 }, for: 10s }

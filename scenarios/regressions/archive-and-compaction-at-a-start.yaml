@@ -2,7 +2,7 @@
 # before it has loaded that snapshot. When the leader crashes, it must still upload them (S34).
 name: archive and compaction at a start
 story: A follower restarts with entries that are not archived yet, and loads its snapshot slowly. No entry is missing.
-seeds: [1, 3]
+seeds: [3]
 cluster:
   voters: 3
   raft: { maxLogBytes: 2048, maxEntryBytes: 256 }

@@ -10,6 +10,7 @@ cluster:
     state: memory,
     snapshot: { everyEntries: 1000, keep: 0 },
     raft: { maxAppendEntries: 1, maxInflightMessages: 1 },
+    unbound: false,
   }
 network: { latency: 5ms }
 bytes: true

@@ -8,6 +8,8 @@ cluster:
   {
     voters: 4,
     raft: { preVote: true, checkQuorum: false, heartbeatInterval: 50, electionTimeout: [300, 600] },
+    turn: 0,
+    force: true,
   }
 network: { latency: { minimum: 20ms, mean: 25ms } }
 workload: { kind: kv, clients: 3, rate: 50, for: 6s }

@@ -10,6 +10,7 @@ cluster:
     learners: 4,
     snapshot: { everyEntries: 5, keep: 0, storedBytes: 1000 },
     raft: { maxAppendEntries: 1 },
+    unbound: false,
   }
 network: { latency: 8ms }
 disk: { fsync: 10us, write: { distribution: exponential, minimum: 100us, mean: 20ms }, read: 3ms }

@@ -18,6 +18,7 @@ cluster:
     state: disk,
     unbound: true,
     priorities: { n1: 1, n2: 1, n3: 2, n5: 2, n6: 2, n7: 1, n8: 1 },
+    turn: 0,
   }
 network:
   {

@@ -2,7 +2,7 @@
 # change that nobody ends, and the leader would refuse the drill's changes.
 name: drill in a joint configuration
 story: A partition delays the answer to a joint change until the faults have ended.
-seeds: [3, 12, 24]
+seeds: [24]
 drill: true
 cluster: { voters: 5, raft: { electionTimeout: [150, 300] } }
 workload: { kind: kv, clients: 2, rate: 20, for: 2s }

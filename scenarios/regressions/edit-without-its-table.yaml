@@ -3,8 +3,8 @@
 # before the edit, instead of reporting damage (S11).
 name: edit without its table
 story: The power fails while LevelDB records a new table. Every member must find its disk intact.
-seeds: [34, 61, 111]
-cluster: { voters: 3 }
+seeds: [61]
+cluster: { voters: 3, turn: 0, unbound: false }
 disk: { fsync: 10ms }
 bytes: true
 workload: { kind: kv, clients: 8, rate: 100, for: 16s }

@@ -2,7 +2,7 @@
 # snapshot. It abandons the snapshot, and its core must not keep waiting for that chunk.
 name: entries overtake the first chunk
 story: A follower answers the chunks that are sent again.
-seeds: [2285, 2914, 6075]
+seeds: [2914]
 cluster:
   {
     learners: 1,

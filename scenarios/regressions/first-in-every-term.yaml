@@ -4,7 +4,7 @@
 name: first in every term
 story: Two voters miss a membership change, and campaign first in every term. The member that knows of the change must still win.
 seeds: [10, 16, 20]
-cluster: { voters: 5, raft: { preVote: false, electionTimeout: [57, 58] } }
+cluster: { voters: 5, raft: { preVote: false, electionTimeout: [57, 58] }, force: true }
 workload: { kind: none, for: 6s }
 faults:
   - { at: 2s, partition: { groups: [[n1, n2], [n3, n4, n5, n6, n7]] }, for: 4s }

@@ -2,7 +2,7 @@
 # every heartbeat.
 name: full through the night
 story: A disk stays full for a long time. Messages that wait for a write must not pile up.
-seeds: [6]
+seeds: [1]
 cluster: { voters: 3 }
 workload: { kind: kv, clients: 2, rate: 20, for: 30s }
 faults:

@@ -4,7 +4,7 @@
 name: handed over while joint
 story: Leadership is transferred during a membership change. The target has every entry, and wins.
 seeds: [6]
-cluster: { voters: 5 }
+cluster: { voters: 5, force: true }
 network: { latency: 20ms }
 disk: { fsync: 10ms }
 workload: { kind: none, for: 12s }

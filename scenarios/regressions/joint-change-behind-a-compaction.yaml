@@ -7,6 +7,7 @@ cluster:
   voters: 5
   raft: { transferTimeout: 1000, checkQuorum: false, preVote: false }
   snapshot: { keep: 0 }
+  force: true
 network: { latency: 10ms }
 workload: { kind: kv, clients: 16, rate: 500, mix: { put: 1 }, for: 1600ms }
 liveness: false

@@ -4,7 +4,7 @@
 name: last answer to a snapshot
 story: The answers to a snapshot are lost. Any other answer shows the leader that it is installed, and entries follow.
 seeds: [6]
-cluster: { voters: 3, snapshot: { everyEntries: 100000, keep: 0 } }
+cluster: { voters: 3, snapshot: { everyEntries: 100000, keep: 0, storedBytes: 0 } }
 network: { latency: 2ms }
 workload: { kind: kv, clients: 8, rate: 100, mix: { put: 1, get: 0 }, for: 12s }
 faults:

@@ -3,7 +3,7 @@
 name: late answer to a snapshot
 story: A late answer to the last chunk of a snapshot does not keep that snapshot on the disk.
 seeds: [1]
-cluster: { voters: 3, snapshot: { everyEntries: 10, keep: 0 } }
+cluster: { voters: 3, snapshot: { everyEntries: 10, keep: 0, storedBytes: 0 } }
 workload: { clients: 2, rate: 20, for: 4s }
 faults:
   - { at: 0s, campaign: n1 }

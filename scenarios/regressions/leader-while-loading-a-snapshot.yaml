@@ -6,7 +6,7 @@ seeds: [71]
 cluster:
   voters: 3
   state: disk
-  raft: { snapshotChunkBytes: 128, preVote: false, checkQuorum: false }
+  raft: { snapshotChunkBytes: 128, preVote: false, checkQuorum: false, maxInflightMessages: 16 }
   snapshot: { everyEntries: 1000, keep: 0, storedBytes: 0 }
 disk: { read: 100ms }
 workload: { clients: 4, rate: 10, mix: { put: 1 }, for: 5s }

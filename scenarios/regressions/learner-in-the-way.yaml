@@ -17,6 +17,7 @@ cluster:
         electionTimeout: [1000, 2000],
         heartbeatInterval: 100,
       },
+    unbound: false,
   }
 network: { latency: 10ms }
 workload: { kind: none, for: 4s }

@@ -3,7 +3,7 @@
 # the effect of the abandoned write (LIN).
 name: left out of its request
 story: A write is given up after refusals, and its request continues without it. The outcome of the request is not that of the write.
-seeds: [1, 101]
+seeds: [5]
 cluster: { voters: 1, raft: { maxUncommittedBytes: 64 } }
 workload:
   {

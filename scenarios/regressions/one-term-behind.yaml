@@ -12,6 +12,7 @@ cluster:
     - { electionTimeout: [200, 250] }
     - { electionTimeout: [1000, 1200] }
     - { electionTimeout: [1000, 1200] }
+  force: true
 network: { latency: 1ms }
 workload: { kind: none, for: 3s }
 faults:

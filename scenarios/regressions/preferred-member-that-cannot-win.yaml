@@ -3,7 +3,7 @@
 name: preferred member that cannot win
 story: A preferred member that has lost most of its links does not cause endless elections.
 seeds: [1]
-cluster: { voters: 5, priorities: { n5: 2, n1: 1 } }
+cluster: { voters: 5, priorities: { n5: 2, n1: 1 }, unbound: false }
 workload: { clients: 1, rate: 5, for: 20s }
 steady: none
 faults:

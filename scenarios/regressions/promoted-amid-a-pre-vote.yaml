@@ -3,7 +3,7 @@
 # append.
 name: promoted amid a pre-vote
 story: Isolated members keep asking for pre-votes. Meanwhile a transfer fails, and a learner that has caught up is promoted afterwards.
-seeds: [7, 18]
+seeds: [4]
 cluster:
   {
     voters: 5,

@@ -14,6 +14,8 @@ cluster:
         forwardProposals: false,
         leaseReads: true,
       },
+    turn: 0,
+    unbound: false,
   }
 network: { latency: 3ms }
 workload:

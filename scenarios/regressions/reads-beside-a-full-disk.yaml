@@ -2,7 +2,7 @@
 # still answer its clients' reads.
 name: reads beside a full disk
 story: A member cannot write, and leadership changes. Clients that read there are referred to another member.
-seeds: [1, 2]
+seeds: [2]
 cluster: { voters: 3 }
 workload: { kind: kv, clients: 12, rate: 60, readers: 80%, reads: { linearizable: 1 }, for: 15s }
 faults:

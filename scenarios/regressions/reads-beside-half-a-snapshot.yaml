@@ -10,6 +10,7 @@ cluster:
     state: disk,
     snapshot: { everyEntries: 10, keep: 0 },
     raft: { snapshotChunkBytes: 32, maxInflightMessages: 1 },
+    unbound: false,
   }
 network: { latency: 10ms }
 workload:

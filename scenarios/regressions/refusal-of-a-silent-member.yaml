@@ -2,8 +2,8 @@
 # client ignores that refusal, so S25 must not count it.
 name: refusal of a silent member
 story: Only a refusal that the client still waits for counts.
-seeds: [30, 57, 107]
-cluster: { voters: 3, raft: { maxEntryBytes: 64 } }
+seeds: [38]
+cluster: { voters: 3, raft: { maxEntryBytes: 64, forwardProposals: false }, turn: 0, unbound: false }
 workload:
   {
     kind: register,

@@ -4,7 +4,7 @@
 name: removals that became unwise
 story: Two removals wait for a leader while a disk is lost. The operator makes only those that still leave a quorum of intact disks.
 seeds: [6]
-cluster: { voters: 4 }
+cluster: { voters: 4, force: true }
 workload: { kind: kv, clients: 4, rate: 40, for: 12s }
 faults:
   - { at: 3s, partition: { shape: half }, for: 2s }

@@ -9,6 +9,7 @@ cluster:
     voters: 3,
     raft: { preVote: false },
     mixed: [{ electionTimeout: [400, 440] }, { electionTimeout: [100, 110] }],
+    force: true,
   }
 workload: { kind: none, for: 2s }
 faults:

@@ -23,7 +23,7 @@ cluster:
         { leaseReads: true, electionTimeout: [150, 300] },
         { leaseReads: true, electionTimeout: [150, 300] },
       ],
-    snapshot: { everyEntries: 60, keep: 0 },
+    snapshot: { everyEntries: 60, keep: 0, storedBytes: 0 },
     turn: 5ms,
     state: mixed,
     unbound: true,
