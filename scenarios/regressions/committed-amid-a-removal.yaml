@@ -3,7 +3,7 @@
 name: committed amid a removal
 story: A leader of four begins to remove a member. Two of the remaining three then commit an earlier write, which is safe, since any three of the four include one of them.
 seeds: [1]
-cluster: { voters: 4, raft: { preVote: false } }
+cluster: { voters: 4, raft: { preVote: false }, mixed: [{ level: 1 }] }
 liveness: false
 schedule:
   - tick n1

@@ -9,6 +9,7 @@ cluster:
   {
     voters: 7,
     turn: 20ms,
+    unbound: false,
     raft: { preVote: false, heartbeatInterval: 200, electionTimeout: [202, 402] },
   }
 workload: { kind: none, for: 3s }

@@ -3,21 +3,10 @@
 # command again elsewhere.
 name: late copies of forwarded commands
 story: Copies of forwarded commands reach a leader that was just deposed. It must not reject a command that it has appended.
-seeds: [96]
-cluster:
-  {
-    voters: 3,
-    raft: { forwardProposals: true, electionTimeout: [500, 1000], heartbeatInterval: 50 },
-  }
-network: { latency: 2ms, duplicate: 90%, reorder: 60%, reorderWindow: 150ms }
-workload:
-  { kind: kv, clients: 40, rate: 300, keys: 5, sessionless: 50%, mix: { get: 1, put: 4 }, for: 8s }
+seeds: [4, 5, 7]
+cluster: { voters: 3 }
+network: { latency: 2ms, duplicate: 90%, reorder: 60%, reorderWindow: 50ms }
+workload: { kind: kv, clients: 40, rate: 100, sticky: 100%, mix: { put: 1 }, for: 2s }
 faults:
-  - { at: 2s, transfer: follower }
-  - { at: 2600ms, transfer: follower }
-  - { at: 3200ms, transfer: follower }
-  - { at: 3800ms, transfer: follower }
-  - { at: 4400ms, transfer: follower }
-  - { at: 5s, transfer: follower }
-  - { at: 5600ms, transfer: follower }
-  - { at: 6200ms, transfer: follower }
+  - { at: 1ms, campaign: n1 }
+  - { at: 1s, partition: { groups: [[n1], [n2, n3]], types: [AppendEntriesReply] }, for: 800ms }

@@ -3,7 +3,7 @@
 name: restart before the first write
 story: A member restarts in a cluster to which nobody has written yet.
 seeds: [1]
-cluster: { voters: 3 }
+cluster: { voters: 3, mixed: [{ level: 1 }] }
 workload: { clients: 1, rate: 20, mix: { get: 1 }, for: 15s }
 steady: none
 faults:

@@ -2,8 +2,8 @@
 # It would ask for the next snapshot too late (S22).
 name: snapshot asked for late
 story: A member compacts a log with many uncommitted entries, which the next leader overwrites.
-seeds: [2, 3, 5]
-cluster: { voters: 3, raft: { maxLogBytes: 4096 } }
+seeds: [3]
+cluster: { voters: 3, raft: { maxLogBytes: 4096 }, unbound: false, snapshot: { storedBytes: 0 } }
 workload:
   { kind: register, clients: 1, rate: 5, valueBytes: 200, mix: { put: 1 }, timeout: 200ms, for: 5s }
 disk: { fsync: 1ms }

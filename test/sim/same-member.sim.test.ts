@@ -17,6 +17,7 @@ const SMALLER = [
   'raft.transferTimeout',
   'snapshot.everyEntries',
   'snapshot.keep',
+  'snapshot.storedBytes',
   'rows.batchBytes',
   'rows.batchAfter',
   'rows.mostBytes',

@@ -163,7 +163,8 @@ class CheckedClass implements SampledMachine {
     if (machine.disk !== undefined) this.disk = machine.disk;
     if (machine.neverGrows) this.neverGrows = (one) => machine.neverGrows!(one);
     if (machine.mostBytesOf) this.mostBytesOf = (all) => machine.mostBytesOf!(all);
-    if (machine.neededBytesOf) this.neededBytesOf = (all, room) => machine.neededBytesOf!(all, room);
+    if (machine.neededBytesOf)
+      this.neededBytesOf = (all, room) => machine.neededBytesOf!(all, room);
     shared.directories.open(machine, () => {
       for (const iterator of this.#iterators) iterator.return?.();
     });

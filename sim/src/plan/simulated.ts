@@ -10,7 +10,8 @@ import {
 
 export const SMALLER = {
   raft: { ...timeoutsFor(150), heartbeatInterval: 50 },
-  snapshot: { everyEntries: 1_000, keep: 100 },
+  // With a longer stored log, no absence of a follower would be long enough for a snapshot.
+  snapshot: { everyEntries: 1_000, keep: 100, storedBytes: 1_000 },
   rows: {
     batchBytes: 3072,
     batchAfter: 200,

@@ -5,7 +5,7 @@
  */
 
 import type { RaftConfig } from '../../../packages/core/src/index.ts';
-import { FLOOR_LEVEL } from '../../../packages/replica/src/index.ts';
+import { FLOOR_LEVEL, PRODUCTION } from '../../../packages/replica/src/index.ts';
 import type { KnobClass } from '../faults/index.ts';
 import type { DiskKnobs, MemberPlan, NetworkKnobs, Plan, WorkloadPlan } from '../plan/plan.ts';
 import { FUTURE_LEVEL } from '../plan/settings.ts';
@@ -229,7 +229,7 @@ export function drawSnapshot(
   isProduction: boolean,
 ): Plan['snapshot'] {
   const isStored = isProduction || draw.chance('stored log', 400_000);
-  const limits = [1_000, 20_000, CALM_SNAPSHOT.storedBytes];
+  const limits = [1_000, 1_000, 20_000, PRODUCTION.snapshot.storedBytes];
   const stored = { storedBytes: isStored ? draw.pick('stored bytes', limits) : 0 };
   const sizes = draw.chance('snapshots by bytes', 200_000) && {
     everyBytes: draw.pick('every bytes', [500, 4_000]),

@@ -91,12 +91,14 @@ function drawSettings(draw: Draw, given: Scenario, unit: number, duration: numbe
   const snapshots = snapshotChunkBytes < 65_536 ? 10 : draw.pick('snapshots', [12, 24, 48]);
   const operations = (rate * duration) / 1_000_000;
   const everyEntries = Math.ceil(operations / snapshots) || 1;
+  // With the larger limit, a follower that was away gets entries from the disk, and no snapshot.
+  const storedBytes = draw.pick('stored bytes', [1_000, 1_000, 1_000, 100_000]);
 
   return {
     cluster: {
       voters: 3,
       raft: { ...timeouts(unit / MILLISECOND), snapshotChunkBytes },
-      snapshot: { everyEntries, keep: draw.pick('keep', [0, 5, 20]) },
+      snapshot: { everyEntries, keep: draw.pick('keep', [0, 5, 20]), storedBytes },
       turn: 8 * unit,
     },
     network: { latency: { distribution: 'uniform', minimum: unit, mean: 2 * unit } },
