@@ -9,6 +9,7 @@ import { disks } from './planted/disks.ts';
 import { drivers } from './planted/drivers.ts';
 import { elections } from './planted/elections.ts';
 import { lasting } from './planted/lasting.ts';
+import { limits } from './planted/limits.ts';
 import { machine } from './planted/machine.ts';
 import { membership } from './planted/membership.ts';
 import { otherSystems } from './planted/other-systems.ts';
@@ -39,6 +40,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...unobserved,
   ...slowLinks,
   ...drivers,
+  ...limits,
   ...wrongStates,
   ...decisions,
 ].sort((one, other) => {

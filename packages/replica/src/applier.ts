@@ -57,6 +57,7 @@ export class Applier {
     archiver?.onStateChanged();
     this.#clients.queries.serveReads();
     limits.onStateChanged();
+    this.#clients.window?.onStateChanged();
 
     const index = member.isAheadOfLog ? member.raft.deliveredIndex : member.state.index;
     member.put({ type: 'Applied', at: member.now, index });

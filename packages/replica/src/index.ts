@@ -26,7 +26,8 @@ export { ArrivalMeter } from './arrival-meter.ts';
 export { type BackupMetrics, type BackupProblem, isUpToDate } from './backups/report.ts';
 export { BackupScheduler } from './backups/scheduler.ts';
 export { ClientWatches } from './client-watches.ts';
-export { SPARE_BYTES } from './clients/state-limits.ts';
+export { DEFINITION_BYTES } from './clients/command-window.ts';
+export { knowsDeletions, SPARE_BYTES } from './clients/state-limits.ts';
 export type { ReplicaOptions } from './components.ts';
 export type {
   ArchiveAnswer,
@@ -61,6 +62,7 @@ export {
   BATCH,
   CLOSE_SESSION,
   COMMAND,
+  commandsIn,
   decodeEnvelope,
   decodeProposal,
   isJump,

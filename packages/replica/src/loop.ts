@@ -17,6 +17,7 @@ import type {
   Tick,
 } from '../../core/src/index.ts';
 import type { Applier } from './applier.ts';
+import type { Forwarded } from './clients/command-window.ts';
 import { followLeadersTime, restampForwarded, restampOwn } from './clients/timestamps.ts';
 import type { Components } from './components.ts';
 import { stoppedBefore, writeFailed } from './contract/stopped.ts';
@@ -37,6 +38,8 @@ export class Loop {
     this.#components = components;
     this.#member = components.member;
     this.#applier = applier;
+    const { window } = components.clients;
+    if (window !== null) window.append = (input, bytes): void => this.#append(input, bytes);
     components.tables?.connect(
       { step: (message) => this.#step(message), reply: (reply) => this.#onReply(reply) },
       components.clients.queries.tableReads!,
@@ -113,7 +116,9 @@ export class Loop {
       case 'Receive':
         if (input.rpc.type === 'TimeoutNow') this.#reportFitness(input.at);
         this.#noteAnswer(input);
-        this.#step(this.#markRefusal(restampForwarded(member, input)));
+        if (input.rpc.type !== 'ForwardProposal') this.#step(input);
+        else if (clients.window === null || !member.isLeader) this.#append(input as Forwarded, 0);
+        else clients.window.forward(input as Forwarded);
         break;
       case 'Request':
         clients.ask(input.at, input.asked);
@@ -173,16 +178,16 @@ export class Loop {
   }
 
   /**
-   * Marks a forwarded proposal that the core must reject. Only the core knows if it is a duplicate.
+   * Passes a forwarded proposal to the core, and marks it if that must reject it. Only the core
+   * knows if it is a duplicate.
    */
-  #markRefusal(input: Receive): Receive {
-    const { rpc } = input;
-    if (rpc.type !== 'ForwardProposal') return input;
+  #append(given: Forwarded, mostBytes: number): void {
     const { member, jump, limits } = this.#components;
-    const isUnready = jump.isPending || member.state.isWrong;
-    if (!isUnready && !limits.refuses(rpc)) return input;
-    const refusal = isUnready ? 'NOT_READY' : 'LOG_LIMIT';
-    return { type: 'Receive', at: input.at, rpc: Object.assign({}, rpc, { refusal } as const) };
+    const input = restampForwarded(member, given) as Forwarded;
+    let { refusal } = given.rpc;
+    if (jump.isPending || member.state.isWrong) refusal ??= 'NOT_READY';
+    else if (limits.refuses(input.rpc, mostBytes)) refusal ??= 'LOG_LIMIT';
+    this.#step(refusal === undefined ? input : { ...input, rpc: { ...input.rpc, refusal } });
   }
 
   #saveAndPrefetch({ lookahead }: StateOnDisk): void {
@@ -271,8 +276,9 @@ export class Loop {
   }
 
   #onEvents(events: Effects['events']): void {
-    const { member, snapshots, tasks, jump, raiseLevel } = this.#components;
+    const { member, snapshots, tasks, jump, raiseLevel, clients } = this.#components;
     for (const event of events) {
+      if (event.type === 'BecameRole') clients.window?.onRoleChanged();
       if (event.type === 'SnapshotNeeded') snapshots.want(event.reason);
       else if (event.type === 'BecameRole' || event.type === 'ConfigurationInForce') {
         tasks.incarnations.reconsider();

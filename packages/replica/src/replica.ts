@@ -72,6 +72,11 @@ export class Replica {
     return this.#state.index;
   }
 
+  /** The approximate size that the limit of the state applies to, with the sessions' results. */
+  get stateBytes(): number {
+    return this.#state.limitedSize;
+  }
+
   /** The watches of the state machine. They bypass the loop, and begin and end at once. */
   get watches(): Watches {
     return this.#state.watches;

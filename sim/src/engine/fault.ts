@@ -176,6 +176,8 @@ export interface RaftFaultWorld extends FaultWorld {
   mislead?(id: MemberId, kind: Evidence): (() => void) | null;
   /** @internal Leaves an order to accept its state in the member's data directory. */
   acceptState?(id: MemberId): void;
+  /** @internal See faults/state-limit.ts. Returns null if the member does not run. */
+  limitState?(id: MemberId, of: 'state' | 'heap' | 'disk'): (() => void) | null;
   campaign(id: MemberId): void;
   /** Notifies member `id` that `gone` is down, whether that is true or not. */
   hears(id: MemberId, gone: MemberId): void;

@@ -53,6 +53,7 @@ import { slowAnswers } from './slow-answers.ts';
 import { slowHandlers } from './slow-handlers.ts';
 import { snapshot } from './snapshot.ts';
 import { staleRead } from './stale-read.ts';
+import { stateLimit } from './state-limit.ts';
 import { stranded } from './stranded.ts';
 import { switches } from './switches.ts';
 import { swizzle } from './swizzle.ts';
@@ -110,6 +111,7 @@ export const FAULTS: readonly Fault[] = [
   transfer,
   snapshot,
   backup,
+  stateLimit,
   clientsCut,
   slowAnswers,
   clientStorm,

@@ -13,20 +13,22 @@ import {
 import type { Plan } from './plan.ts';
 import { SIMULATED, SIMULATED_HOST } from './simulated.ts';
 
-type MemberLimits = Pick<
+export type MemberLimits = Pick<
   ReplicaOptions,
   'maxStateBytes' | 'maxHeapBytes' | 'capacity' | 'isDiskNearlyFull' | 'maxOpenRequests'
 >;
 
-export function memberLimits(plan: Plan): MemberLimits {
+export function memberLimits(plan: Plan): Omit<MemberLimits, 'isDiskNearlyFull'> {
   const { maxOpenRequests } = SIMULATED;
   return {
     ...SIMULATED_HOST,
-    isDiskNearlyFull: () => false,
     maxOpenRequests,
     ...plan.memberLimits,
   };
 }
+
+export const mayReachLimits = (plan: Plan): boolean =>
+  plan.memberLimits !== undefined || plan.faults.some(({ fault }) => fault === 'state-limit');
 
 type Settings = Pick<Plan, 'raft' | 'mixed'>;
 

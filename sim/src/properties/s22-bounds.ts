@@ -52,6 +52,10 @@ export class Bounds extends Rule implements Hooks {
       'Configured limits hold, resources stay bounded, frames arrive as they were sent, and no error escapes.',
     antecedent: 'AppendEntries with entries and InstallSnapshots sent',
     catches: [
+      'FORWARDED-UNCOUNTED',
+      'OWN-LIMIT-ONLY',
+      'HEAP-UNLIMITED',
+      'HEADROOM-IGNORED',
       'SPAN-KEPT',
       'DELETED-ROW-CACHED',
       'HASH-ORDER-KEPT',

@@ -41,6 +41,7 @@ import { isMessage, isRequest, type Waiting } from '../engine/turn.ts';
 import type { HostedMachine } from '../machine/application.ts';
 import { closeMachine } from '../machine/checked-class.ts';
 import type { Digest, MemberView, RowStep, StoreStep } from '../plan/observer.ts';
+import type { MemberLimits } from '../plan/settings.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Clock, Micros } from '../time/clock.ts';
@@ -106,6 +107,10 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   replayRecords: ReplayRecord[] = [];
   /** What it has found out about its state. A real member keeps that in files too. */
   verdicts: readonly Verdict[] = [];
+  /** The limits of this boot, and what the fault `state-limit` changes of them. */
+  limits!: MemberLimits;
+  loweredLimits: Partial<MemberLimits> | null = null;
+  isDiskLow = false;
   /** Whether the file `accept-state` is in its data directory. */
   hasAcceptOrder = false;
   /** Null unless it is in a graceful stop. */

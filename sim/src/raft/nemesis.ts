@@ -199,6 +199,30 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
   mislead(id: MemberId, kind: Evidence): (() => void) | null {
     return this.#world.member(id).checks.wrongState.mislead(kind);
   }
+  limitState(id: MemberId, of: 'state' | 'heap' | 'disk'): (() => void) | null {
+    const member = this.#world.member(id);
+    const { machine, replica } = member;
+    if (replica === null || member.isDiskLow || member.loweredLimits !== null) return null;
+    if (of === 'disk') {
+      member.isDiskLow = true;
+      return () => {
+        member.isDiskLow = false;
+      };
+    }
+    const restartWith = (limits: SimMember['loweredLimits']): void => {
+      if (member.loweredLimits === limits) return;
+      member.loweredLimits = limits;
+      if (member.replica === null) return;
+      this.crash(id, 'kept');
+      this.restart(id);
+    };
+    restartWith(
+      of === 'state'
+        ? { maxStateBytes: replica.stateBytes }
+        : { maxHeapBytes: machine!.heapBytes?.() ?? 0 },
+    );
+    return () => restartWith(null);
+  }
   acceptState(id: MemberId): void {
     const member = this.#world.member(id);
     member.hasAcceptOrder = true;

@@ -13,6 +13,7 @@ import {
   type Term,
 } from '../../../packages/core/src/index.ts';
 import {
+  knowsDeletions,
   MemberStopped,
   type RecoveredMember,
   Replica,
@@ -259,6 +260,11 @@ export class Roster {
     const recovered = member.promises.recall(recovery.member, raft, member.clock());
     member.boots += 1;
     member.settings = raft;
+    member.limits = {
+      ...memberLimits(this.#world.plan),
+      ...member.loweredLimits,
+      isDiskNearlyFull: () => member.isDiskLow && knowsDeletions(machine),
+    };
     member.startedAt = this.#world.now;
     member.store = new CheckedStore(member.disk, member, this.#world.plan);
 
@@ -279,7 +285,7 @@ export class Roster {
       store: member.store,
       ...(member.rows && { rows: { store: member.rows, isUsed, ...SIMULATED.rows } }),
       tracer: member,
-      ...memberLimits(this.#world.plan),
+      ...member.limits,
       highestLevel: member.level,
       raiseLevelAfter: SIMULATED.raiseLevelAfter,
       ...guardsOf(member),

@@ -4,6 +4,7 @@
  * the scenario itself gives stays.
  */
 
+import { stateLimit } from '../faults/state-limit.ts';
 import type { FaultPlan } from '../plan/plan.ts';
 import { soloNumberOf } from '../plan/solo-seeds.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
@@ -199,6 +200,14 @@ const EPISODES: readonly ((at: number, units: Units, draw: Draw) => Fault[])[] =
   },
 ];
 
+/** In ppm of the seeds. The episode costs two restarts. */
+const FULL_SHARE = 250_000;
+
+/** Commands that add data are refused, and so only some of a client's commands take effect. */
+const fullState: (typeof EPISODES)[number] = (at, units, draw) => [
+  fault(at, 'state-limit', stateLimit.draw(draw), units(60, 150)),
+];
+
 /**
  * Reaches timers that are days or years away. The jumps come late, since a deadline may end all
  * that a machine does, and there are several, since one timer may set the next.
@@ -216,7 +225,10 @@ function drawFaults(draw: Draw, unit: number, duration: number): Fault[] {
   // A restart costs as much as the state is large, so a longer run has longer pauses between them.
   const stretch = Math.max(1, Math.floor(duration / (RUN * unit)));
   const faults = [election(0)];
-  const episodes = draw.shuffle('episodes', EPISODES);
+  const episodes = draw.shuffle(
+    'episodes',
+    draw.chance('full', FULL_SHARE) ? [...EPISODES, fullState] : EPISODES,
+  );
   for (let n = 0; ; n += 1) {
     const at = endOf(faults) + stretch * units(...CALM);
     const episode = episodes[n % episodes.length]!(at, units, draw);

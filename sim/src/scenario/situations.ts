@@ -6,6 +6,7 @@
 
 import { interrupt } from '../faults/interrupt.ts';
 import { reboots } from '../faults/reboots.ts';
+import { stateLimit } from '../faults/state-limit.ts';
 import { ROW_STEPS, STORE_STEPS } from '../plan/observer.ts';
 import type { FaultPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
 import { longestTimeout } from '../plan/settings.ts';
@@ -285,17 +286,22 @@ function atTheLimit(given: Plan, draw: Draw): Plan {
   const plan = shortened(given, 6 * SECOND);
   const kind = draw.pick('kind', ['kv', 'kv', 'locks', 'locks', 'expiry'] as const);
   const sizes = kind === 'kv' ? [500, 1_000, 2_000] : [200, 300, 400];
-  return {
-    ...plan,
-    memberLimits: { ...plan.memberLimits, maxStateBytes: draw.pick('state bytes', sizes) },
-    workload: busy(plan, {
-      kind,
-      keys: 10,
-      valueBytes: 8,
-      sticky: 400_000,
-      mix: { ...plan.workload.mix, delete: 2, expire: 1, transact: 1, increment: 1, any: 4 },
-    }),
-  };
+  const workload = busy(plan, {
+    kind,
+    keys: 10,
+    valueBytes: 8,
+    sticky: 400_000,
+    mix: { ...plan.workload.mix, delete: 2, expire: 1, transact: 1, increment: 1, any: 4 },
+  });
+  if (draw.chance('for all', 600_000)) {
+    const memberLimits = { ...plan.memberLimits, maxStateBytes: draw.pick('state bytes', sizes) };
+    return { ...plan, memberLimits, workload };
+  }
+  // One member's limit is reached, early enough for the state to grow beyond it.
+  const faults = [400, 1_600, 2_800].map((at) =>
+    fault(at * MILLISECOND, 'state-limit', stateLimit.draw(draw), SECOND),
+  );
+  return withFaults(faults, { ...plan, workload });
 }
 
 /**

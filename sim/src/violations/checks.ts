@@ -105,7 +105,10 @@ const DEFINITIONS = {
     'Entries, messages, appends in flight and the log stay within their configured limits.',
   ),
   'S22.state-size': safety(
-    'A member accepts no command that adds data while its state is above the configured limit.',
+    "A member accepts no command that adds data while its state is above its own limit, or as leader above that of a responding voter, or while a leader's disk is nearly full.",
+  ),
+  'S22.reserved': safety(
+    'The writes that a leader has logged and not applied need at most the limit of the state plus 48 MiB together, whichever members have taken them.',
   ),
   'S22.unique': safety(
     'A leader removes no unique index while it hears from a voter of the same version that declares it, unless such voters are a minority and it has led for 3 s without running a command.',

@@ -463,6 +463,13 @@ export const FAULT_PROOFS = {
     fault: { backup: 'n2' },
     effect: ({ events }) => has(of(events, 'n2'), 'read by an operator'),
   }),
+  'state-limit': raft({
+    fault: { 'state-limit': 'leader', of: 'disk', ...HALF_A_SECOND },
+    effect: ({ operations }) => {
+      const puts = during(operations, 520, 950).filter(({ f }) => f === 'put');
+      return puts.length > 0 && puts.every(({ outcome }) => outcome === 'fail');
+    },
+  }),
 
   'clients-cut': { fault: { 'clients-cut': 'all', ...HALF_A_SECOND }, effect: isUnanswered },
   'slow-answers': raft({

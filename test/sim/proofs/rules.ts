@@ -255,10 +255,18 @@ export const RULE_PROOFS = {
   'S22.state-size': {
     bug: patch(
       'replica/src/clients/state-limits.ts',
-      'state.size > bytes ||',
-      'state.size > 4 * bytes ||',
+      'state.limitedSize > bytes ||',
+      'state.limitedSize > 4 * bytes ||',
     ),
     in: scenario({ cluster: { limits: { maxStateBytes: 300 } } }),
+    onlyStore: ITS_COMMANDS,
+  },
+  'S22.reserved': {
+    bug: 'FORWARDED-UNCOUNTED',
+    in: scenario({
+      cluster: { limits: { maxStateBytes: 1_000_000 } },
+      workload: { kind: 'sketches', rate: 200, sticky: 1, mix: { merge: 8 } },
+    }),
     onlyStore: ITS_COMMANDS,
   },
   'S22.answer-size': {

@@ -1,5 +1,5 @@
 /** A full disk refuses even deletions, so a leader stops the growth of the state shortly before. */
-import type { StateMachine } from '../../../replica/src/index.ts';
+import { knowsDeletions, type StateMachine } from '../../../replica/src/index.ts';
 import { measureVolume, RESERVE_BYTES } from '../../../store/src/level/index.ts';
 import type { HostClock } from '../runtime/clock.ts';
 import type { NodeOptions } from '../settings/options.ts';
@@ -15,8 +15,12 @@ export function watchHeadroom(
   machine: StateMachine,
   clock: HostClock,
 ): () => boolean {
-  const knowsDeletions = machine?.evaluation || (machine?.neverGrows && !machine.definedMachine);
-  if (options.maxStateBytes !== undefined || options.storage !== undefined || !knowsDeletions)
+  if (
+    options.maxStateBytes !== undefined ||
+    options.storage !== undefined ||
+    !machine ||
+    !knowsDeletions(machine)
+  )
     return () => false;
   let last = { at: -Infinity, result: false };
   return () => {

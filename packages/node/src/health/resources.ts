@@ -80,7 +80,7 @@ export function watchResources(
     space,
     lacksHeadroom: () => isDiskNearlyFull() && driver().replica.raft.role === 'leader',
     writeAge: writeAge(clock, () => driver().replica.raft),
-    stateBytes: () => machine.size?.() ?? 0,
+    stateBytes: () => driver().replica.stateBytes,
     heapBytes: () => machine.heapBytes?.() ?? 0,
     describeState: () => describeBuiltInSize(machine),
     refusesClients: () => connectionLimit().problem() ?? clients.problem(),

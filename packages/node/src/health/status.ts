@@ -52,7 +52,7 @@ export function statusOf(
     snapshotIndex: raft.snapshot?.lastIncludedIndex ?? 0,
     clusterTime: replica.clusterTime,
     stateDigest,
-    stateBytes: machine.size?.() ?? 0,
+    stateBytes: replica.stateBytes,
     ...(machineInfo && { machine: machineInfo }),
     comparedIndex: replica.comparedIndex,
     host: hostFacts(),
@@ -162,7 +162,7 @@ export function metricsOf(sources: MetricSources) {
   };
 }
 
-function raftMetrics({ driver, machine }: MetricSources) {
+function raftMetrics({ driver }: MetricSources) {
   const { replica, metrics } = driver;
   const raft = replica.raft.status();
   const roles = raft.configuration.members.map(({ role }) => role);
@@ -193,7 +193,7 @@ function raftMetrics({ driver, machine }: MetricSources) {
     watchesEndedBehindTotal: replica.lag.endedWatches,
     watchesRefusedBehindTotal: replica.lag.refusedWatches,
     refusedPeerMessagesTotal: replica.refusedMessages,
-    stateBytes: machine.size?.() ?? 0,
+    stateBytes: replica.stateBytes,
     clusterTimeMilliseconds: replica.clusterTime,
     /** Number of entries that the slowest follower lacks; 0 on members that do not lead. */
     followerLagEntries: Math.max(0, ...lags),

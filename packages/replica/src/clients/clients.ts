@@ -42,12 +42,13 @@ const UNKNOWN: Outcome = { refused: null, value: RESULT_LOST };
 export class Clients {
   readonly queries: Queries;
   readonly admin: AdminRequests;
+  /** Null if the machine cannot tell what its commands take. */
+  readonly window: CommandWindow | null;
   readonly #commands: Commands;
   readonly #member: Member;
   readonly #snapshots: Snapshots;
   readonly #maxOpenRequests: number;
   readonly #jump: IndexJump;
-  readonly #window: CommandWindow | null;
   readonly #proposals = new Proposals();
   #open = 0;
 
@@ -72,7 +73,7 @@ export class Clients {
     this.admin = new AdminRequests(member, proposals, snapshots, raiseLevel, checksReplay, answer);
     this.#commands = new Commands(member, proposals, stateLimits, peers);
     const { definition, boundsCommands } = member.state;
-    this.#window =
+    this.window =
       definition !== undefined || boundsCommands
         ? new CommandWindow(member, stateLimits, (asked) => this.#beginAdmitted(asked))
         : null;
@@ -89,7 +90,7 @@ export class Clients {
       this.#open += 1;
       if (this.#open > this.#maxOpenRequests) {
         this.#answer(one.requestId, refusal(this.#member, 'OVERLOADED'));
-      } else if (this.#window?.admits(one) !== false) this.#start(at, one, proposals);
+      } else if (this.window?.admits(one) !== false) this.#start(at, one, proposals);
     }
     this.queries.endBatch();
     if (proposals.length > 0) this.#member.put({ type: 'Propose', at, proposals });
@@ -256,7 +257,7 @@ export class Clients {
   /** Every answer leaves through this method. */
   #answer(requestId: number, reply: ClientReply): void {
     this.#open -= 1;
-    this.#window?.answered(requestId);
+    this.window?.answered(requestId, reply.type === 'Unknown');
     this.#member.transport.reply(requestId, reply);
   }
 }

@@ -80,8 +80,8 @@ export class KnownPeers {
     return this.#facts.name;
   }
 
-  get limit(): StateLimit | undefined {
-    return this.#facts.limit;
+  get limit(): StateLimit {
+    return this.#facts.limit!;
   }
 
   /** Changes the limit in later announcements. */

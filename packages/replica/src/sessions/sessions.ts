@@ -19,6 +19,9 @@ import { type Expiring, ExpiryQueue } from './expiry.ts';
  */
 export const MAX_REMEMBERED = 4096;
 
+/** Each session's results may take this many bytes before they count towards the state's limit. */
+export const UNCOUNTED_RESULT_BYTES = 1024;
+
 /**
  * What to do with a command: run it, answer it with the remembered result (bytes), or refuse it.
  * STALE_SEQUENCE: the client has already confirmed that it has this result.
@@ -53,6 +56,7 @@ interface Session extends Expiring {
   readonly timeout: number;
   firstIncomplete: number;
   readonly results: Map<number, Remembered>;
+  resultBytes: number;
   /** Hash of the session without its results. Signed integers, which V8 stores without a box. */
   hi: number;
   lo: number;
@@ -75,6 +79,8 @@ export class Sessions {
    * recorded.
    */
   #changed: Set<number> | null = null;
+  /** The bytes of the remembered results that count towards the state's limit. */
+  resultBytes = 0;
 
   get size(): number {
     return this.#table.size;
@@ -157,6 +163,7 @@ export class Sessions {
     const hi = hash.hi | 0;
     const lo = hash.lo | 0;
     session.results.set(sequence, { result, hi, lo });
+    this.#addResultBytes(session, result.length);
     this.#hi = (this.#hi + hi) | 0;
     this.#lo = (this.#lo + lo) | 0;
   }
@@ -207,6 +214,7 @@ export class Sessions {
       timeout,
       firstIncomplete,
       results: new Map(),
+      resultBytes: 0,
       hi: 0,
       lo: 0,
     };
@@ -224,8 +232,15 @@ export class Sessions {
 
   #forget(session: Session, sequence: number, remembered: Remembered): void {
     session.results.delete(sequence);
+    this.#addResultBytes(session, -remembered.result.length);
     this.#hi = (this.#hi - remembered.hi) | 0;
     this.#lo = (this.#lo - remembered.lo) | 0;
+  }
+
+  #addResultBytes(session: Session, bytes: number): void {
+    this.resultBytes -= Math.max(session.resultBytes, UNCOUNTED_RESULT_BYTES);
+    session.resultBytes += bytes;
+    this.resultBytes += Math.max(session.resultBytes, UNCOUNTED_RESULT_BYTES);
   }
 
   /** Adds the hash of a session whose fields have been changed. */

@@ -197,6 +197,16 @@ export class ReplicatedState {
     return this.#restoring?.before.size ?? this.#machine.size?.() ?? 0;
   }
 
+  /** The bytes that the sessions keep of large results, until their clients confirm them. */
+  get resultBytes(): number {
+    return this.sessions.resultBytes;
+  }
+
+  /** The size that the limit of the state applies to. */
+  get limitedSize(): number {
+    return this.size + this.resultBytes;
+  }
+
   get heapBytes(): number {
     return this.#restoring?.before.heapBytes ?? this.#machine.heapBytes?.() ?? 0;
   }

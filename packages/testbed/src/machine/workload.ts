@@ -61,6 +61,8 @@ export const EMPTY_READ: UserOperation = {
   isChecked: false,
 };
 
+const NOT_RUN: readonly string[] = ['COMMANDS_PAUSED', 'STATE_LIMIT'];
+
 /** Builds a workload of drawn calls. Throws UsageError if an operation's inputs cannot be drawn. */
 export function drawnWorkload(spec: Spec, before: Spec | undefined, hasKeys: boolean): Workload {
   const candidates = candidatesOf(spec);
@@ -155,9 +157,9 @@ export function userWorkload(
           if (f === EMPTY_READ.f) return;
           const input = inputFromJson(spec, f, json);
           const returned = outputFromJson(output);
-          // A call that timed out, was postponed or met a pause is treated like a lost request.
+          // A call that timed out, was postponed, or met a pause or a limit is treated like a lost request.
           if (hadNoTime(returned)) return;
-          if (returned instanceof Rejection && returned.code === 'COMMANDS_PAUSED') return;
+          if (returned instanceof Rejection && NOT_RUN.includes(returned.code)) return;
           if (!(returned instanceof Rejection)) calls.accepted(() => [input, returned]);
           client.learn?.(completed(f, input, returned));
         },

@@ -3,22 +3,25 @@
  * if that is reached (S27).
  */
 
-import type { Entry, ForwardProposal } from '../../../../packages/core/src/index.ts';
+import {
+  type Effects,
+  type ForwardProposal,
+  isVoterIn,
+  type MemberId,
+  type Message,
+} from '../../../../packages/core/src/index.ts';
 import {
   type AskedRequest,
-  BATCH,
   type ClientReply,
-  COMMAND,
+  commandsIn,
 } from '../../../../packages/replica/src/index.ts';
 import type { Submission } from '../../clients/connection.ts';
-import { readEnvelope } from '../../plan/envelope.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { memberLimits } from '../../plan/settings.ts';
-import type { Part } from '../../violations/text.ts';
-import { msg } from '../../violations/text.ts';
+import { mayReachLimits } from '../../plan/settings.ts';
+import { msg, type Part } from '../../violations/text.ts';
 import { Violation } from '../../violations/violation.ts';
 import type { SimMember } from '../member.ts';
-import { mayLackMemory } from './request-memory.ts';
+import { commandsOf, RequestMemory } from './request-memory.ts';
 
 type Request = AskedRequest['request'] | Submission['request'];
 
@@ -55,43 +58,45 @@ const GROWING: ReadonlySet<unknown> = new Set([
   'bloomMerge',
 ]);
 
-interface Arrival {
+/** How the state stands to the limits at one moment. */
+interface Standing {
+  /** Names a limit that the state is certainly above, or is null. */
+  readonly above: string | null;
+  /** Whether the member may take the state for full. */
+  readonly mayBeFull: boolean;
+}
+
+interface Arrival extends Standing {
   /** The number of open requests, including this one. */
   readonly open: number;
   readonly request: AskedRequest['request'];
-  readonly stateBytes: number;
   /** Whether it may wait for memory, and then be admitted or refused at another size of the state. */
   readonly mayWait: boolean;
-  /** The names of its commands, also of those in transactions. */
-  readonly names: readonly unknown[];
 }
 
 /** Checks one member in one boot. */
 export class Limits {
+  readonly memory: RequestMemory;
   readonly #member: SimMember;
-  readonly #limits: ReturnType<typeof memberLimits>;
-  /** The state at the arrival of each open request. Null if the plan sets no limits. */
+  readonly #members: readonly SimMember[];
+  /** The state at the arrival of each open request. Null if the plan reaches no limit. */
   readonly #arrivals: Map<number, Arrival> | null;
+  /** When each follower has last answered, on this member's clock, and in which of its boots. */
+  readonly #answers = new Map<MemberId, { readonly at: number; readonly boots: number }>();
 
-  constructor(member: SimMember, plan: Plan) {
+  constructor(member: SimMember, members: readonly SimMember[], plan: Plan) {
+    this.memory = new RequestMemory(member);
     this.#member = member;
-    this.#limits = memberLimits(plan);
-    this.#arrivals = plan.memberLimits === undefined ? null : new Map();
+    this.#members = members;
+    this.#arrivals = mayReachLimits(plan) ? new Map() : null;
   }
 
-  asked(requestId: number, request: Request, open: number): void {
+  asked(requestId: number, asked: Request, open: number): void {
     if (this.#arrivals === null) return;
-    const stateBytes = this.#member.machine!.size?.() ?? 0;
-    const asked = request as AskedRequest['request'];
+    const request = asked as AskedRequest['request'];
     const others = Array.from(this.#arrivals.values(), (one) => one.request);
-    const mayWait = mayLackMemory(this.#member, [...others, asked]);
-    this.#arrivals.set(requestId, {
-      open,
-      request: asked,
-      stateBytes,
-      mayWait,
-      names: namesIn(request),
-    });
+    const mayWait = this.memory.mayLack([...others, request]);
+    this.#arrivals.set(requestId, { open, request, mayWait, ...this.#standing() });
   }
 
   /** Checks a reply. `open` is the number of unanswered requests, including this one. */
@@ -99,8 +104,7 @@ export class Limits {
     const arrival = this.#arrivals?.get(requestId);
     if (arrival === undefined) return;
     this.#arrivals!.delete(requestId);
-    const { maxOpenRequests } = this.#limits;
-    const { stateBytes, names } = arrival;
+    const { maxOpenRequests } = this.#member.limits;
     const code = reply.type === 'Refused' ? reply.code : null;
 
     if (code === 'OVERLOADED' && Math.max(open, arrival.open) <= maxOpenRequests) {
@@ -110,57 +114,103 @@ export class Limits {
       );
     }
     if (arrival.mayWait) return;
-    if (code === 'STATE_LIMIT') this.#checkRefusal(names, stateBytes);
-    else if (reply.type === 'Ok') this.#checkAccepted(names, stateBytes);
+    if (code === 'STATE_LIMIT') this.#checkRefusal(commandsOf(arrival.request), arrival);
+    else if (reply.type === 'Ok') this.#checkAccepted(commandsOf(arrival.request), arrival);
   }
 
-  /** Checks a forwarded request. Between members, LOG_LIMIT stands for STATE_LIMIT. */
-  forwarded({ data, checksum, refusal }: ForwardProposal, isAppended: boolean): void {
-    if (this.#arrivals === null || (refusal !== 'LOG_LIMIT' && !isAppended)) return;
-    const { kind, body } = readEnvelope({ data, checksum } as Entry);
-    const names = kind === COMMAND || kind === BATCH ? namesOf(kind === BATCH ? body : [body]) : [];
-    const stateBytes = this.#member.machine!.size?.() ?? 0;
-    if (isAppended) this.#checkAccepted(names, stateBytes);
-    else this.#checkRefusal(names, stateBytes);
+  onStep(message: Message, { persist }: Effects): void {
+    const rpc = message.type === 'Receive' ? message.rpc : null;
+    if (rpc?.type === 'ForwardProposal') this.memory.onPassedOn(rpc);
+    if (this.#arrivals === null) return;
+    const isProposal = message.type === 'Propose' || rpc?.type === 'ForwardProposal';
+    const appended = isProposal ? (persist?.entries ?? []) : [];
+    if (appended.some((entry) => commandsIn(entry).length > 0)) this.memory.check();
+    if (rpc?.type === 'ForwardProposal') this.#checkForwarded(rpc, appended.length > 0);
+    else if (rpc?.type === 'AppendEntriesReply')
+      this.#answers.set(rpc.from, {
+        at: message.at,
+        boots: this.#members[rpc.from - 1]?.boots ?? 0,
+      });
   }
 
-  #checkRefusal(names: readonly unknown[], stateBytes: number): void {
-    const { maxStateBytes } = this.#limits;
-    if (stateBytes <= maxStateBytes && !this.#knowsFullPeer()) {
-      const what = msg`refuses a request with STATE_LIMIT, although its state has only ${stateBytes} of the allowed ${maxStateBytes} bytes`;
-      throw this.#violation('S27', what);
+  /** Between members, LOG_LIMIT stands for STATE_LIMIT, also for a write that needs too much. */
+  #checkForwarded({ data, refusal }: ForwardProposal, isAppended: boolean): void {
+    const commands = commandsIn({ kind: 'command', data });
+    if (isAppended) this.#checkAccepted(commands, this.#standing());
+    else if (
+      refusal === 'LOG_LIMIT' &&
+      !this.memory.mayLack([{ type: 'Batch', commands } as never])
+    )
+      this.#checkRefusal(commands, this.#standing());
+  }
+
+  #standing(): Standing {
+    const { machine, limits, replica } = this.#member;
+    const { raft, peers, stateBytes } = replica!;
+    const [bytes, heapBytes] = [machine!.size?.() ?? 0, machine!.heapBytes?.() ?? 0];
+    const isLeader = raft.role === 'leader';
+
+    let above: string | null = null;
+    for (const one of isLeader ? [this.#member, ...this.#respondingVoters()] : [this.#member]) {
+      const { maxStateBytes } = one.limits;
+      if (bytes > maxStateBytes)
+        above = `its state has ${bytes} bytes, above the limit of ${maxStateBytes} of ${one.name}`;
     }
-    if (!names.every((name) => ALLOWED.has(name))) return;
+    if (heapBytes > limits.maxHeapBytes)
+      above = `its state has ${heapBytes} bytes on the heap, above the limit of ${limits.maxHeapBytes}`;
+    if (isLeader && limits.isDiskNearlyFull()) above = 'its disk is nearly full';
+
+    // What a peer has announced may be outdated, and its state may be larger than this one.
+    const announced = raft.configuration.members.flatMap(({ id }) => peers.get(id)?.limit ?? []);
+    const mayBeFull =
+      stateBytes > limits.maxStateBytes ||
+      announced.some((one) => one.isFull || stateBytes > one.bytes || heapBytes > one.heapBytes);
+    return { above, mayBeFull: mayBeFull || above !== null };
+  }
+
+  /** The manual: of the voters' limits the lowest applies, unless its member is silent. */
+  #respondingVoters(): SimMember[] {
+    const { replica, settings } = this.#member;
+    const since = this.#member.clock() - settings.electionTimeoutMin;
+    return this.#members.filter(({ id, boots, limits }) => {
+      const answer = this.#answers.get(id);
+      if (answer === undefined || answer.at < since || answer.boots !== boots) return false;
+      // An announcement of its previous start may have been delayed.
+      const isKnown = replica!.peers.get(id)?.limit?.bytes === limits.maxStateBytes;
+      return isKnown && isVoterIn(replica!.raft.configuration, id);
+    });
+  }
+
+  #checkRefusal(commands: readonly unknown[], { mayBeFull }: Standing): void {
+    if (!mayBeFull)
+      throw this.#violation(
+        'S27',
+        'refuses a request with STATE_LIMIT, although no limit is reached',
+      );
+    const { machine } = this.#member;
+    const isAllowed = machine!.isKeyValueStore
+      ? namesOf(commands).every((name) => ALLOWED.has(name))
+      : commands.every((command) => machine!.neverGrows?.(command));
+    if (!isAllowed) return;
     throw this.#violation(
       'S27',
       'refuses a request with STATE_LIMIT, although the request adds no data',
     );
   }
 
-  /** A peer that lags, or keeps its state in another place, can be full while this member is not. */
-  #knowsFullPeer(): boolean {
-    const { raft, peers } = this.#member.replica!;
-    return raft.configuration.members.some(({ id }) => peers.get(id)?.limit?.isFull);
-  }
-
-  #checkAccepted(names: readonly unknown[], stateBytes: number): void {
-    const { maxStateBytes } = this.#limits;
-    const growing = names.find((name) => GROWING.has(name));
-    if (stateBytes <= maxStateBytes || growing === undefined) return;
-    throw this.#violation(
-      'S22.state-size',
-      msg`accepts a ${String(growing)} although its state has ${stateBytes} bytes, above the limit of ${maxStateBytes}`,
-    );
+  #checkAccepted(commands: readonly unknown[], { above }: Standing): void {
+    if (above === null) return;
+    const { machine } = this.#member;
+    const growing = machine!.isKeyValueStore
+      ? namesOf(commands).find((name) => GROWING.has(name))
+      : commands.some((command) => !machine!.neverGrows?.(command)) && 'command';
+    if (growing)
+      throw this.#violation('S22.state-size', msg`accepts a ${String(growing)} although ${above}`);
   }
 
   #violation(rule: string, what: Part): Violation {
     return new Violation(rule, msg`${this.#member} ${what}`);
   }
-}
-
-function namesIn(request: Request): readonly unknown[] {
-  if (request.type === 'Command') return namesOf([request.command]);
-  return request.type === 'Batch' ? namesOf(request.commands) : [];
 }
 
 /** Anything malformed has the name null, which may be accepted or refused. */

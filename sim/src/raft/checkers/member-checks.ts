@@ -106,7 +106,7 @@ export class MemberChecks {
     this.hasSnapshotFailed = false;
     const isMoving = recovered.rows !== undefined && !member.rows?.isUsed;
     this.indexOfMove = isMoving ? member.raft!.log.lastIndex : 0;
-    this.#limits = new Limits(member, plan);
+    this.#limits = new Limits(member, this.#world.roster?.members ?? [], plan);
     this.#snapshotAudit = new SnapshotAudit(member, plan);
     this.#stateAudit = isOn('S22') ? new StateAudit(member) : null;
     this.#guardedChanges = new GuardedChanges(member, isOn('S23'));
@@ -193,6 +193,12 @@ export class MemberChecks {
     if (message.type === 'StateDigest' && message.check === 'failed') this.#member.rows?.wanted();
     else if (message.type === 'InstallSnapshot') this.wrongState.onChunk(message);
     else if (message.type === 'FetchSnapshot') this.#snapshotAudit!.onFetch();
+    else if (message.type === 'ForwardProposal') this.#limits!.memory.onArrived(message);
+  }
+
+  /** Whether these writes may have to wait for memory. */
+  mayLackMemory(writes: Iterable<AskedRequest['request']>): boolean {
+    return this.#limits!.memory.mayLack(writes);
   }
 
   /** Called when a request has been added to the open ones. */
@@ -251,8 +257,7 @@ export class MemberChecks {
     this.#member.stopping?.rules.onStep(message);
     checkFloor(this.#member, effects);
     if (message.type === 'ChangeMembership') this.#checkChange(message);
-    else if (message.type === 'Receive' && message.rpc.type === 'ForwardProposal')
-      this.#limits!.forwarded(message.rpc, (effects.persist?.entries.length ?? 0) > 0);
+    this.#limits!.onStep(message, effects);
   }
 
   #checkChange(change: ChangeMembership): void {

@@ -22,7 +22,6 @@ import type { Order, SimMember } from '../member.ts';
 import type { MemberHost } from '../member-host.ts';
 import { CoreWork } from './core-work.ts';
 import type { GuardedChanges } from './guarded-changes.ts';
-import { mayLackMemory } from './request-memory.ts';
 
 interface OpenRead {
   readonly asked: Submission | Order;
@@ -222,7 +221,9 @@ export class WakeUps {
     // A change of members waits for the answers to a heartbeat.
     const isTimed = this.#replica.deadline <= now + this.#member.settings.heartbeatInterval;
     if (isTimed && this.#writes.size <= underWay + this.#changes.held) return null;
-    return underWay > 0 && mayLackMemory(this.#member, this.#writes.values())
+    const { raft } = this.#replica;
+    const isBusy = underWay > 0 || (raft.role === 'leader' && raft.log.lastIndex > appliedIndex);
+    return isBusy && this.#member.checks.mayLackMemory(this.#writes.values())
       ? null
       : "a write or an operator's request";
   }
