@@ -58,12 +58,14 @@ async function connected(count: number) {
   return added;
 }
 
+let status;
+
 beforeEach(async () => {
   [machine, peers, now, index] = [new KvMachine(), [], 1, 0];
   machine.setKeyIsolation(true);
   beforeEntry = () => {};
   vi.spyOn(performance, 'now').mockImplementation(() => now);
-  const status = { ...new GatewayDouble(request, [member(1, 'a')]).status(), level: 6 };
+  status = { ...new GatewayDouble(request, [member(1, 'a')]).status(), level: 6 };
   const none = () => () => {};
   const gateway = new MemberGateway({ request, status: () => status, watch: none, onChange: none });
   api = await openApi({ protocol: 'redis', listen: { host: '127.0.0.1', port: 0 }, gateway });
@@ -267,4 +269,16 @@ test('a command behind a script reads the clock once the script has run', async 
 
 test('the rings of a small request cannot fill the memory', () => {
   expect(machine.query(['each', [['ring', 'default', 'r']]])).toMatchObject({ status: 'refused' });
+});
+
+test.each<[string, Argument[][]]>([
+  ['WATCH of a missing key', [['WATCH', 'new'], ['MULTI'], ['SET', 'new', 1], ['EXEC']]],
+  ['a script that counts', [['EVAL', "return redis.call('set', 'new', redis.call('dbsize'))", 0]]],
+])('below feature level 6, %s is refused with the remedy', async (_, commands) => {
+  machine.setKeyIsolation(false);
+  status.level = 5;
+  let reply = '';
+  for (const command of commands) reply = await peer.ask(...command);
+  expect(reply).toMatch(/^-ERR this needs feature level 6.*npx seedraft level raise/);
+  expect(await peer.ask('EXISTS', 'new')).toMatch(/^:0/);
 });

@@ -25,6 +25,7 @@ import { readsClock } from './codec/expiry.ts';
 import { asFailure, bytesOfReply, Failure, type Reply, type RespVersion } from './codec/reply.ts';
 import type { Arguments } from './codec/request-parser.ts';
 import { bytesIn, dispatch } from './dispatch.ts';
+import { withCause } from './kv/ask.ts';
 import { ClusterFailure, failureOf, isAboutCluster, notTried } from './kv/gateway-failure.ts';
 import { expectResult } from './kv/results.ts';
 import { MAX_SHARED_WORKS, type Work } from './optimistic/work.ts';
@@ -246,7 +247,8 @@ export class Pipeline {
     if (reply instanceof Failure) return reply;
     // A write is answered after this member has applied it, so the local state is now fresh.
     this.#isFresh = true;
-    return isOne ? [reply.value as KvResult] : (reply.value as readonly KvResult[]);
+    const results = isOne ? [reply.value as KvResult] : (reply.value as readonly KvResult[]);
+    return results.map((result) => withCause(this.#session.server.context.gateway, result));
   }
 
   async #request(request: GatewayRequest): Promise<Extract<ClientReply, { type: 'Ok' }> | Failure> {

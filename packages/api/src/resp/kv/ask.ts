@@ -14,9 +14,16 @@ export async function ask(gateway: Gateway, request: GatewayRequest): Promise<Kv
 
 export function resultOf(gateway: Gateway, reply: ClientReply): KvResult {
   if (reply.type !== 'Ok') throw failureOf(reply, gateway.status());
-  const result = reply.value as KvResult;
-  if (result.status !== 'refused') return result;
-  // Below that level the store refuses the guards that notice keys which come and go.
-  const lacksGuards = result.code === 'BAD_COMMAND' && gateway.status().level < ISOLATION_LEVEL;
-  throw new Failure(`ERR ${lacksGuards ? HELD_BACK : result.reason}`);
+  const result = withCause(gateway, reply.value as KvResult);
+  if (result.status === 'refused') throw new Failure(`ERR ${result.reason}`);
+  return result;
+}
+
+/**
+ * A cluster that 0.10.0 holds at a lower level refuses the guards of `WATCH` and of scripts as
+ * malformed, and applies nothing. This names the real cause.
+ */
+export function withCause(gateway: Gateway, result: KvResult): KvResult {
+  if (result.status !== 'refused' || result.code !== 'BAD_COMMAND') return result;
+  return gateway.status().level < ISOLATION_LEVEL ? { ...result, reason: HELD_BACK } : result;
 }
