@@ -483,6 +483,7 @@ export const RULE_PROOFS = {
   },
   'S23.dispute-copy': {
     bug: 'DISPUTED-COPY',
+    seed: 7,
     in: disputed(7, [absentFor('5500ms')], COMPACTING),
   },
   'S23.dispute-saved': {
