@@ -135,7 +135,8 @@ class Settling {
     return {
       persist: (write) => put(() => store.persist(write)),
       writeSnapshot: (id, offset, bytes) => put(() => store.writeSnapshot(id, offset, bytes)),
-      sealSnapshot: (metadata, to) => put(() => store.sealSnapshot(metadata, to)),
+      sealSnapshot: (...sealed) => put(() => store.sealSnapshot(...sealed)),
+      readEntries: (...asked) => put(() => store.readEntries(...asked)),
       readSnapshot: (id, offset, length) => put(() => store.readSnapshot(id, offset, length)),
       dropSnapshot: (id) => put(() => store.dropSnapshot(id)),
       writeBootstrap: (configuration) => put(() => store.writeBootstrap(configuration)),
