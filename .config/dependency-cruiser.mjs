@@ -52,7 +52,7 @@ const LAYERS = {
   'packages/replica/src':
     'contract sessions rows state member.ts membership snapshots guards archive evaluation clients',
   'packages/machine/src/tables':
-    'operations.ts rows transactions inspect.ts table.ts built-in state.ts evaluation traced.ts keyed-calls.ts callers.ts effects live',
+    'operations.ts keyed-calls.ts rows transactions inspect.ts table.ts built-in state.ts evaluation traced.ts callers.ts effects live',
   'packages/kv/src': 'contract storage values keyspace commands',
   'packages/programs/src': 'define.ts kernel loader servers shims run',
   'packages/api/src/resp': 'codec kv optimistic plan.ts scripts session.ts commands',

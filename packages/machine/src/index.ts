@@ -58,7 +58,7 @@ export { STAYS_DUE } from './stays-due.ts';
 export { type EffectRow, type Owner, SHARED_OWNER } from './tables/built-in/effects.ts';
 export { nextExpiry } from './tables/built-in/idempotency-keys.ts';
 export { isBuiltInName } from './tables/built-in/tables.ts';
-export { type Caller, callerOf } from './tables/callers.ts';
+export { callerOf } from './tables/callers.ts';
 export type { Ending, Run } from './tables/effects/performer.ts';
 export { answerOf } from './tables/evaluation/answers.ts';
 export type { ListedEffect } from './tables/evaluation/bookkeeping.ts';
@@ -80,6 +80,7 @@ export type { LiveProgress } from './tables/live/progress.ts';
 export { TableMachine } from './tables/machine.ts';
 export {
   type Call,
+  type Caller,
   dropRequest,
   type EffectsRequest,
   isCall,

@@ -157,9 +157,9 @@ export const promises: readonly Mutant[] = [
     id: 'BATCH-END',
     title: 'the rest of a batch is forgotten when a request before it is answered at once',
     file: 'packages/replica/src/clients/clients.ts',
-    find: '      } else if (this.#window?.admits(one) !== false) this.#start(at, one, proposals);',
+    find: '      } else if (this.window?.admits(one) !== false) this.#start(at, one, proposals);',
     replace:
-      '      } else if (this.#window?.admits(one) !== false) {\n' +
+      '      } else if (this.window?.admits(one) !== false) {\n' +
       '        const open = this.#open;\n' +
       '        this.#start(at, one, proposals);\n' +
       '        if (this.#open < open) break;\n' +

@@ -9,14 +9,9 @@ import { encodeRow } from '../values/cbor.ts';
 import { errorOf } from './evaluation/supervised.ts';
 import { Pacer } from './evaluation/time/pacer.ts';
 import { describeInvalidKey, keyedCall } from './keyed-calls.ts';
-import { fieldsOf, VISITOR } from './operations.ts';
+import { type Caller, fieldsOf, VISITOR } from './operations.ts';
 import { traced } from './traced.ts';
 import { isSameBytes } from './transactions/stored-row.ts';
-
-export interface Caller {
-  readonly id: string;
-  readonly bytes: Uint8Array;
-}
 
 /** These three are in ms. The manual's page on callers states them. */
 const TIMEOUT = 3000;

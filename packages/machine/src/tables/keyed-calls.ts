@@ -2,8 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { Request } from '../protocol.ts';
 import type { Spec } from '../spec.ts';
-import type { Caller } from './callers.ts';
-import type { Call, User } from './operations.ts';
+import type { Call, Caller, User } from './operations.ts';
 
 export const MAX_IDEMPOTENCY_KEY_LENGTH = 255;
 /**

@@ -7,6 +7,12 @@ import type { Requester } from '../access.ts';
 import { type Import, importedBy, isImport, isRequest, type Request } from '../protocol.ts';
 import { Rejection } from '../rejection.ts';
 
+/** An authenticated user: the scope of its keys, and its encoded fields. */
+export interface Caller {
+  readonly id: string;
+  readonly bytes: Uint8Array;
+}
+
 /** A command or query together with its metadata. */
 export interface Call {
   readonly call: Request;
