@@ -323,7 +323,25 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
 
   healCore(core: readonly MemberId[], limits: HealedLimits): Micros {
     for (const observer of this.#world.observers.liveness) observer.onLiveness(core);
+    if (this.plan.faults.some(({ fault }) => fault === 'wrong-state'))
+      this.#endHopelessDispute(core);
     return this.healMembers(core, limits);
+  }
+
+  /**
+   * A voter that lacks compacted entries gets no snapshot from a disputed leader, and so makes no
+   * majority. The manual's operator then accepts a state.
+   */
+  #endHopelessDispute(core: readonly MemberId[]): void {
+    this.#world.defer(OPERATOR_DELAY, EventKind.Later, 0, () => {
+      const leader = this.#world.members.find(
+        ({ id, raft, replica }) => core.includes(id) && raft?.role === 'leader' && replica!.dispute,
+      );
+      const followers = leader?.raft?.status().followers ?? [];
+      if (followers.some(({ id, state }) => core.includes(id) && state === 'snapshot'))
+        this.acceptState(leader!.id);
+      this.#endHopelessDispute(core);
+    });
   }
 
   healMembers(core: readonly MemberId[], { latency, drift }: HealedLimits): Micros {

@@ -43,6 +43,11 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: ' + forwarded.length',
     replace: '',
   },
+  'dispute-that-needs-a-choice': {
+    file: 'sim/src/raft/nemesis.ts',
+    find: 'this.acceptState(leader!.id);',
+    replace: ';',
+  },
   'durable-write-repeated': {
     file: 'sim/src/disk/log-read-back.ts',
     find: 'if (write.seq > this.#durableSeq) ',
