@@ -59,7 +59,7 @@ test('members that all stop at once do not wait for each other', async () => {
 });
 
 test('a follower that was away gets a snapshot while writes go on', async () => {
-  const snapshot = { everyEntries: 20, everyBytes: 1e9, keep: 2 };
+  const snapshot = { everyEntries: 20, everyBytes: 1e9, keep: 2, storedBytes: 0 };
   const raft = {
     electionTimeoutMin: 150,
     electionTimeoutMax: 300,

@@ -13,10 +13,10 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     replace: 'Math.abs(time.drift)',
   },
   'backups-on-a-slow-network': {
-    file: 'sim/src/raft/archive/scheduled-backups.ts',
-    find: 'operators.backUp(this.#member, 0, onCopy);',
-    replace:
-      'const ask = () => { operators.backUp(this.#member, 0, onCopy); this.#later(150_000, () => this.#task && ask()); }; ask();',
+    file: 'sim/src/raft/archive/archive.ts',
+    find: 'if (schedule.isUpToDate &&',
+    replace: `if (member.raft.role === 'leader') for (const leads of [false, true]) schedule.onRole(leads);
+      if (schedule.isUpToDate &&`,
   },
   'clocks-apart-beside-tight-timeouts': {
     file: 'sim/src/raft/timing.ts',
