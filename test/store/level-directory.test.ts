@@ -15,8 +15,7 @@ import {
 import path from 'node:path';
 import { defaultConfig } from 'seedraft/core';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { HostClock } from '../../packages/node/src/runtime/clock.ts';
-import { LeasePromise } from '../../packages/node/src/storage/lease-promise.ts';
+import { promiseFiles } from '../../packages/node/src/storage/promise-files.ts';
 import { bytesBelow } from '../../packages/store/src/level/files.ts';
 import {
   DurableFiles,
@@ -131,7 +130,7 @@ describe.skipIf(process.platform === 'win32')('names', () => {
     }
     await writeBackup(path.join(directory, 'a.backup'), bytes(), { overwrite: false });
     expect(durable).toEqual(['a.backup']);
-    new LeasePromise(directory, { ...defaultConfig, leaseReads: true }, new HostClock(() => {}));
+    promiseFiles(directory).add(defaultConfig.electionTimeoutMin);
     expect(durable).toEqual(['a.backup', `promised-${defaultConfig.electionTimeoutMin}`]);
   });
 });
