@@ -3,7 +3,7 @@
 # incarnation reveals it (MEMBER_WIPED).
 name: back without memory
 story: A member returns under its old id with an empty disk. It is refused until it is replaced properly.
-cluster: { voters: 3 }
+cluster: { voters: 3, unbound: false }
 bytes: true
 workload: { kind: kv, clients: 4, rate: 60, for: 18s }
 faults:

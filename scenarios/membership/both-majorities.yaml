@@ -2,7 +2,7 @@
 # old majority, n2 and n3, is cut off. Neither majority may decide anything alone.
 name: both majorities
 story: While joint, the old and the new majority are separated. Neither can decide without the other.
-cluster: { voters: 3, raft: { checkQuorum: false } }
+cluster: { voters: 3, raft: { checkQuorum: false }, force: true }
 workload: { kind: kv, clients: 6, rate: 60, for: 16s }
 faults:
   - { at: 100ms, campaign: n1 }

@@ -4,7 +4,7 @@ name: drill in a joint configuration
 story: A partition delays the answer to a joint change until the faults have ended.
 seeds: [24]
 drill: true
-cluster: { voters: 5, raft: { electionTimeout: [150, 300] } }
+cluster: { voters: 5, raft: { electionTimeout: [150, 300] }, force: true }
 workload: { kind: kv, clients: 2, rate: 20, for: 2s }
 faults:
   - { at: 1895ms, for: 105ms, partition: { shape: isolate, target: leader } }

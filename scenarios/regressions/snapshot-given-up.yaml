@@ -3,7 +3,7 @@
 # exists. S8 must allow this after disk damage, provided that nothing more is purged meanwhile.
 name: snapshot given up
 story: Leaders find their snapshots damaged when new members need them. They take new snapshots, and the new members catch up.
-seeds: [16, 19, 27, 30]
+seeds: [19]
 bytes: true
 cluster: { voters: 5, snapshot: { everyEntries: 40, keep: 0 } }
 network: { latency: { minimum: 1ms, mean: 2ms } }

@@ -16,6 +16,7 @@ cluster:
     snapshot: { everyEntries: 200 },
     state: disk,
     unbound: true,
+    turn: 0,
   }
 network: { latency: { minimum: 166us, mean: 1ms }, truncate: 6123ppm }
 disk:

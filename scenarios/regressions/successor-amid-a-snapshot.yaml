@@ -7,6 +7,7 @@ cluster:
   voters: 3
   snapshot: { everyEntries: 10, keep: 0 }
   raft: { snapshotChunkBytes: 2, maxInflightMessages: 1 }
+  unbound: false
 network: { latency: 1ms }
 workload: { kind: kv, clients: 6, rate: 100, for: 2500ms }
 faults:

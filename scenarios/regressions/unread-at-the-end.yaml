@@ -4,7 +4,7 @@
 name: unread at the end
 story: The leader is paused when an operator asks it to replace a follower, and resumes only at healing.
 seeds: [6]
-cluster: { voters: 2, turn: 20ms }
+cluster: { voters: 2, turn: 20ms, force: true }
 workload: { kind: kv, clients: 4, rate: 100, for: 3s }
 faults:
   - { at: 2700ms, pause: leader, for: 300ms }

@@ -10,6 +10,7 @@ cluster:
   state: disk
   snapshot: { everyEntries: 10000, keep: 0 }
   raft: { snapshotChunkBytes: 32, maxInflightMessages: 1 }
+  unbound: false
 network: { latency: 10ms }
 workload: { kind: kv, mix: { put: 3, any: 1 }, clients: 6, rate: 60, for: 4s }
 faults:

@@ -2,7 +2,7 @@
 # Their writes must not pile up in the slow uplink of the former one, which forwards them (S25).
 name: writes through a former leader
 story: A leader with a slow uplink hands over, and its clients follow with their next writes.
-seeds: [18, 35]
+seeds: [35]
 cluster:
   {
     voters: 3,

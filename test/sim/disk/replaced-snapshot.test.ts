@@ -18,7 +18,7 @@ const QUIET = [
 test('a start from the rows deletes the snapshot that they have replaced', () => {
   const scenario = defineScenario({
     name: 'quiet',
-    cluster: { voters: 3, state: 'disk', snapshot: { keep: 0 } },
+    cluster: { voters: 3, state: 'disk', snapshot: { keep: 0 }, unbound: false },
     workload: { rate: 100, mix: { put: 1 }, for: '2500ms' },
     faults: QUIET,
     // A crash site is noticed only at a step, so a heartbeat must arrive while the rows are

@@ -74,7 +74,8 @@ export class Requests {
     mode: 'single' | 'joint' | 'explicit' = 'single',
   ): Phase<void> {
     const type = 'ChangeMembership';
-    yield* this.demand(what, { type, changes, mode });
+    const { force } = this.#cluster.world.plan;
+    yield* this.demand(what, { type, changes, mode, ...(force && { force }) });
     if (mode === 'explicit')
       yield* this.demand(msg`the end of ${what}`, { type, changes: [], mode });
   }
