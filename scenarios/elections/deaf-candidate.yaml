@@ -10,6 +10,7 @@ cluster:
     - { electionTimeout: [250, 300] }
     - { electionTimeout: [250, 300] }
     - { electionTimeout: [100, 110] }
+  unbound: false
 workload: { kind: none, for: 10s }
 steady: none
 faults:

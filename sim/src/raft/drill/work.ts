@@ -31,8 +31,10 @@ export class WorkBounds implements Observer {
   readonly #accounts = new Map<string, Account>();
   readonly #everyEntries: number;
   readonly #everyBytes: number;
+  readonly #hasRows: boolean;
 
-  constructor({ snapshot, raft }: Plan) {
+  constructor({ snapshot, raft, state }: Plan) {
+    this.#hasRows = state !== undefined;
     this.#everyEntries = snapshot.everyEntries;
     this.#everyBytes = Math.min(snapshot.everyBytes, raft.maxLogBytes / 4);
   }
@@ -66,6 +68,11 @@ export class WorkBounds implements Observer {
 
   onOrder({ name }: MemberView, { type }: AskedRequest['request']): void {
     if (this.isOn && type === 'Snapshot') this.#account(name).needed += 1;
+  }
+
+  /** A state on disk replaces the bytes of each snapshot that it has loaded by one of its rows. */
+  onRestore({ name }: MemberView): void {
+    if (this.isOn && this.#hasRows) this.#account(name).needed += 1;
   }
 
   onSealed(member: MemberView): void {
