@@ -175,6 +175,29 @@ function leader({ keep = 0, archive = undefined, directory = ORIGINAL } = {}) {
   return it;
 }
 
+describe('a leader whose state is wrong', () => {
+  test('makes no backup until it is sound again', () => {
+    const it = leader({ keep: 1 });
+    it.run();
+    it.member.isStateWrong = true;
+    it.runHours(3);
+    expect([it.indexes(), it.problems()]).toEqual([[1], expect.stringContaining('STATE_DIVERGED')]);
+    it.member.isStateWrong = false;
+    it.run(15 * MINUTE);
+    expect([it.indexes(), it.problems()]).toEqual([[4], '']);
+  });
+
+  test('deletes no older backup if it learns that just after the copy', () => {
+    const it = leader({ keep: 1 });
+    it.run();
+    it.refuses = (name) => {
+      if (name === 'backup') it.member.isStateWrong = true;
+    };
+    it.runHours(1);
+    expect(it.indexes()).toEqual([1, 2]);
+  });
+});
+
 describe('what can be restored', () => {
   test('an archive whose backups all fail is not up to date, and the retries back off', () => {
     const it = leader({ archive: ARCHIVE });

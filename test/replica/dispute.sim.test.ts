@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { KvMachine } from '../../packages/kv/src/index.ts';
 import { ClientWatches } from '../../packages/replica/src/index.ts';
 import { decodePeer, encodePeer } from '../../packages/wire/src/peer.ts';
-import { TestCluster } from './cluster.ts';
+import { incarnationOf, TestCluster } from './cluster.ts';
 import { RowsCluster } from './rows-cluster.ts';
 import { NO_SESSION } from './table-cluster.ts';
 
@@ -187,6 +187,28 @@ describe('members without a majority', () => {
     accept(2);
     cluster.run(100);
     expect(raft.log.firstIndex).toBe(appliedIndex + 1);
+  });
+
+  test('give their state to no member that asks for it', () => {
+    const { cluster } = disputed([1, 2]);
+    const sent = [];
+    const { receive } = cluster.replica(2);
+    cluster.replica(2).receive = function (at, incarnation, message) {
+      sent.push(message.type);
+      receive.call(this, at, incarnation, message);
+    };
+    const fetch = { type: 'FetchSnapshot', from: 2, to: 1, term: 0, index: 0, snapshot: null };
+    const ask = () => {
+      cluster.enter(1, (replica, at) =>
+        replica.receive(at, incarnationOf(2), { ...fetch, offset: 0 }),
+      );
+      cluster.run(10);
+    };
+    ask();
+    expect(sent).not.toContain('InstallSnapshot');
+    cluster.accept(1);
+    ask();
+    expect(sent).toContain('InstallSnapshot');
   });
 
   test('give their state to no member that lags, since that would make a majority', () => {

@@ -103,7 +103,10 @@ export function messageLine(message: RecordedMessage): string {
 function enclosing(choices: readonly Choice[], number: EventNumber): EventNumber | null {
   const { kind, time } = choices[number]!;
   const isHanded =
-    kind === EventKind.Boot || kind === EventKind.Operator || kind === EventKind.Campaign;
+    kind === EventKind.Boot ||
+    kind === EventKind.Operator ||
+    kind === EventKind.Campaign ||
+    kind === EventKind.Stop;
   if (!isHanded) return null;
   let before = number - 1;
   while (choices[before]?.kind === EventKind.Boot && choices[before]?.time === time) before -= 1;
