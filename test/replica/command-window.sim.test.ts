@@ -2,7 +2,7 @@
  * Proves: the commands under way stay within the state's limit plus the spare bytes, whichever
  * members have taken them, and a command that only has to wait does not fail.
  */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { SPARE_BYTES } from '../../packages/replica/src/index.ts';
 import { TestCluster } from './cluster.ts';
 
@@ -87,6 +87,28 @@ test('a new leader counts the entries that it has inherited', () => {
   expect(cluster.member(2).machine.size()).toBe(0);
   expect(cluster.call(2, request({ grow: 37 })).code).toBe('STATE_LIMIT');
   expect(sizeOf(cluster)).toBe(74 * MIB);
+});
+
+test('a write that waits is refused once the disk is full', () => {
+  const cluster = start(LIMIT, {}, 1);
+  cluster.member(1).disk.full = true;
+  const ids = [80, 80].map((grow) => cluster.ask(1, request({ grow: -grow })));
+  cluster.run(1500);
+  expect(endsOf(cluster, ids)).toEqual(['Unknown', 'NO_SPACE']);
+});
+
+test('a member that leads before it has loaded its snapshot looks only at its log', () => {
+  const cluster = start(LIMIT, {}, 1);
+  for (let left = 50; left > 0; left -= 1) cluster.call(1, request({}));
+  expect(cluster.call(1, { type: 'Snapshot' }).type).toBe('Ok');
+  cluster.crash(1);
+  cluster.member(1).disk.readSnapshot = () => {};
+  cluster.start(1);
+  const replica = cluster.replica(1);
+  const looked = vi.spyOn(replica.raft.log, 'entryAt');
+  expect([cluster.leader(), replica.appliedIndex]).toEqual([1, 0]);
+  // After a restore, that many indexes would take years.
+  expect(looked.mock.calls.filter(([index]) => index < 50)).toEqual([]);
 });
 
 test('a leader that cannot commit holds only a bounded amount of forwarded writes', () => {

@@ -136,8 +136,9 @@ export interface CreateNodeOptions {
    */
   readonly maxStateBytes?: number | string;
   /**
-   * After an upgrade, the feature level rises only once every member has supported the higher level
-   * for this long, in ms or as `7d`. The raise ends the way back to the old version. Default: `10m`.
+   * After an upgrade, the feature level rises beyond 6 only once every member has supported the
+   * higher level for this long, in ms or as `7d`. The raise ends the way back to the old version.
+   * Default: `10m`.
    */
   readonly raiseLevelAfter?: number | string;
   /**

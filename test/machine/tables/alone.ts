@@ -130,6 +130,15 @@ export class Alone {
     return result;
   }
 
+  /** Applies what `write(transaction)` writes, as for rows that only an earlier release wrote. */
+  writeDirectly(write) {
+    const { executor, rows, evaluation } = this.machine;
+    const task = { kind: 'bookkeeping', mode: 'write', run: (_, one) => write(one) };
+    const { writes } = executor.run(task, { view: rows, maxBytes: Infinity });
+    evaluation.write([this.date, ...writes.flat()], evaluation.head().index + 1);
+    this.restart();
+  }
+
   /** A command of tables/operations.ts. */
   send(operation) {
     const [[result]] = this.evaluate([operation]);

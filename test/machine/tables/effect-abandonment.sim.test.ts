@@ -434,6 +434,14 @@ test('an effect without bounds counts its attempts too, and needs no grant', () 
   expect(attempts).toEqual([1, 2, 3]);
 });
 
+test('an effect from below feature level 6 cannot be cancelled, and gets its bounds when it fails', () => {
+  const leader = new Leading(definitionOf({ ...CANCELLABLE, maxAttempts: 1 }));
+  leader.emitBelowLevel6('call', 1);
+  expect(leader.command('cancel', 1)).toBe(0);
+  leader.end(settle(leader, 10_000)[0], DOWN);
+  expect(outcomesOf(leader)).toEqual(ended('maxAttempts', true));
+});
+
 test('a wrong use of cancel names its remedy', () => {
   const leader = emitted();
   expect(leader.command('cancelOther', 1).details).toContain('add cancelBy and onAbandoned');

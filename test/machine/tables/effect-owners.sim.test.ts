@@ -173,3 +173,13 @@ test('choosing an effect reads as little beside 2,500 owners that wait as beside
   const [, reads] = readsBeside(10);
   expect(readsBeside(2500)).toEqual([2, reads]);
 });
+
+test('an effect from below feature level 6 has no owner, and takes turns as the shared one', () => {
+  const leader = leaderWith({ concurrency: 1, owner: () => 'tenant' });
+  for (let left = 3; left > 0; left -= 1) leader.emitBelowLevel6('call', 'old');
+  const [hanging] = leader.begin();
+  emitAs(leader, 'new');
+  expect(ownersOf(leader)).toEqual({ old: undefined, new: 'tenant' });
+  leader.end(hanging, DOWN);
+  expect(inputsOf(leader.begin())).toEqual(['new']);
+});

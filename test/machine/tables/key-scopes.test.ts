@@ -3,6 +3,7 @@ import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { encodeRequest, keyedCall } from '../../../packages/machine/src/index.ts';
+import { keysIn } from '../../../packages/machine/src/tables/built-in/idempotency-keys.ts';
 import { Alone } from './alone.ts';
 
 const till = (version, access) =>
@@ -48,4 +49,15 @@ test.for([OPEN, RESTRICTED])("a visitor cannot take the server's key in advance 
 test('visitors and the server share their keys while visitors are not restricted', () => {
   const machine = new Alone(OPEN);
   expect([SERVER, VISITOR].map((one) => machine.send(sentBy(OPEN, one)))).toEqual([1, 1]);
+});
+
+test('a key that 0.10.0 has stored counts for the server only with the same command and input', () => {
+  const machine = new Alone(OPEN);
+  expect(machine.send(sentBy(OPEN, SERVER))).toBe(1);
+  machine.writeDirectly((transaction) => {
+    const { isVisitor: _, ...row } = keysIn(transaction).get(['', 'order-17']);
+    keysIn(transaction).set(['', 'order-17'], row);
+  });
+  machine.restart(RESTRICTED);
+  expect([5, 6].map((amount) => machine.send(sentBy(RESTRICTED, SERVER, amount)))).toEqual([1, 2]);
 });

@@ -2,6 +2,8 @@
 import { defineMachine, reject, table } from 'seedraft';
 import { z } from 'zod';
 import { encodeAnswer } from '../../../packages/machine/src/index.ts';
+import { addEffects } from '../../../packages/machine/src/tables/built-in/effects.ts';
+import { encodeValue } from '../../../packages/machine/src/values/cbor.ts';
 import { Alone, anything, Disk, handlers, resultOf } from './alone.ts';
 
 export const definitionOf = (effect = {}, outside = {}) =>
@@ -51,6 +53,12 @@ export const definitionOf = (effect = {}, outside = {}) =>
   });
 
 export class Leading extends Alone {
+  /** Adds an effect as a leader below feature level 6 did: without an owner, bounds or a handle. */
+  emitBelowLevel6(name, input) {
+    const emitted = { name, input: encodeValue(input, 'input') };
+    this.writeDirectly((transaction) => addEffects(transaction, [emitted], this.date, false));
+  }
+
   /** The keys of the attempts that were aborted. */
   aborted = [];
 

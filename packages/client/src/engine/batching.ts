@@ -70,7 +70,7 @@ export function sizeOf({ ask }: Call): number {
 }
 
 /** Text counts one byte per UTF-16 unit, other simple values eight bytes. */
-function roughBytes(value: unknown, depth: number): number {
+export function roughBytes(value: unknown, depth = 0): number {
   if (typeof value === 'string') return value.length + 3;
   if (typeof value !== 'object' || value === null) return 8;
   if (depth > MAX_DEPTH) return Infinity;

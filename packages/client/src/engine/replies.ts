@@ -1,10 +1,12 @@
 /** Handles the members' replies and events: answers a call, fails it, or queues its request again. */
 import type { EventFrame, MemberStatus, ReplyFrame } from '../../../wire/src/index.ts';
+import { roughBytes } from './batching.ts';
 import type { ClusterGuard } from './cluster-guard.ts';
 import type { Connection } from './connection.ts';
 import type { Failover } from './failover.ts';
 import type { Identity } from './identity.ts';
 import type { Ledger } from './ledger.ts';
+import { LARGE_BYTES } from './link-meter.ts';
 import type { Links } from './links.ts';
 import type { Outbox } from './outbox.ts';
 import type { Parts } from './parts.ts';
@@ -93,6 +95,7 @@ export class Replies {
 
   #onWritten(at: number, unit: Unit, index: number, value: unknown): void {
     unit.session?.touch(at, unit.firstSentAt);
+    if (unit.session !== null && roughBytes(value) > LARGE_BYTES) unit.session.largeResultAt = at;
     this.#outbox.retire(unit);
     this.#outbox.refused.onWritten(at, unit);
     const { calls } = unit;

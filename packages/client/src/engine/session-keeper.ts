@@ -10,6 +10,9 @@ import { Unit } from './unit.ts';
 /** A session is closed after this many timeouts without a write. */
 const IDLE_TIMEOUTS = 5;
 
+/** A large result counts towards the state's limit until a request confirms it. In ms. */
+const CONFIRM_AFTER = 100;
+
 export class SessionKeeper {
   /**
    * The session timeout in ms of cluster time. If null, there are no sessions, and unknown outcomes
@@ -111,8 +114,9 @@ export class SessionKeeper {
   /** When the next keep-alive is due; Infinity if none is. */
   get dueAt(): number {
     if (this.session === null || this.#keepingAlive !== null) return Infinity;
-    const { touchedAt, timeout } = this.session;
-    return Math.max(touchedAt + Math.floor(timeout / 3), this.#notBefore);
+    const { touchedAt, timeout, largeResultAt } = this.session;
+    const dueAt = Math.min(touchedAt + Math.floor(timeout / 3), largeResultAt + CONFIRM_AFTER);
+    return Math.max(dueAt, this.#notBefore);
   }
 
   /**

@@ -30,6 +30,8 @@ export class Session {
   /** The time when an answer last confirmed it, and when a user last wrote, ms. */
   touchedAt = 0;
   usedAt = 0;
+  /** When a large result arrived that no later request has confirmed, or Infinity. */
+  largeResultAt = Infinity;
   #next = 1;
   #first = 1;
   /** Complete sequence numbers after #first. */
@@ -55,6 +57,7 @@ export class Session {
   /** Notes the answer to a request that was first sent at `sentAt`. */
   touch(at: number, sentAt: number): void {
     this.touchedAt = at;
+    if (sentAt >= this.largeResultAt) this.largeResultAt = Infinity;
     if (sentAt > this.aliveAt) this.aliveAt = sentAt;
   }
 

@@ -223,6 +223,7 @@ export class Clients {
       this.#answer(requestId, reply);
     }
     this.queries.refuseBeyond(Math.max(state.index, raft.durableIndex));
+    this.window?.resumeSoon();
   }
 
   /**

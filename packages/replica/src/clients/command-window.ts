@@ -80,7 +80,7 @@ export class CommandWindow {
     this.#forwardedBytes -= rpc.data.length;
     const refused = { ...rpc, refusal: 'UNCOMMITTED_LIMIT' } as const;
     this.append({ type: 'Receive', at: this.#member.now, rpc: refused }, 0);
-    this.#resumeSoon();
+    this.resumeSoon();
   }
 
   /** If the outcome is unknown, the request's entry may still be applied. */
@@ -91,7 +91,7 @@ export class CommandWindow {
     this.#reserved -= bytes;
     const { isLeader, raft } = this.#member;
     if (isUnknown && isLeader) this.#reserveUntil(raft.log.lastIndex, bytes);
-    this.#resumeSoon();
+    this.resumeSoon();
   }
 
   onStateChanged(): void {
@@ -100,7 +100,7 @@ export class CommandWindow {
     while (count < logged.length && logged[count]!.index <= applied) count += 1;
     if (count === 0) return;
     for (const { bytes } of logged.splice(0, count)) this.#reserved -= bytes;
-    this.#resumeSoon();
+    this.resumeSoon();
   }
 
   /** A new leader counts the entries that it has inherited. A former one has no more to count. */
@@ -108,7 +108,9 @@ export class CommandWindow {
     const { isLeader, raft, state } = this.#member;
     for (const { bytes } of this.#logged) this.#reserved -= bytes;
     this.#logged = [];
-    for (let index = state.index + 1; isLeader && index <= raft.log.lastIndex; index += 1) {
+    // While a snapshot is loaded, the state is far before the log.
+    const first = Math.max(state.index + 1, raft.log.firstIndex);
+    for (let index = first; isLeader && index <= raft.log.lastIndex; index += 1) {
       const entry = raft.log.entryAt(index);
       if (entry !== undefined) this.#reserveUntil(index, this.#bytesOf(commandsIn(entry)));
     }
@@ -116,10 +118,11 @@ export class CommandWindow {
     for (const { forwarded } of this.#waiting) if (forwarded) this.#member.put(forwarded);
     this.#waiting = this.#waiting.filter(({ forwarded }) => forwarded === undefined);
     this.#forwardedBytes = 0;
-    this.#resumeSoon();
+    this.resumeSoon();
   }
 
-  #resumeSoon(): void {
+  /** Lets the waiting requests begin, as far as they fit now. */
+  resumeSoon(): void {
     if (this.#waiting.length === 0 || this.#isResuming) return;
     // Not at once, since the state may be in the middle of a step.
     this.#isResuming = true;
@@ -166,8 +169,9 @@ export class CommandWindow {
     return state.definition ? DEFINITION_BYTES : state.mostBytesOf(commands);
   }
 
-  /** A request that is alone always fits, so that it is served or refused. */
+  /** A request that is alone always fits, so that it is served or refused. A full disk refuses all. */
   #fits(bytes: number): boolean {
+    if (this.#member.raft.isDiskFull) return true;
     if (this.#open.size === 0 && this.#logged.length === 0) return true;
     const [total, limits] = [this.#reserved + bytes, this.#limits];
     return this.#member.state.definition ? total <= limits.freeHeap : limits.hasRoomFor(total);

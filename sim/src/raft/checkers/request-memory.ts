@@ -68,9 +68,10 @@ export class RequestMemory {
   /** The commands of each entry that a leader has not applied. */
   #logged(): (readonly unknown[])[] {
     const { raft, appliedIndex } = this.#member.replica!;
-    const length = raft.role === 'leader' ? Math.max(0, raft.log.lastIndex - appliedIndex) : 0;
-    return Array.from({ length }, (_, at) => raft.log.entryAt(appliedIndex + 1 + at)).map(
-      (entry) => (entry?.kind === 'command' ? commandsOfData(entry.data) : []),
+    const first = Math.max(appliedIndex + 1, raft.log.firstIndex);
+    const length = raft.role === 'leader' ? Math.max(0, raft.log.lastIndex + 1 - first) : 0;
+    return Array.from({ length }, (_, at) => raft.log.entryAt(first + at)).map((entry) =>
+      entry?.kind === 'command' ? commandsOfData(entry.data) : [],
     );
   }
 
