@@ -4,15 +4,10 @@
 # draws one of the shortest timeouts.
 name: late beside tight timeouts
 story: The heartbeat is nearly as long as the election timeout, and messages are slow. Once latency is within the margin of the timeouts, the leader must be stable.
-seeds: [27, 95]
+seeds: [26]
 cluster:
-  {
-    voters: 7,
-    turn: 20ms,
-    unbound: false,
-    raft: { preVote: false, heartbeatInterval: 200, electionTimeout: [202, 402] },
-  }
-workload: { kind: none, for: 3s }
-bytes: true
-faults:
-  - { at: 2980ms, campaign: n1 }
+  voters: 9
+  turn: 20ms
+  raft: { preVote: false, heartbeatInterval: 200, electionTimeout: [202, 602] }
+network: { latency: { distribution: uniform, minimum: 100us, mean: 40ms } }
+workload: { kind: none, for: 1s }

@@ -2,7 +2,7 @@
 # an earlier round arrives first. It needs no reaction, so S22.catch-up must not demand one.
 name: overtaken answer after a snapshot
 story: Answers from before a snapshot arrive after it is installed. The leader sends entries once its probe is answered.
-seeds: [423]
+seeds: [31]
 cluster:
   {
     voters: 1,

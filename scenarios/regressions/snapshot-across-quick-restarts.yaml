@@ -2,7 +2,7 @@
 # count the repetitions for each boot of the follower.
 name: snapshot across quick restarts
 story: A follower restarts again and again while it receives a snapshot.
-seeds: [1]
+seeds: [2, 3]
 cluster:
   voters: 3
   raft: { snapshotChunkBytes: 256, maxInflightMessages: 2, heartbeatInterval: 5 }

@@ -3,7 +3,7 @@
 # another disk would leave one of three voters (L1).
 name: wipe beside a repair
 story: While one of three members repairs its log and lags, another must not lose its disk, or no leader could be elected again.
-seeds: [5, 7]
+seeds: [9]
 cluster: { voters: 3, raft: { maxAppendEntries: 1, electionTimeout: [400, 800] }, unbound: false }
 bytes: true
 workload: { kind: kv, clients: 12, rate: 100, for: 10s }

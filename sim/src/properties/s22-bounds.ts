@@ -241,6 +241,12 @@ export class Bounds extends Rule implements Hooks {
     if (isLatest && window.snapshot > 0 && match >= window.snapshot) {
       this.#checkEnd(step, message.from, window);
     }
+    // After a refusal the leader asks anew, and answers to earlier rounds are overtaken too.
+    if (message.success) return;
+    for (const sent of step.effects.messages) {
+      if (sent.type === 'AppendEntries' && sent.to === message.from)
+        window.round = Math.max(window.round, sent.round);
+    }
   }
 
   onEnd(): void {

@@ -43,9 +43,7 @@ export function forTables({ checks: _, ...plan }: Plan, scenario: Scenario): Pla
   return {
     ...plan,
     ...(Object.keys(tables).length > 0 && { tables }),
-    ...(isDrilled && { liveness: true, drill: true }),
-    ...(isDrilled &&
-      scenario.drill === undefined && { snapshot: { ...plan.snapshot, storedBytes } }),
+    ...(isDrilled && { liveness: true, drill: true, snapshot: { ...plan.snapshot, storedBytes } }),
     faults: isPaused ? [...faults, drawPause({ ...plan, faults }, draw)] : faults,
     // An entry holds rows, so a small one would reject correct commands.
     raft: {

@@ -144,12 +144,7 @@ test.each([
     };
     const workload = { clients: 1, rate: 10, for: '1s' };
     const scenario = { name: 'ticking', drill: true, cluster, workload };
-    withSomeSeed('a drill in which a member catches up', 1, (seed) => {
-      const result = simulate({ machine }, scenario, seed);
-      if (storedBytes === 0 && result.verdict === 'pass') return false;
-      expect(result).toMatchObject(expected);
-      return true;
-    });
+    expect(simulate({ machine }, scenario, 1)).toMatchObject(expected);
   },
 );
 
