@@ -1,5 +1,5 @@
 # The returning voter lacks entries that were compacted before the dispute. If the healed majority
-# is that voter and one disputed member, only an operator's choice ends the dispute. L2 did not know.
+# is that voter and one disputed member, only an operator's choice ends the dispute.
 name: dispute that needs a choice
 story: A voter returns too late to end a dispute. After the faults, an operator accepts a state, and the cluster serves again.
 seeds: [1, 3, 4]

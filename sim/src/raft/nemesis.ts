@@ -329,8 +329,8 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
   }
 
   /**
-   * A voter that lacks compacted entries gets no snapshot from a disputed leader, and so makes no
-   * majority. The manual's operator then accepts a state.
+   * A voter that lacks entries which were compacted before the dispute gets no snapshot from a
+   * disputed leader, and so makes no majority. The manual's operator then accepts a state.
    */
   #endHopelessDispute(core: readonly MemberId[]): void {
     this.#world.defer(OPERATOR_DELAY, EventKind.Later, 0, () => {
@@ -338,7 +338,13 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
         ({ id, raft, replica }) => core.includes(id) && raft?.role === 'leader' && replica!.dispute,
       );
       const followers = leader?.raft?.status().followers ?? [];
-      if (followers.some(({ id, state }) => core.includes(id) && state === 'snapshot'))
+      const isShutOut = (id: MemberId): boolean =>
+        (this.#world.member(id).raft?.commitIndex ?? 0) < leader!.checks.wrongState.compacted;
+      if (
+        followers.some(
+          ({ id, state }) => core.includes(id) && state === 'snapshot' && isShutOut(id),
+        )
+      )
         this.acceptState(leader!.id);
       this.#endHopelessDispute(core);
     });

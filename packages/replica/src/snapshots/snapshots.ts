@@ -108,7 +108,11 @@ export class Snapshots {
 
   /** Whether a move into memory waits only for this member's own snapshot. */
   get isEndingMove(): boolean {
-    return this.taker.lacks(this.#movedAt);
+    const { state, raft } = this.#member;
+    const isApplied =
+      state.isComplete && state.index >= Math.min(this.#movedAt, raft.log.lastIndex);
+    // The base may still be the one that stands for the rows.
+    return this.taker.lacks(this.#movedAt) || (this.loader.hasLeftoverRows && isApplied);
   }
 
   noteApplied(entry: Entry): void {

@@ -27,8 +27,6 @@ export class DisputeRules implements Observer {
   readonly #world: World;
   /** The last index that each member has applied, in any boot. */
   readonly #applied: Index[] = [];
-  /** The index of the last snapshot that each member had outside a dispute. */
-  readonly #compacted: Index[] = [];
   /** When each disputed member began to report it, and its applied index then. */
   readonly #disputes = new Map<MemberId, { since: Micros; applied: Index }>();
   /** Since when the operator has done all that the manual advises. */
@@ -54,13 +52,10 @@ export class DisputeRules implements Observer {
   }
 
   onStep({ id }: MemberView): void {
-    const { replica, store } = this.#world.member(id);
+    const { replica } = this.#world.member(id);
     if (replica === null) return;
-    if (replica.dispute === null) {
-      this.#disputes.delete(id);
-      const base = replica.raft.snapshot?.lastIncludedIndex ?? 0;
-      this.#compacted[id] = Math.max(base, store!.sealedIndex);
-    } else if (!this.#disputes.has(id))
+    if (replica.dispute === null) this.#disputes.delete(id);
+    else if (!this.#disputes.has(id))
       this.#disputes.set(id, { since: this.#world.now, applied: replica.appliedIndex });
   }
 
@@ -100,7 +95,8 @@ export class DisputeRules implements Observer {
       return isChosen && isMajority(running) ? 'one state has been accepted' : null;
     }
     // A voter cannot catch up if the others had dropped the entries that it lacks before the dispute.
-    const compacted = Math.max(0, ...[...this.#disputes.keys()].map((id) => this.#compacted[id]!));
+    const disputed = Array.from(this.#disputes.keys(), (id) => this.#world.member(id));
+    const compacted = Math.max(0, ...disputed.map(({ checks }) => checks.wrongState.compacted));
     const able = running.filter(({ id }) => (this.#applied[id] ?? 0) >= compacted);
     const byState = Map.groupBy(able, ({ checks }) => checks.wrongState.salt);
     return [...byState.values()].some(isMajority) ? 'a majority with one state has run' : null;

@@ -39,6 +39,8 @@ interface Descent {
 }
 
 export class WrongState {
+  /** The index of the last snapshot that the member had outside a dispute. */
+  compacted = 0;
   /** Whether an operator has accepted the state while the member reported it as wrong. */
   isAccepted = false;
   /** Whether a fault has ever given the member evidence of that kind. */
@@ -227,6 +229,9 @@ export class WrongState {
   }
 
   onStep(message: Message, { events }: Effects): void {
+    const { replica, store } = this.#member;
+    if (replica?.dispute === null)
+      this.compacted = Math.max(replica.raft.snapshot?.lastIncludedIndex ?? 0, store!.sealedIndex);
     if (message.type !== 'Receive' || message.rpc.type !== 'TimeoutNow') return;
     if (!events.some((event) => event.type === 'BecameRole' && event.role === 'candidate')) return;
     const isRestoring = this.#member.isAt('snapshot-loading');
