@@ -7,6 +7,7 @@ import { member, voters, World } from '../core/world.ts';
 import { temporaryFolder } from '../tools/members.ts';
 
 const ANNOUNCED = 'new:1';
+const FACTS = { process: '', version: '', name: '', peerAddress: '', clientAddress: '' };
 
 /** Member 1 leads. Member `id` has a monitor, and member 3 has announced an address to it. */
 function monitored(id: number) {
@@ -16,7 +17,7 @@ function monitored(id: number) {
   world.run(50);
 
   const { raft } = world.node(id);
-  const peers = new KnownPeers(id, 1, undefined, () => raft.configuration);
+  const peers = new KnownPeers(id, 1, FACTS, () => raft.configuration);
   const announce = () =>
     peers.note('', { ...peers.introduction(id), from: 3, clientAddress: ANNOUNCED });
   const timers = new Map();

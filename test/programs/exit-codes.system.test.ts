@@ -17,7 +17,7 @@ async function simulatedCode(text: string): Promise<number> {
     },
   };
   const scenario = defineScenario({ name: 'end', workload: { kind: 'none', for: '1s' } });
-  const plan = { ...scenarioToPlan(scenario, '1'), bytes: false };
+  const plan = { ...scenarioToPlan(scenario, '1'), turn: 0, bytes: false };
   const world = new ProgramWorld({ plan, hosts: [host], keepChoices: false });
   world.start([]);
   await drive(world, () => world.advance({ until: 1e6, isMet: () => code >= 0 }));

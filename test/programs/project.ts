@@ -45,7 +45,7 @@ export async function inSimulator(
     extras: () => ({}),
   }));
 
-  const plan = { ...scenarioToPlan(scenario, seed), bytes: false };
+  const plan = { ...scenarioToPlan(scenario, seed), turn: 0, bytes: false };
   const world = new ProgramWorld({ plan, hosts, keepChoices: false });
   for (const host of world.members) host.isSupervised = false;
   world.start([]);

@@ -40,7 +40,7 @@ export async function play(
   { given, seed = '1', network = {}, within = 600, during = () => {} }: Options = {},
 ): Promise<Played> {
   const drawn = scenarioToPlan(scenario, seed);
-  const plan = { ...drawn, bytes: false, network: { ...drawn.network, ...network } };
+  const plan = { ...drawn, turn: 0, bytes: false, network: { ...drawn.network, ...network } };
   const hosts = await Promise.all(
     Object.entries(files).map(async ([name, file]) => {
       return { name, program: await program(file), env: {}, extras: () => ({ GIVEN: given }) };

@@ -22,7 +22,7 @@ export async function simulated<T>(
   } = {},
 ): Promise<{ results: T[]; world: ProgramWorld }> {
   const drawn = scenarioToPlan(scenario, seed);
-  const plan = { ...drawn, bytes: false, network: { ...drawn.network, ...network } };
+  const plan = { ...drawn, turn: 0, bytes: false, network: { ...drawn.network, ...network } };
   const program = new Program(`${bundle}\nRUN(require, globalThis.OWN);`, ['RUN']);
   const results: T[] = [];
   const finished = new Set<number>();
