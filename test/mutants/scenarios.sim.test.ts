@@ -26,6 +26,7 @@ const SEEDS = {
   M25: 2,
   M30: 3,
   M33: 4,
+  'MOVE-UNFINISHED': 4,
   'NEGATIVE-CLOCK': 2,
   'OLD-ROWS': 4,
   'OVERTAKEN-SNAPSHOT': 2,

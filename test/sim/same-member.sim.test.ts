@@ -1,13 +1,14 @@
 /** Proves that the simulator and the node give a replica the same settings, and the same calls. */
-import { globSync, readFileSync } from 'node:fs';
-import { describe, expect, test } from 'vitest';
-import { resolveOptions } from '../../packages/node/src/settings/options.ts';
+import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { PRODUCTION, Replica } from '../../packages/replica/src/index.ts';
 import { nodeOptions } from '../../packages/server/src/serve/node-options.ts';
 import { mergeSettings } from '../../packages/server/src/serve/settings.ts';
-import { readScenario, scenarioToPlan } from '../../sim/src/index.ts';
-import { memberLimits } from '../../sim/src/plan/settings.ts';
-import { SIMULATED } from '../../sim/src/plan/simulated.ts';
+import { startMember } from '../../packages/server/src/start-member.ts';
+import { readScenario, run, scenarioToPlan } from '../../sim/src/index.ts';
+import { until } from '../tools/until.ts';
 
 /** A short run would never reach production's values of these. */
 const SMALLER = [
@@ -43,14 +44,44 @@ function ofServe(flags = {}) {
   return nodeOptions(settings, given);
 }
 
-function ofNode(options) {
-  const { raft, snapshot, stateCacheBytes, maxOpenRequests, raiseLevelAfter } =
-    resolveOptions(options);
-  // A host with much memory stores more.
-  const storedBytes = Math.min(snapshot.storedBytes, PRODUCTION.snapshot.storedBytes);
-  const rows = { ...PRODUCTION.rows, cacheBytes: stateCacheBytes };
-  return { raft, snapshot: { ...snapshot, storedBytes }, rows, maxOpenRequests, raiseLevelAfter };
+/** The settings of the first replica that a driver ticks while `drive` runs. */
+async function settingsDuring(drive) {
+  const tick = vi.spyOn(Replica.prototype, 'tick');
+  try {
+    await drive(() => tick.mock.contexts.length > 0);
+    return tick.mock.contexts[0].settings;
+  } finally {
+    tick.mockRestore();
+  }
 }
+
+async function ofRealMember(options) {
+  const directory = mkdtempSync(path.join(tmpdir(), 'seedraft-same-'));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const member = { id: 1, name: 'n1', peerAddress: '127.0.0.1:1', clientAddress: '' };
+  const settings = await settingsDuring(async (hasTicked) => {
+    const started = await startMember({
+      ...options,
+      directory,
+      state: 'disk',
+      peerListen: null,
+      clientListen: null,
+      httpListen: null,
+      advertise: { peer: member.peerAddress },
+      start: { how: 'bootstrap', clusterId: 'same', id: 1, members: [member] },
+      log: () => {},
+    });
+    expect(started.sentence).toBeUndefined();
+    await until('a tick', hasTicked);
+    await started.node.stop();
+  });
+  // A host with much memory stores more.
+  const storedBytes = Math.min(settings.snapshot.storedBytes, PRODUCTION.snapshot.storedBytes);
+  return { ...settings, snapshot: { ...settings.snapshot, storedBytes } };
+}
+
+const ofSimulatedMember = (plan) =>
+  settingsDuring(() => run({ ...plan, state: 'disk', duration: 500_000, liveness: false }));
 
 function flattened(settings) {
   const entries = Object.entries(settings).flatMap(([group, value]) =>
@@ -62,30 +93,33 @@ function flattened(settings) {
 }
 
 describe('settings', () => {
-  test("serve, and a node without options, have production's", () => {
-    expect(ofNode(ofServe())).toEqual(PRODUCTION);
-    expect(ofNode({ start: { how: 'existing' } })).toEqual(PRODUCTION);
+  test("serve, and a member without options, have production's", async () => {
+    expect(await ofRealMember(ofServe())).toEqual(PRODUCTION);
+    expect(await ofRealMember({ insecure: true, names: ofServe().names })).toEqual(PRODUCTION);
   });
 
   test('the timeout of a transfer follows --election-timeout', () => {
-    expect(ofNode(ofServe({ 'election-timeout': '5s' })).raft.transferTimeout).toBe(10_000);
+    expect(ofServe({ 'election-timeout': '5s' }).raft.transferTimeout).toBe(10_000);
   });
 
-  test.each(Object.entries(SYSTEMS))('a plain scenario for %s is only smaller', (_, system) => {
-    const [plan] = plansOf(undefined, system, 1);
-    const { raft, snapshot } = plan;
-    const { maxOpenRequests } = memberLimits(plan);
-    const simulated = flattened({ ...SIMULATED, raft, snapshot, maxOpenRequests });
-    const deployed = flattened(ofNode(ofServe()));
-    const names = Object.keys({ ...deployed, ...simulated });
-    const differing = names.filter((name) => simulated[name] !== deployed[name]);
-    expect(differing.toSorted()).toEqual(SMALLER.toSorted());
-    for (const name of differing) {
-      expect(simulated[name], name).toBeLessThan(deployed[name]);
-      expect(simulated[name], name).toBeGreaterThan(0);
-    }
-    expect(keepsSwitches(plan, system)).toBe(true);
-  });
+  test.each(Object.entries(SYSTEMS))(
+    'a plain scenario for %s is only smaller',
+    async (_, system) => {
+      const [plan] = plansOf(undefined, system, 1);
+      // The built-in store stands in for the machine, which has no say in the settings.
+      const workload = { ...plan.workload, kind: 'none', clients: 0, rate: 0 };
+      const simulated = flattened(await ofSimulatedMember({ ...plan, workload }));
+      const deployed = flattened(PRODUCTION);
+      const names = Object.keys({ ...deployed, ...simulated });
+      const differing = names.filter((name) => simulated[name] !== deployed[name]);
+      expect(differing.toSorted()).toEqual(SMALLER.toSorted());
+      for (const name of differing) {
+        expect(simulated[name], name).toBeLessThan(deployed[name]);
+        expect(simulated[name], name).toBeGreaterThan(0);
+      }
+      expect(keepsSwitches(plan, system)).toBe(true);
+    },
+  );
 });
 
 function keepsSwitches({ raft, snapshot, unbound, turn, mixed, state }, { hasTables }) {

@@ -17,7 +17,7 @@ import type {
   Transport,
   VerdictStore,
 } from './contract/ports.ts';
-import type { ReplicaSettings, RowsPolicy } from './contract/settings.ts';
+import { PRODUCTION, type ReplicaSettings, type RowsPolicy } from './contract/settings.ts';
 import { Tables } from './evaluation/tables.ts';
 import { GracefulStop } from './graceful-stop.ts';
 import { AcceptOrder } from './guards/accept-order.ts';
@@ -122,6 +122,18 @@ export interface Components {
   readonly archiver: Archiver | null;
   readonly lag: Lag;
   readonly stop: GracefulStop;
+}
+
+export function settingsIn(options: ReplicaOptions): ReplicaSettings {
+  const { raft, snapshot, maxOpenRequests, raiseLevelAfter } = options;
+  const { store: _, isUsed: __, ...rows }: Partial<RowsOptions> = options.rows ?? {};
+  return {
+    raft,
+    snapshot,
+    rows: { ...PRODUCTION.rows, ...rows },
+    maxOpenRequests,
+    raiseLevelAfter,
+  };
 }
 
 export function createComponents(options: ReplicaOptions): Components {

@@ -17,7 +17,12 @@ import {
 } from '../../core/src/index.ts';
 import { Applier } from './applier.ts';
 import { Arrivals } from './arrivals.ts';
-import { type Components, createComponents, type ReplicaOptions } from './components.ts';
+import {
+  type Components,
+  createComponents,
+  type ReplicaOptions,
+  settingsIn,
+} from './components.ts';
 import type { ArchiveAnswer, ArchiveStatus } from './contract/archive.ts';
 import type { History } from './contract/cluster-state.ts';
 import { entryId } from './contract/envelope.ts';
@@ -26,6 +31,7 @@ import type { FetchSnapshot, Meet, StateDigest } from './contract/messages.ts';
 import type { MemberMessage } from './contract/ports.ts';
 import type { AskedRequest, ClientRequest, Switch } from './contract/request.ts';
 import type { Row } from './contract/rows.ts';
+import type { ReplicaSettings } from './contract/settings.ts';
 import { writeFailed } from './contract/stopped.ts';
 import type { HeldState } from './contract/temporary-states.ts';
 import type { Corruption } from './guards/row-repair.ts';
@@ -44,6 +50,8 @@ export class Replica {
   readonly id: MemberId;
   /** What the peers have announced about themselves. */
   readonly peers: KnownPeers;
+  /** @internal The settings that its driver has given it. */
+  readonly settings: ReplicaSettings;
   readonly #components: Components;
   readonly #state: ReplicatedState;
   readonly #applier: Applier;
@@ -60,6 +68,7 @@ export class Replica {
     this.raft = components.member.raft;
     this.id = options.id;
     this.peers = components.peers;
+    this.settings = settingsIn(options);
     this.#components = components;
     this.#state = components.member.state;
     this.#applier = new Applier(components);

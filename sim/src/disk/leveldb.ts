@@ -491,10 +491,19 @@ export class SimulatedLevel {
   }
 }
 
-/** Drops an edit that a power cut has interrupted, as a member does before LevelDB opens. */
+/**
+ * Drops an edit that a power cut has interrupted, and corrects the name in CURRENT, as a member does
+ * before LevelDB opens.
+ */
 export function repairManifest(files: SimulatedFiles): void {
-  const { manifest, length = null } = findManifestRepair(files) ?? {};
+  const { manifest, length = null, current = null } = findManifestRepair(files) ?? {};
   if (length !== null) files.truncate(manifest!, length);
+  if (current === null) return;
+  const temporary = `${CURRENT_FILE}.dbtmp`;
+  files.create(temporary);
+  files.append(temporary, current);
+  files.fsync(temporary);
+  files.rename(temporary, CURRENT_FILE);
 }
 
 function recordsOf(log: Uint8Array): ReturnType<typeof readLog>['records'] {

@@ -24,7 +24,7 @@ import { withoutFile } from '../without-file.ts';
 const README = new URL('../../../packages/testbed/src/machine/README.md', import.meta.url);
 const HERE = expect.stringMatching(/^mistakes\.sim\.test\.ts:\d+:\d+$/);
 const BOOK = expect.stringMatching(
-  /^book\(\{"seat":\d+,"guest":".*"\}\)( with the key "key\d+")?$/,
+  /^book\(\{"seat":\d+,"guest":".*"\}\)( by a visitor)?( with the key "key\d+")?$/,
 );
 const MAIL = expect.stringMatching(/^the effect [\da-f]{8}, mail\(\d+\)$/);
 const invariants = {

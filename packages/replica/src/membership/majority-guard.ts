@@ -19,6 +19,8 @@ import type { Member } from '../member.ts';
 
 /** How many of the shortest election timeouts a follower gets to answer. */
 const WAITED_TIMEOUTS = 3;
+/** Calls time out after 5 s or more, so beyond this many ms it gets only one. */
+const LONG_WAIT_MS = 3000;
 
 /** The refusal, or null if the change may be proposed. */
 type Verdict = ClientReply | null;
@@ -40,7 +42,8 @@ export class MajorityGuard {
 
   constructor(member: Member) {
     this.#member = member;
-    this.#wait = WAITED_TIMEOUTS * member.config.electionTimeoutMin;
+    const { electionTimeoutMin: timeout } = member.config;
+    this.#wait = Math.max(timeout, Math.min(WAITED_TIMEOUTS * timeout, LONG_WAIT_MS));
   }
 
   /** Calls `onVerdict` once, and at once unless it must wait for a follower. */
