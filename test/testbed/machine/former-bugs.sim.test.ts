@@ -49,7 +49,19 @@ const BUGS = [
     find: 'const dates = [own, ',
     replace: 'const dates = [...(this.#voterIds.includes(self) ? [own] : []), ',
     machine: 'shop',
-    seed: '964398461/439',
+    scenario: {
+      name: 'removal',
+      cluster: { voters: 2, force: true },
+      workload: { rate: 200, for: '2200ms' },
+      liveness: false,
+      faults: [
+        { at: '1ms', campaign: 'n1' },
+        { at: '300ms', 'wall-clock-step': { target: 'n2', by: '3600s' } },
+        { at: '1800ms', hold: { target: 'n1', direction: 'inbound' }, for: '120ms' },
+        { at: '1801ms', remove: 'n1' },
+      ],
+    },
+    seed: 2,
     sentence: /ahead of the clocks of a majority/,
   },
   {

@@ -2,6 +2,7 @@
  * Proves: the scenario `machine` has the faults that it promises; its sampled checks lose no
  * difference of states and cost no copy per command; and `fuzz` first searches without a cluster.
  */
+
 import { defineConfig, parseScenario, simulate, violation } from 'seedraft';
 import { defineModel } from 'seedraft/check';
 import { describe, expect, test } from 'vitest';
@@ -20,6 +21,7 @@ import {
 } from '../../../sim/src/index.ts';
 import { booking, SAMPLED, SEATS, seatsWith } from '../../machine/fixtures.ts';
 import { gossipWith, planOf } from '../../sim/recording/mistakes.ts';
+import { withSomeSeed } from '../../tools/seeds.ts';
 
 class Counter {
   total = 0;
@@ -114,16 +116,21 @@ test('a run restarts, installs snapshots, repeats commands, and takes few snapsh
       return super.snapshot();
     }
   }
-  const result = simulate(
-    counting(() => new Counting()),
-    'machine',
-    5,
-  );
+  const result = withSomeSeed('a run with restarts and a snapshot', 11, (seed) => {
+    snapshots = 0;
+    const run = simulate(
+      counting(() => new Counting()),
+      { name: 'busy', swarm: 'machine', workload: { clients: 32 } },
+      seed,
+    );
+    const { faults, sometimes } = run;
+    const hasRestarts = faults['crash-all'] > 0 && faults['peer-down:right'] > 0;
+    return hasRestarts && sometimes['a snapshot was installed'] > 0 && run;
+  });
   expect(result).toMatchObject({
     verdict: 'pass',
     faults: { 'crash-all': 1, 'peer-down:right': 1 },
   });
-  expect(result.sometimes['a snapshot was installed']).toBeGreaterThan(0);
   expect(result.sometimes['a duplicate was answered from the session table']).toBeGreaterThan(0);
   expect(result.events).toBeLessThan(8 * result.operations.acknowledged);
   expect(snapshots).toBeLessThan(result.operations.acknowledged / 4);
