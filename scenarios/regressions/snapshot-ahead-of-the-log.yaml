@@ -3,7 +3,7 @@
 # snapshot, and append after it (S22).
 name: snapshot ahead of the log
 story: The readable part of a member's log ends before its own snapshot. It continues from the snapshot.
-seeds: [26]
+seeds: [121]
 cluster: { voters: 3, snapshot: { everyEntries: 5, keep: 20 } }
 bytes: true
 workload: { kind: kv, clients: 4, rate: 40, for: 18s }
