@@ -16,7 +16,7 @@ const BUGS = MUTANTS.filter(({ scenarios }) => scenarios.length > 0);
 const WITHOUT_SWITCH = ['EXPIRY-OWN-CLOCK'];
 /** The seeds that find the bugs which seed 1 misses. */
 const SEEDS = {
-  'FALSE-REJECTION': 96,
+  'FALSE-REJECTION': 4,
   'FOLLOWER-READ': 2,
   'LEASE-BOUND': 3,
   'LEVEL-GUESS': 2,
@@ -24,20 +24,21 @@ const SEEDS = {
   'LONG-COPY-COUNTS': 2,
   'LONG-COPY-VOTES': 8,
   M25: 2,
-  M30: 3,
-  M33: 4,
+  M30: 33,
+  M33: 3,
   'MOVE-UNFINISHED': 4,
   'NEGATIVE-CLOCK': 2,
   'OLD-ROWS': 4,
   'OVERTAKEN-SNAPSHOT': 2,
   'REDIRECT-ENDS-DOUBT': 18,
   'REFUSAL-ENDS-DOUBT': 4,
-  REPAIR: 3,
+  'READ-FOR-EVER': 2,
+  REPAIR: 64,
   'RING-REVISION': 12,
   'SNAPSHOT-BESIDE-ROWS': 5,
-  'SPLIT-IN-DOUBT': 38,
+  'SPLIT-IN-DOUBT': 87,
   'STOP-CUTS-CLIENTS': 2,
-  STORE: 4,
+  STORE: 5,
   'UNREADABLE-AGAIN': 5,
 };
 

@@ -112,7 +112,7 @@ describe('SAME, which only a cluster has, catches', () => {
         also: [
           {
             file: 'packages/replica/src/guards/state-comparison.ts',
-            find: '!this.#isEnabled || !this.#member.isLeader) return Infinity;',
+            find: '!this.#hasDigest || !this.#member.isLeader) return Infinity;',
             replace: 'true) return Infinity;',
           },
         ],
