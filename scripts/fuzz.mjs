@@ -6,7 +6,15 @@ import { fileURLToPath } from 'node:url';
 
 const COMMAND = new URL('../packages/seedraft/bin/seedraft.js', import.meta.url);
 const LOCKS = ['--config', 'test/locks/seedraft.config.ts', '--seeds', '3'];
-const SCENARIOS = ['bare', 'swarm', 'steady', 'steps', 'doubts', 'commands', 'membership/mistyped-removal'];
+const SCENARIOS = [
+  'bare',
+  'swarm',
+  'steady',
+  'steps',
+  'doubts',
+  'commands',
+  'membership/mistyped-removal',
+];
 const CLUSTERS = [...SCENARIOS, '--for', '55s'];
 
 if (process.argv.length === 2) {

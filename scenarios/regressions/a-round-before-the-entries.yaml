@@ -3,7 +3,8 @@
 name: a round before the entries
 story: A member has installed its snapshot and refuses an empty round. The leader sends entries after the next answer.
 seeds: [1]
-cluster: { voters: 1, learners: 2, state: memory, snapshot: { everyEntries: 1, keep: 0 }, unbound: false }
+cluster:
+  { voters: 1, learners: 2, state: memory, snapshot: { everyEntries: 1, keep: 0 }, unbound: false }
 network: { latency: 20ms, duplicate: 30% }
 disk: { read: 20ms }
 workload: { kind: register, clients: 4, rate: 10, mix: { get: 6, put: 1 }, for: 3s }

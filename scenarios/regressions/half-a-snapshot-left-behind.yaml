@@ -4,7 +4,12 @@ name: half a snapshot left behind
 story: A transfer of a snapshot is overtaken by entries. The follower deletes the part that it has received.
 seeds: [2]
 cluster:
-  { voters: 3, raft: { snapshotChunkBytes: 16, maxInflightMessages: 1 }, snapshot: { keep: 0, storedBytes: 0 }, turn: 0 }
+  {
+    voters: 3,
+    raft: { snapshotChunkBytes: 16, maxInflightMessages: 1 },
+    snapshot: { keep: 0, storedBytes: 0 },
+    turn: 0,
+  }
 workload: { keys: 30, valueBytes: 200, for: 2s }
 drill: false
 faults:

@@ -4,7 +4,11 @@ name: joint left after a failed transfer
 story: The end of a transfer wakes the change that it held back.
 seeds: [1, 2, 3]
 cluster:
-  { voters: 5, raft: { transferTimeout: 300, checkQuorum: false, electionTimeout: [2000, 3000] }, force: true }
+  {
+    voters: 5,
+    raft: { transferTimeout: 300, checkQuorum: false, electionTimeout: [2000, 3000] },
+    force: true,
+  }
 network: { latency: 10ms }
 workload: { kind: none, for: 2s }
 liveness: false

@@ -5,7 +5,11 @@ name: joint left while a change is refused
 story: An entry that follows a refusal is not the change that was requested.
 seeds: [1, 2, 3]
 cluster:
-  { voters: 5, raft: { transferTimeout: 300, checkQuorum: false, electionTimeout: [2000, 3000] }, force: true }
+  {
+    voters: 5,
+    raft: { transferTimeout: 300, checkQuorum: false, electionTimeout: [2000, 3000] },
+    force: true,
+  }
 network: { latency: 10ms }
 workload: { kind: none, for: 2s }
 liveness: false

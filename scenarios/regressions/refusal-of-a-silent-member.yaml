@@ -3,7 +3,8 @@
 name: refusal of a silent member
 story: Only a refusal that the client still waits for counts.
 seeds: [38]
-cluster: { voters: 3, raft: { maxEntryBytes: 64, forwardProposals: false }, turn: 0, unbound: false }
+cluster:
+  { voters: 3, raft: { maxEntryBytes: 64, forwardProposals: false }, turn: 0, unbound: false }
 workload:
   {
     kind: register,

@@ -4,7 +4,13 @@
 name: removed after its snapshot
 story: A removed member is sent nothing more.
 seeds: [9]
-cluster: { voters: 4, snapshot: { keep: 0, storedBytes: 0 }, raft: { transferTimeout: 600 }, unbound: false }
+cluster:
+  {
+    voters: 4,
+    snapshot: { keep: 0, storedBytes: 0 },
+    raft: { transferTimeout: 600 },
+    unbound: false,
+  }
 network: { latency: { minimum: 5ms, mean: 15ms } }
 workload: { kind: none, for: 2s }
 liveness: false

@@ -4,7 +4,14 @@
 name: snapshot beside its rows
 story: A member restarts with a snapshot that its rows have replaced. It does not keep its state twice.
 seeds: [5, 7]
-cluster: { voters: 3, state: disk, snapshot: { everyEntries: 100000, keep: 0, storedBytes: 0 }, turn: 0, unbound: false }
+cluster:
+  {
+    voters: 3,
+    state: disk,
+    snapshot: { everyEntries: 100000, keep: 0, storedBytes: 0 },
+    turn: 0,
+    unbound: false,
+  }
 workload: { rate: 200, mix: { put: 1 }, for: 2500ms }
 disk: { read: 20ms }
 bytes: true

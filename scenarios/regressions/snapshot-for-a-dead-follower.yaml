@@ -3,7 +3,12 @@
 name: snapshot for a dead follower
 story: A leader keeps no old snapshot for a follower that stays down.
 seeds: [1]
-cluster: { voters: 3, snapshot: { everyEntries: 30, keep: 0, storedBytes: 0 }, raft: { maxInflightMessages: 16 } }
+cluster:
+  {
+    voters: 3,
+    snapshot: { everyEntries: 30, keep: 0, storedBytes: 0 },
+    raft: { maxInflightMessages: 16 },
+  }
 workload: { clients: 1, rate: 5, for: 12s }
 steady: writes
 faults:

@@ -3,7 +3,12 @@
 name: ticks of a slow leader
 story: A leader that needs 10 ms for each step still serves its clients.
 seeds: [25, 30]
-cluster: { voters: 5, raft: { electionTimeout: [150, 300], heartbeatInterval: 50, forwardProposals: false }, turn: 0 }
+cluster:
+  {
+    voters: 5,
+    raft: { electionTimeout: [150, 300], heartbeatInterval: 50, forwardProposals: false },
+    turn: 0,
+  }
 workload:
   {
     clients: 4,
