@@ -22,6 +22,7 @@ import { ROOT } from '../mutants/root.ts';
 import { runProgram, runSeedraft } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { importWithBug } from '../tools/planted.ts';
+import { withSomeSeed } from '../tools/seeds.ts';
 import { shareSimulatorThread } from '../tools/warm-thread.ts';
 
 shareSimulatorThread();
@@ -31,6 +32,8 @@ afterAll(() => rmSync(place, { recursive: true }));
 
 const firstLines = (text: string): string =>
   text.split('\n').slice(0, 5).join(' ').replaceAll(/ +/g, ' ');
+
+const SEEDS = { 'STATE-CUT': 1, 'FOLLOWER-READ': 2, 'HASTY-FAILURE': 2 };
 
 test.each([
   [
@@ -61,8 +64,12 @@ test.each([
   ],
 ])('explain names the planted bug %s in five lines', async (id, scenario, cause) => {
   const { record } = await importWithBug(id);
-  const plan = scenarioToPlan(defineScenario({ name: id, liveness: false, ...scenario }), '1');
-  const text = stripVTControlCharacters(explanationText(explain(record(plan).recording, false)));
+  const defined = defineScenario({ name: id, liveness: false, ...scenario });
+  const text = withSomeSeed(id, SEEDS[id], (seed) => {
+    const { recording, result } = record(scenarioToPlan(defined, seed));
+    if (result.verdict === 'pass') return null;
+    return stripVTControlCharacters(explanationText(explain(recording, false)));
+  });
   expect(firstLines(text)).toMatch(cause);
   expect(text).toMatch(/^History of "?k\d+"?:$/m);
 });
