@@ -21,10 +21,16 @@ test('an idle client confirms a large result with one keep-alive', () => {
   expect(script.news()).toEqual([]);
 });
 
-test.for([100, 100_000])('a result of %i bytes needs none if a command follows', (bytes) => {
-  const { script } = answeredWith('x'.repeat(bytes));
+test('a large result needs none if a command follows', () => {
+  const { script } = answeredWith('x'.repeat(100_000));
   script.command('next');
   script.ok(script.next(), null);
+  script.wait(400);
+  expect(script.news()).toEqual([]);
+});
+
+test('an idle client sends no keep-alive for a small result', () => {
+  const { script } = answeredWith('x'.repeat(100));
   script.wait(400);
   expect(script.news()).toEqual([]);
 });

@@ -7,7 +7,7 @@ import { OwnSnapshots } from '../../packages/replica/src/snapshots/own-snapshots
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
 import { Ledger } from './ledger.ts';
 
-function setUp() {
+function setUp(isDisputed = () => false) {
   const log: string[] = [];
   const store: Store = {
     persist: () => {},
@@ -18,7 +18,17 @@ function setUp() {
     writeBootstrap: () => {},
   };
   const policy = { everyEntries: 1, everyBytes: 1e9, keep: 0 };
-  const own = new OwnSnapshots(policy, 1 << 20, store, 'b', null, 1, () => 0);
+  const own = new OwnSnapshots(
+    policy,
+    1 << 20,
+    store,
+    'b',
+    null,
+    1,
+    () => 0,
+    undefined,
+    isDisputed,
+  );
   const state = new ReplicatedState(
     new Ledger(),
     new ClusterTime(0),
@@ -58,6 +68,20 @@ test('a snapshot abandoned while being sealed is dropped after the store answers
   expect(own.sealed('0-0-b-1', 0)).toBeNull();
   expect(log.at(-1)).toBe('drop 0-0-b-1');
   expect(own.base).toBe(received);
+});
+
+test('a disputed member keeps its log only until it has applied what others have served', () => {
+  const { own, state } = setUp(() => true);
+  const keepsLog = (id) => {
+    own.begin(state);
+    own.written(id);
+    own.sealed(id, 0);
+    return own.hasKeptLog;
+  };
+  own.noteApplied(2 ** 24);
+  expect(keepsLog('0-0-b-1')).toBe(true);
+  own.noteApplied(1);
+  expect(keepsLog('0-0-b-2')).toBe(false);
 });
 
 test("a received snapshot replaces the member's own base", () => {

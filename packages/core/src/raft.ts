@@ -125,10 +125,6 @@ export class Raft {
   get heldMessages(): number {
     return this.#raft.held.length;
   }
-  /** @internal Whether the last write has failed with NO_SPACE. */
-  get isDiskFull(): boolean {
-    return this.#raft.diskFull;
-  }
   get log(): LogView {
     return this.#raft.log;
   }

@@ -223,7 +223,8 @@ export class Clients {
       this.#answer(requestId, reply);
     }
     this.queries.refuseBeyond(Math.max(state.index, raft.durableIndex));
-    this.window?.resumeSoon();
+    for (const { requestId } of this.window?.onFullDisk() ?? [])
+      this.#answer(requestId, refusal(this.#member, 'NO_SPACE'));
   }
 
   /**

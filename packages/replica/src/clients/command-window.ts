@@ -5,7 +5,7 @@
  * request reserves what it may take, and further requests wait, in order. A follower knows only its
  * own requests, so those that it forwards wait again in the leader's window.
  */
-import type { ForwardProposal, Index, Receive } from '../../../core/src/index.ts';
+import type { ForwardProposal, Index, Receive, RefusalCode } from '../../../core/src/index.ts';
 import { commandsIn } from '../contract/envelope.ts';
 import type { AskedRequest } from '../contract/request.ts';
 import type { Member } from '../member.ts';
@@ -76,11 +76,26 @@ export class CommandWindow {
 
   #refuseOldest(): void {
     const at = this.#waiting.findIndex(({ forwarded }) => forwarded !== undefined);
-    const { rpc } = this.#waiting.splice(at, 1)[0]!.forwarded!;
+    this.#refuse(this.#waiting.splice(at, 1)[0]!.forwarded!, 'UNCOMMITTED_LIMIT');
+    this.#resumeSoon();
+  }
+
+  #refuse({ rpc }: Forwarded, refusal: RefusalCode): void {
     this.#forwardedBytes -= rpc.data.length;
-    const refused = { ...rpc, refusal: 'UNCOMMITTED_LIMIT' } as const;
-    this.append({ type: 'Receive', at: this.#member.now, rpc: refused }, 0);
-    this.resumeSoon();
+    this.append({ type: 'Receive', at: this.#member.now, rpc: { ...rpc, refusal } }, 0);
+  }
+
+  /**
+   * On a full disk no reservation ends, so nothing may wait for one. Returns this member's own
+   * requests, which the caller refuses.
+   */
+  onFullDisk(): AskedRequest[] {
+    const own: AskedRequest[] = [];
+    for (const one of this.#waiting.splice(0)) {
+      if (one.forwarded === undefined) own.push(one.asked);
+      else this.#refuse(one.forwarded, 'NO_SPACE');
+    }
+    return own;
   }
 
   /** If the outcome is unknown, the request's entry may still be applied. */
@@ -91,7 +106,7 @@ export class CommandWindow {
     this.#reserved -= bytes;
     const { isLeader, raft } = this.#member;
     if (isUnknown && isLeader) this.#reserveUntil(raft.log.lastIndex, bytes);
-    this.resumeSoon();
+    this.#resumeSoon();
   }
 
   onStateChanged(): void {
@@ -100,7 +115,7 @@ export class CommandWindow {
     while (count < logged.length && logged[count]!.index <= applied) count += 1;
     if (count === 0) return;
     for (const { bytes } of logged.splice(0, count)) this.#reserved -= bytes;
-    this.resumeSoon();
+    this.#resumeSoon();
   }
 
   /** A new leader counts the entries that it has inherited. A former one has no more to count. */
@@ -118,11 +133,10 @@ export class CommandWindow {
     for (const { forwarded } of this.#waiting) if (forwarded) this.#member.put(forwarded);
     this.#waiting = this.#waiting.filter(({ forwarded }) => forwarded === undefined);
     this.#forwardedBytes = 0;
-    this.resumeSoon();
+    this.#resumeSoon();
   }
 
-  /** Lets the waiting requests begin, as far as they fit now. */
-  resumeSoon(): void {
+  #resumeSoon(): void {
     if (this.#waiting.length === 0 || this.#isResuming) return;
     // Not at once, since the state may be in the middle of a step.
     this.#isResuming = true;
@@ -169,9 +183,8 @@ export class CommandWindow {
     return state.definition ? DEFINITION_BYTES : state.mostBytesOf(commands);
   }
 
-  /** A request that is alone always fits, so that it is served or refused. A full disk refuses all. */
+  /** A request that is alone always fits, so that it is served or refused. */
   #fits(bytes: number): boolean {
-    if (this.#member.raft.isDiskFull) return true;
     if (this.#open.size === 0 && this.#logged.length === 0) return true;
     const [total, limits] = [this.#reserved + bytes, this.#limits];
     return this.#member.state.definition ? total <= limits.freeHeap : limits.hasRoomFor(total);

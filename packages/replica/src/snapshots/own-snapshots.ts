@@ -52,7 +52,14 @@ export interface LatePieces extends Iterator<Uint8Array | null> {
   onMore: () => void;
 }
 
+/**
+ * A disputed leader takes no commands. So a member that applies more than this in a dispute follows
+ * others that serve again, and that can send their state.
+ */
+const MAX_BYTES_IN_DISPUTE = 16 * 1024 * 1024;
+
 export class OwnSnapshots {
+  #bytesInDispute = 0;
   /**
    * Whether the base was sealed during a dispute, so that no entry has left the log for it. A start
    * cannot tell, and assumes so if the log has entries that the base covers.
@@ -166,6 +173,12 @@ export class OwnSnapshots {
   noteApplied(bytes: number): void {
     this.#entries += 1;
     this.#bytes += bytes;
+    this.#bytesInDispute = this.#isDisputed() ? this.#bytesInDispute + bytes : 0;
+  }
+
+  /** Whether the member is in a dispute whose outcome may still depend on its log and its state. */
+  get isDisputeOpen(): boolean {
+    return this.#isDisputed() && this.#bytesInDispute <= MAX_BYTES_IN_DISPUTE;
   }
 
   /**
@@ -405,7 +418,7 @@ export class OwnSnapshots {
 
     // A disputed member sends its state to nobody, so a voter that returns can make a majority only
     // from the entries. Any member may lead by then.
-    taking.keepsLog = taking.isOwnState && this.#isDisputed();
+    taking.keepsLog = taking.isOwnState && this.isDisputeOpen;
     const compactTo = taking.keepsLog ? 0 : Math.max(0, taking.index - taking.keep);
     const stored = rows === null ? taking.sealing : { ...taking.sealing, size: 0, checksum: 0 };
     // A snapshot that replaces the log is installed instead of sealed.

@@ -91,8 +91,9 @@ export class Snapshots {
     this.taker.retryAt = this.#member.now;
   }
 
-  /** Takes a snapshot once the state has reached `index`, unless one has that entry already. */
+  /** Saves a disputed state once it has reached `index`, unless a snapshot has that entry already. */
   saveAt(index: Index): void {
+    if (!this.#own.isDisputeOpen) return;
     this.taker.savedAt = index;
     this.takeIfDue();
   }
