@@ -50,7 +50,9 @@ describe('fuzzed', () => {
     const file = path.join(folder, 'job-queue.ts');
     const text = readFileSync(file, 'utf8');
     writeFileSync(file, text.replace('this.#waiting.shift()', 'this.#waiting[0]'));
-    writeFileSync(path.join(folder, 'short.yaml'), 'name: short\nworkload: { for: 1s }\n');
+    // Without the query `length`, only `take` can show the bug.
+    const scenario = 'name: short\nworkload: { for: 1s, mix: { add: 1, take: 1 } }\n';
+    writeFileSync(path.join(folder, 'short.yaml'), scenario);
     const args = ['fuzz', 'short.yaml', '--seeds', '1', '--workers', '1', '--verbose'];
     const failed = await seedraft(folder, ...args);
     expect(failed.code, failed.text).toBe(10);
