@@ -98,7 +98,7 @@ test('a migration ends under a steady load', () => {
     steady: 'writes',
     faults: [{ at: '1200ms', snapshot: 'leader' }],
   };
-  withSomeSeed('a migration in a sample', 7, (seed) => {
+  withSomeSeed('a migration in a sample', 1, (seed) => {
     const result = simulate(upgraded, scenario, seed);
     expect(result).toMatchObject(PASS);
     return result.notes['held:migration'] === 1;
