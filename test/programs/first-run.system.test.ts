@@ -35,7 +35,7 @@ async function play(texts, request, options = {}) {
       new Program(text, ['SEEDRAFT']),
     ]),
   );
-  const plan = scenarioToPlan(scenario, '1');
+  const plan = { ...scenarioToPlan(scenario, '1'), turn: 0 };
   const system = new ProgramsSystem(plan, { config, programs }, {});
   const run = new Run(plan, {}, () => system);
   const { warnings = [], rule, sentence } = await drive(system.world, () => run.step());

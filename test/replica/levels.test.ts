@@ -58,6 +58,18 @@ describe('the floor', () => {
     expect(cluster.replica(leader).raft.log.lastIndex).toBe(1);
   });
 
+  test('a lone member lets them wait for a slow disk, but not for a full one', () => {
+    const askedOfNewLeader = (isFull) => {
+      const cluster = new TestCluster({ members: 1 });
+      while (cluster.replica(1).raft.role !== 'leader') cluster.run(0.25);
+      cluster.diskDelay = 500;
+      if (isFull) cluster.member(1).disk.full = true;
+      return cluster.call(1, ADD, 5000);
+    };
+    expect(askedOfNewLeader(false).type).toBe('Ok');
+    expect(askedOfNewLeader(true)).toMatchObject({ type: 'Refused', code: 'NOT_READY' });
+  });
+
   test.each([1, 2, 3, 4, 5])('a majority raises a log of level %i at once', (build) => {
     const cluster = new TestCluster({ build, raiseLevelAfter: Infinity });
     cluster.add(cluster.leader(), 'a', 1);

@@ -22,6 +22,7 @@ import { followLeadersTime, restampForwarded, restampOwn } from './clients/times
 import type { Components } from './components.ts';
 import { stoppedBefore, writeFailed } from './contract/stopped.ts';
 import type { Input, Member } from './member.ts';
+import type { EarlyProposal } from './membership/early-proposals.ts';
 import type { StateOnDisk } from './rows/state-on-disk.ts';
 
 export class Loop {
@@ -99,10 +100,10 @@ export class Loop {
     return early.takes(input) || tables?.takes(input) === true;
   }
 
-  #refuseOverdue(at: number): void {
-    const { member, early } = this.#components;
+  #refuseEarly(at: number, refused: readonly EarlyProposal[]): void {
+    const { member } = this.#components;
     const result = { outcome: 'rejected', code: 'NOT_READY', leader: member.id } as const;
-    for (const overdue of early.takeOverdue(at)) {
+    for (const overdue of refused) {
       if (overdue.type === 'Propose')
         for (const { id } of overdue.proposals)
           this.#onReply({ type: 'ProposalReply', id, result });
@@ -131,6 +132,7 @@ export class Loop {
         tasks.writes.failed(input.at);
         this.#step(input);
         clients.onFullDisk();
+        this.#refuseEarly(input.at, this.#components.early.takeAll());
         if (this.#components.tables !== null) member.state.watches.loseAll();
         break;
       case 'Persisted':
@@ -207,7 +209,7 @@ export class Loop {
     this.#step(input);
     this.#applier.runDue();
     tasks.runDue(input.at);
-    this.#refuseOverdue(input.at);
+    this.#refuseEarly(input.at, this.#components.early.takeOverdue(input.at));
     this.#components.clients.admin.guard.runDue(input.at);
     this.#components.acceptOrder.runDue(input.at);
     comparison.runDue(input.at);

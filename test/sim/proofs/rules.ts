@@ -27,10 +27,12 @@ const drilled = (cluster = {}) =>
   scenario({ liveness: true, drill: true, cluster, workload: { for: '600ms' } });
 const BUSY = { clients: 8, rate: 200 };
 const COMPACTING = { snapshot: { everyEntries: 5, keep: 0 } };
+/** Without a stored log, a follower that is behind needs a snapshot. */
+const SENDING = { snapshot: { ...COMPACTING.snapshot, storedBytes: 0 } };
 const cutOff = (around, at, length) => ({ at, partition: { around }, for: length });
 const NEW_LEADER = scenario({ faults: [cutOff('leader', '500ms', '600ms')] });
 const BEHIND = {
-  cluster: COMPACTING,
+  cluster: SENDING,
   workload: { for: '2s' },
   faults: [cutOff('follower', '400ms', '700ms')],
 };
@@ -111,7 +113,7 @@ export const RULE_PROOFS = {
     }),
   },
   S7: { bug: 'M5', in: 'paper/figure-8' },
-  S8: { bug: 'COMPACT-AHEAD', in: scenario({ cluster: COMPACTING, workload: BUSY }) },
+  S8: { bug: 'COMPACT-AHEAD', in: scenario({ cluster: { ...SENDING, turn: 0 }, workload: BUSY }) },
   S9: { bug: 'M15', in: 'snapshots/late-chunks' },
   S10: { bug: 'M1' },
   S11: { bug: 'M8' },
@@ -228,6 +230,8 @@ export const RULE_PROOFS = {
   'S22.error': { bug: patch('core/src/read.ts', '  timeRound(raft);', '  timeRound(null);') },
   'S22.livelock': {
     bug: patch('replica/src/writes.ts', '    return this.#retryAt;', '    return 0;'),
+    // With turns, time passes between two ticks.
+    in: scenario({ cluster: { turn: 0 } }),
   },
   'S22.frame': { bug: 'FRAME', in: scenario({ bytes: true, network: { corrupt: '20%' } }) },
   'S22.handshake': {
@@ -390,7 +394,7 @@ export const RULE_PROOFS = {
       '      () => this.#store.release(view),',
       '      () => {},',
     ),
-    in: scenario({ ...BEHIND, cluster: ON_DISK, workload: { for: '5s' } }),
+    in: scenario({ ...BEHIND, cluster: { ...ON_DISK, ...SENDING }, workload: { for: '5s' } }),
     onlyStore: ROWS,
   },
   'S22.old-snapshots': {
@@ -646,6 +650,7 @@ export const RULE_PROOFS = {
   'S25.client-timeout': {
     bug: 'LATE-ANSWER',
     in: scenario({
+      cluster: { raft: { forwardProposals: false } },
       workload: { timeout: '200ms' },
       faults: [{ at: '500ms', 'slow-answers': 'leader', delay: '300ms' }],
     }),

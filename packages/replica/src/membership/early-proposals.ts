@@ -8,7 +8,7 @@ import type { Member } from '../member.ts';
 import type { IndexJump } from './index-jump.ts';
 import type { RaiseLevel } from './raise-level.ts';
 
-type EarlyProposal = Propose | (Receive & { readonly rpc: ForwardProposal });
+export type EarlyProposal = Propose | (Receive & { readonly rpc: ForwardProposal });
 
 export class EarlyProposals {
   readonly #member: Member;
@@ -37,11 +37,13 @@ export class EarlyProposals {
 
   /**
    * When the oldest proposal is refused, on the local clock. A leader that cannot commit for so long
-   * is in trouble, and a refusal lets the client try another member.
+   * is in trouble, and a refusal lets the client try another member, if there is one.
    */
   get dueAt(): number {
     const oldest = this.#waiting[0];
-    return oldest === undefined ? Infinity : oldest.at + this.#member.config.electionTimeoutMax;
+    const { raft, config } = this.#member;
+    if (oldest === undefined || raft.configuration.members.length === 1) return Infinity;
+    return oldest.at + config.electionTimeoutMax;
   }
 
   /** Whether proposals wait although the level has risen, or this member no longer leads. */
