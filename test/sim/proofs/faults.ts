@@ -15,6 +15,9 @@ export const REFUSED = 'refused';
 const raft = (proof) => ({ protocol: REFUSED, ...proof });
 
 /** Messages that were in transit when a fault began or ended are left out. */
+/** Founders that have to meet commit a configuration without any fault. */
+const BOUND = { cluster: { unbound: false } };
+
 const during = (list, from = 520, to = 1000) => list.filter(({ at }) => at > from && at < to);
 const of = (list, name) => list.filter((one) => one.name === name);
 const between = (list, from, to) => list.filter((one) => one.from === from && one.to === to);
@@ -399,6 +402,7 @@ export const FAULT_PROOFS = {
   }),
   'replace:follower': raft({
     fault: { replace: 'follower' },
+    with: BOUND,
     effect: (seen) => isLeftOut(seen, 'follower', 3),
   }),
   update: raft({
@@ -428,6 +432,7 @@ export const FAULT_PROOFS = {
   }),
   'stranded:change': raft({
     fault: { stranded: 'change', ...HALF_A_SECOND },
+    with: BOUND,
     effect: (seen) =>
       hasOtherLeader(seen) && to(seen.sent, 'n4').length > 0 && seen.configurations.length === 0,
   }),
@@ -463,12 +468,10 @@ export const FAULT_PROOFS = {
     fault: { backup: 'n2' },
     effect: ({ events }) => has(of(events, 'n2'), 'read by an operator'),
   }),
+  // That writes are refused meanwhile: test/testbed/machine/full-state.sim.test.ts.
   'state-limit': raft({
-    fault: { 'state-limit': 'leader', of: 'disk', ...HALF_A_SECOND },
-    effect: ({ operations }) => {
-      const puts = during(operations, 520, 950).filter(({ f }) => f === 'put');
-      return puts.length > 0 && puts.every(({ outcome }) => outcome === 'fail');
-    },
+    fault: { 'state-limit': 'n2', ...HALF_A_SECOND },
+    effect: ({ restarts }) => of(restarts, 'n2').length === 2,
   }),
 
   'clients-cut': { fault: { 'clients-cut': 'all', ...HALF_A_SECOND }, effect: isUnanswered },
