@@ -96,6 +96,9 @@ function planOf(schedule: readonly string[], cluster: object = { voters: 3 }, se
   return scenarioToPlan(read.scenario, seed);
 }
 
+/** Members of level 1 propose no raise, so the first command follows the no-op. */
+const WITHOUT_RAISE = { voters: 3, mixed: [{ level: 1 }] };
+
 const ELECTION = [
   'tick n1',
   'deliver n1->n2 PreVote#0',
@@ -153,7 +156,7 @@ describe('a played schedule', () => {
       'persisted n1',
       'persisted n1',
     ];
-    const result = run(planOf([...twice, 'c0#2 get k0 at n1'], { voters: 1 }));
+    const result = run(planOf([...twice, 'c0#2 get k0 at n1'], { ...WITHOUT_RAISE, voters: 1 }));
     expect(result).toMatchObject({ verdict: 'pass', operations: { acknowledged: 2, invoked: 2 } });
     expect(result.rules.S18).toBeGreaterThan(0);
   });
@@ -200,7 +203,7 @@ describe('a played schedule', () => {
 
   test('a failed write stops its member, and corruption is found at the next boot', () => {
     const failing = ['fsync-failure n1', 'c0#1 put k0 at n1', 'persisted n1', 'restart n1'];
-    const failed = run(planOf([...ELECTION, ...failing]));
+    const failed = run(planOf([...ELECTION, ...failing], WITHOUT_RAISE));
     expect(failed).toMatchObject({ verdict: 'pass', reason: null });
     expect(Object.keys(failed.notes).join()).toMatch(/stopped:/);
 
@@ -245,7 +248,7 @@ describe('a played schedule', () => {
   ];
 
   test('a stale lease read is not a finding if it needs more clock drift than is possible', () => {
-    const plan = planOf(elected, { voters: 3, raft: { leaseReads: true } });
+    const plan = planOf(elected, { ...WITHOUT_RAISE, raft: { leaseReads: true } });
     const result = run(plan);
     expect(result).toMatchObject({ verdict: 'inconclusive', rule: null });
     expect(result.reason).toMatch(/drift bound/);
@@ -308,7 +311,7 @@ describe('clocks that leases rely on', () => {
 
 test('removing a step removes the messages that it sent, and renumbers later ones', () => {
   const schedule = [...ELECTION, 'tick n1', 'tick n1', 'tick n1', 'deliver n1->n2 AppendEntries#2'];
-  const plan = planOf(schedule);
+  const plan = planOf(schedule, WITHOUT_RAISE);
   const steps = schedule.map((text) => parseStep(text)!);
   const sends = sendsOf(plan, steps);
   const without = (gone: number): string[] => {
@@ -317,7 +320,7 @@ test('removing a step removes the messages that it sent, and renumbers later one
   };
   const second = without(1);
   expect(second.slice(-3)).toEqual(['tick n1', 'tick n1', 'deliver n1->n2 AppendEntries#1']);
-  expect(run(planOf(second)).events).toBe(run(plan).events - 1);
+  expect(run(planOf(second, WITHOUT_RAISE)).events).toBe(run(plan).events - 1);
   expect(without(2).at(-1)).toBe('tick n1');
   expect(onlySteps(steps, [...steps.keys()], sends)).toEqual(steps);
 });

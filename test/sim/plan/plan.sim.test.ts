@@ -14,6 +14,7 @@ import {
   type Plan,
   scenarioToPlan,
 } from '../../../sim/src/index.ts';
+import { isOnInProduction, keepsProduction } from '../../../sim/src/scenario/production.ts';
 import { cutAt, modeEdits } from '../../../sim/src/shrink/edits.ts';
 
 const SWARM = defineScenario({ name: 'swarm', swarm: 'all' });
@@ -24,6 +25,11 @@ const PLANS: readonly Plan[] = Array.from({ length: 400 }, (_, seed) =>
 /** A scenario that sets anything of the workload gets no situations. */
 const PLAIN = defineScenario({ name: 'plain', swarm: 'all', workload: { callers: 1 } });
 const PLAIN_PLANS = PLANS.map(({ seed }) => scenarioToPlan(PLAIN, seed));
+
+/** Only these draw the switches that production has on or off. */
+const SWITCHING = PLANS.filter(({ root }) => !keepsProduction(root));
+const isSwitch = (name) => isOnInProduction(name) !== null;
+const withoutSwitches = (names) => names.filter((name) => !isSwitch(name));
 
 /** The share of plans for which it holds. */
 function share(holds: (plan: Plan) => boolean, plans = PLANS): number {
@@ -52,10 +58,14 @@ describe('a drawn plan', () => {
   });
 
   test('has no faults for about one seed in ten, and all faults for one in twenty', () => {
-    const calm = share((plan) => plan.swarm.length === 0 && plan.faults.length === 0);
+    const calm = share(
+      (plan) => withoutSwitches(plan.swarm).length === 0 && plan.faults.length === 0,
+    );
     expect(calm).toBeGreaterThan(0.06);
     expect(calm).toBeLessThan(0.14);
-    const everything = share((plan) => plan.swarm.length === FAULT_CLASSES.length);
+    const everything = share(
+      (plan) => withoutSwitches(plan.swarm).length === withoutSwitches(FAULT_CLASSES).length,
+    );
     expect(everything).toBeGreaterThan(0.02);
     expect(everything).toBeLessThan(0.09);
   });
@@ -63,7 +73,7 @@ describe('a drawn plan', () => {
   test('has each class on for about half of the other seeds (disk faults: a quarter)', () => {
     const disks = new Set(FAULTS.filter(({ group }) => group === 'disk').flatMap(classesOf));
     for (const name of FAULT_CLASSES) {
-      const on = share((plan) => plan.swarm.includes(name));
+      const on = share((plan) => plan.swarm.includes(name), isSwitch(name) ? SWITCHING : PLANS);
       expect(on, name).toBeGreaterThan(disks.has(name) ? 0.18 : 0.38);
       expect(on, name).toBeLessThan(disks.has(name) ? 0.42 : 0.6);
     }
@@ -71,7 +81,10 @@ describe('a drawn plan', () => {
 
   test('injects only enabled faults, in windows that end within the run', () => {
     for (const plan of PLAIN_PLANS) {
-      for (const planned of plan.faults) {
+      // Graceful stops and the crashes beside them belong to no class, and are drawn last.
+      const stops = plan.faults.filter(({ fault }) => fault === 'own');
+      const firstStop = Math.min(...stops.map(({ id }) => id));
+      for (const planned of plan.faults.filter(({ id }) => id < firstStop)) {
         const fault = faultNamed(planned.fault);
         expect(fault, planned.fault).not.toBeNull();
         expect(plan.swarm.some((name) => name.split(':')[0] === planned.fault)).toBe(true);
@@ -111,7 +124,10 @@ describe('a drawn plan', () => {
     ],
     [
       'at the limit',
-      ({ workload, memberLimits }) => workload.kind === 'locks' && memberLimits?.maxStateBytes,
+      ({ workload, memberLimits, faults }) =>
+        workload.kind === 'locks' &&
+        (memberLimits?.maxStateBytes ||
+          faults.some(({ fault, at }) => fault === 'state-limit' && at === 400_000)),
     ],
     [
       'quiet',
@@ -134,7 +150,9 @@ describe('a drawn plan', () => {
       );
       expect(plan.beyondDriftBound).toBe(strays);
     }
-    expect(share((plan) => plan.raft.leaseReads && !plan.beyondDriftBound)).toBeGreaterThan(0.2);
+    expect(
+      share((plan) => plan.raft.leaseReads && !plan.beyondDriftBound, SWITCHING),
+    ).toBeGreaterThan(0.2);
   });
 
   test('has heartbeats shorter than any election timeout, so that Raft can make progress', () => {

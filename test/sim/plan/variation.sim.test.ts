@@ -37,7 +37,7 @@ test('a variation keeps the settings and early faults of its seed, and changes t
 });
 
 test('a variation has the events of its seed until their faults diverge', () => {
-  const [plan, varied] = PAIRS.find(([one, other]) => {
+  const [plan, varied] = PAIRS.findLast(([one, other]) => {
     const parting = partingOf(one, other);
     const isLate = parting < one.duration && one.faults.filter(({ at }) => at < parting).length > 3;
     return isLate && !one.bytes && !other.bytes && one.duration < 8_000_000;

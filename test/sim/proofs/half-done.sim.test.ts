@@ -11,7 +11,13 @@ import { watch } from './seen.ts';
 const SEEDS = Array.from({ length: 20 }, (_, n) => n + 1);
 
 function play(faults, seed, observer, more = {}) {
-  const cluster = { voters: 3, raft: { snapshotChunkBytes: 32 }, snapshot: { keep: 0 } };
+  const cluster = {
+    voters: 3,
+    raft: { snapshotChunkBytes: 32 },
+    snapshot: { keep: 0, storedBytes: 0 },
+    turn: 0,
+    unbound: false,
+  };
   const workload = { for: '2s', rate: 30, mix: { put: 1 } };
   const seen = watch(
     'key-value store',

@@ -37,7 +37,7 @@ test('a vote that is refused in every election is explained with the ends of bot
   const { header } = await recordedWith('IN-THE-WAY', 'regressions/learner-in-the-way');
   expect(header.rule).toBe('L1');
   expect(header.cause).toMatch(
-    /^Likely cause: n4 refused n1 its vote \d\d times, since its own log ends at 2@2 and that of n1 at 2@1\.$/,
+    /^Likely cause: n4 refused n1 its vote \d\d times, since its own log ends at 4@2 and that of n1 at 3@1\.$/,
   );
 });
 
