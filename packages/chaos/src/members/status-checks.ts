@@ -10,6 +10,7 @@ import {
   hostOf,
   inspect,
   leaderAmong,
+  MACHINE_KIND,
   readPage,
   within,
 } from './inspect.ts';
@@ -29,6 +30,15 @@ type Status = Inspection['status'];
 /** TCP may need as long as the faults have lasted to notice a dead connection, in ms. */
 const SETTLED_WITHIN = 30_000;
 const ALARM_WITHIN = 5000;
+
+/** The tables of machines.ts abandon effects on purpose, which members rightly report. */
+const isPlanned = (code: string): boolean =>
+  MACHINE_KIND === 'tables' && code.includes('EFFECT_FAILS');
+
+const withoutPlanned = (status: Status): Status => ({
+  ...status,
+  problems: status.problems.filter(({ code }) => !isPlanned(code)),
+});
 
 export async function checkStatus(): Promise<void> {
   for (const cluster of CLUSTERS) {
@@ -63,7 +73,7 @@ function checkRaft(
     appliedIndex: lastIndex,
   };
   const caughtUp = { matchIndex: lastIndex, nextIndex: lastIndex + 1, state: 'replicate' };
-  assertFields(`the status of ${who}`, status, {
+  assertFields(`the status of ${who}`, withoutPlanned(status), {
     problems: [],
     damaged: null,
     founding: null,
@@ -157,11 +167,18 @@ async function checkPages({ status }: Inspection): Promise<void> {
     readPage(host, '/metrics'),
     readPage(host, '/cluster'),
   ]);
-  assertFields(`/status of ${host}`, JSON.parse(json), { term, leader, role, problems: [] });
+  assertFields(`/status of ${host}`, withoutPlanned(JSON.parse(json)), {
+    term,
+    leader,
+    role,
+    problems: [],
+  });
 
   const samples = [...text.matchAll(/^seedraft_(\S+) (\S+)$/gm)];
   const values = Object.fromEntries(samples.map(([, name, value]) => [name, Number(value)]));
-  const problems = Object.keys(values).filter((name) => name.startsWith('problem{'));
+  const problems = Object.keys(values).filter(
+    (name) => name.startsWith('problem{') && !isPlanned(name),
+  );
   assertFields(
     `/metrics of ${host}`,
     { ...values, problems },
