@@ -3,6 +3,7 @@
  * and abstract-level allow that, and a page of a view depends only on its arguments.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
+import { open as openFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -40,6 +41,27 @@ describe('the pinned binding', () => {
     expect(written.mock.calls).toEqual([
       [expect.anything(), expect.objectContaining({ sync: true })],
     ]);
+  });
+
+  test.each([
+    ['darwin', ['LevelDB', 'Node']],
+    ['linux', ['LevelDB']],
+  ])('on %s, a write is synced by %j', async (platform, expected) => {
+    const { place, put } = await open();
+    await using handle = await openFile(place);
+    const syncs = [];
+    const { batch_write: write } = binding;
+    vi.spyOn(binding, 'batch_write').mockImplementation(async (...args) => {
+      await write(...args);
+      syncs.push('LevelDB');
+    });
+    vi.spyOn(Object.getPrototypeOf(handle), 'sync').mockImplementation(async () => {
+      await nextTurn();
+      syncs.push('Node');
+    });
+    vi.spyOn(process, 'platform', 'get').mockReturnValue(platform);
+    await put(['a'], 'value');
+    expect(syncs).toEqual(expected);
   });
 
   test('a compaction keeps no old version for a view, which still reads it', async () => {

@@ -3,6 +3,7 @@
  * is opened. Compression is off, because our own reader must be able to verify every byte; every
  * write is synced. Errors are converted to codes here.
  */
+import { open } from 'node:fs/promises';
 import type { ClassicLevel, DatabaseOptions, Iterator, IteratorOptions } from 'classic-level';
 import { offHeap } from '../../../codec/src/index.ts';
 import type { Batch, WriteFailure } from '../format/engine.ts';
@@ -117,6 +118,16 @@ async function writeSynced(
     bytes += value.length;
   }
   await guard.write(() => batch.write({ sync: true }));
+  if (process.platform === 'darwin') await flushDriveCache(level.location);
+}
+
+/**
+ * On macOS, the `fsync` that LevelDB calls leaves the data in the drive's cache. Node's sync asks
+ * the drive to write all of its cache (`F_FULLFSYNC`), whichever file it is given.
+ */
+async function flushDriveCache(directory: string): Promise<void> {
+  await using handle = await open(directory);
+  await handle.sync();
 }
 
 function iterate(
