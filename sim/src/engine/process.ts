@@ -11,7 +11,9 @@
 import { EventKind } from '../time/choices.ts';
 import type { Clock, Micros } from '../time/clock.ts';
 import type { Randomness, Stream } from '../time/random.ts';
-import type { Flight } from './link.ts';
+import { msg } from '../violations/text.ts';
+import { violated } from '../violations/violation.ts';
+import { endpointRef, type Flight } from './link.ts';
 import type { Network } from './network.ts';
 import { groupFrom, isRequest, sortForTurn, type Waiting } from './turn.ts';
 
@@ -23,7 +25,7 @@ export interface ProcessWorld {
   readonly now: Micros;
   /** The process whose code is running. */
   acting: Process | null;
-  readonly plan: { readonly turn: Micros };
+  readonly plan: { readonly turn: Micros; readonly limits: { readonly livelock: number } };
   readonly randomness: Randomness;
   readonly network: Pick<Network, 'recycle' | 'undeliverable'>;
   /** Called at the start of an event. */
@@ -59,6 +61,8 @@ export abstract class Process {
   #drainAt: Micros = Infinity;
   /** Random durations of turns, created when first needed. */
   #turns: Stream | null = null;
+  /** Turns in a row after whose tick the next one was already due. */
+  #turnsWithoutRest = 0;
   /**
    * Inputs that wait because the process is paused, busy, or collecting for a turn. A handled input
    * is replaced by null.
@@ -194,8 +198,25 @@ export abstract class Process {
 
   #tickIfDue(): void {
     const shown = this.time.millis(this.#world.now);
-    if (this.deadline <= shown) this.#perform(EventKind.Tick, this.id, shown | 0, null);
-    else this.arm();
+    if (this.deadline > shown) {
+      this.#turnsWithoutRest = 0;
+      this.arm();
+      return;
+    }
+    this.#perform(EventKind.Tick, this.id, shown | 0, null);
+    if (this.isRunning && this.deadline <= shown) this.#countTurnWithoutRest();
+    else this.#turnsWithoutRest = 0;
+  }
+
+  /** Turns take time, so the engine's count of events at one instant misses a busy loop. */
+  #countTurnWithoutRest(): void {
+    const { livelock } = this.#world.plan.limits;
+    this.#turnsWithoutRest += 1;
+    if (this.#turnsWithoutRest <= livelock) return;
+    throw violated(
+      'S22.livelock',
+      msg`livelock: ${endpointRef(this.id)} has asked for another tick at once ${livelock} times in a row`,
+    );
   }
 
   /** Drops waiting inputs of this kind. */

@@ -229,9 +229,9 @@ export const RULE_PROOFS = {
   'S16.round': { bug: patch('core/src/read.ts', 'if (!underWay) startReadRound(raft);', '') },
   'S22.error': { bug: patch('core/src/read.ts', '  timeRound(raft);', '  timeRound(null);') },
   'S22.livelock': {
-    bug: patch('replica/src/writes.ts', '    return this.#retryAt;', '    return 0;'),
-    // With turns, time passes between two ticks.
-    in: scenario({ cluster: { turn: 0 } }),
+    bug: patch('replica/src/periodic-tasks.ts', 'isLeader) return dueAt;', 'isLeader) return 0;'),
+    // 50,000 turns take 2.5 s.
+    in: scenario({ workload: { for: '4s' } }),
   },
   'S22.frame': { bug: 'FRAME', in: scenario({ bytes: true, network: { corrupt: '20%' } }) },
   'S22.handshake': {
