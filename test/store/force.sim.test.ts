@@ -11,6 +11,7 @@ import { afterAll, expect, test } from 'vitest';
 import { DurableFiles } from '../../packages/store/src/level/files.ts';
 import {
   beginJoin,
+  createDirectory,
   type Forceable,
   forceConfiguration,
   openDirectory,
@@ -252,5 +253,25 @@ test('a directory of another cluster is refused as a source of entries', async (
   expect(await forceConfiguration(directory, yes, undefined, [other])).toMatchObject({
     code: 'IDENTITY_MISMATCH',
     sentence: expect.stringContaining(`${other} belongs to cluster c2, not to c1`),
+  });
+});
+
+test('so is one of another cluster with the same name, unless it lists the survivor', async () => {
+  const identity = { clusterId: 'c1', id: 2, incarnation: 'f'.repeat(32), name: 'n2' };
+  const directory = await survivor();
+  const [stranger, peer] = [scratch.fresh(), scratch.fresh()];
+  await createDirectory(stranger, identity, configuration);
+  const members = configuration.members.with(0, {
+    ...configuration.members[0],
+    incarnation: INCARNATION,
+  });
+  await createDirectory(peer, identity, { ...configuration, members });
+
+  expect(await forceConfiguration(directory, yes, undefined, [stranger])).toMatchObject({
+    code: 'IDENTITY_MISMATCH',
+    sentence: expect.stringContaining('both named c1'),
+  });
+  expect(await forceConfiguration(directory, yes, undefined, [peer])).toMatchObject({
+    outcome: 'forced',
   });
 });

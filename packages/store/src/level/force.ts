@@ -13,7 +13,13 @@ import { type Configuration, firstConfiguration } from '../../../core/src/index.
 import { scanLevelDirectory } from '../leveldb-reader/scan.ts';
 import { type Forcing, layOutForced, planForcing } from '../recovery/new-cluster.ts';
 import { recover } from '../recovery/recovery.ts';
-import { type Salvage, type Salvaged, type Source, salvage } from '../recovery/salvage.ts';
+import {
+  incarnationsIn,
+  type Salvage,
+  type Salvaged,
+  type Source,
+  salvage,
+} from '../recovery/salvage.ts';
 import { examineRows } from './examine-rows.ts';
 import { exclusively } from './exclusive.ts';
 import { DurableFiles, RealDirectory } from './files.ts';
@@ -91,6 +97,9 @@ async function force(
     if ('outcome' in candidate) return candidate;
     const { clusterId } = candidate.identity;
     if (clusterId !== identity.clusterId) return wrongCluster(other, clusterId, identity.clusterId);
+    if (incarnationsIn(candidate.sources).isDisjointFrom(incarnationsIn(own.sources))) {
+      return namesake(other, directory, clusterId);
+    }
     more.push(candidate);
   }
 
@@ -240,6 +249,13 @@ function wrongCluster(directory: string, theirs: string, ours: string): Refused 
   return refused(
     'IDENTITY_MISMATCH',
     `${directory} belongs to cluster ${theirs}, not to ${ours}: name directories of members of the same cluster`,
+  );
+}
+
+function namesake(other: string, own: string, clusterId: string): Refused {
+  return refused(
+    'IDENTITY_MISMATCH',
+    `${other} and ${own} belong to two clusters that are both named ${clusterId}, and have no member in common: name directories of members of the same cluster`,
   );
 }
 

@@ -103,6 +103,24 @@ export function salvage(sources: readonly [Source, ...Source[]], fallback: Confi
   };
 }
 
+/** The incarnations that these directories know: their own, and those in every configuration. */
+export function incarnationsIn(sources: readonly Source[]): Set<string> {
+  const known = new Set<string>();
+  const learn = (configuration: Configuration | null): void => {
+    for (const { incarnation } of configuration?.members ?? []) known.add(incarnation);
+  };
+  for (const { scan, rows, incarnation } of sources) {
+    known.add(incarnation);
+    const found = new Collection(scan, rows);
+    for (const { configuration } of [...found.bases, ...found.sealed]) learn(configuration);
+    for (const { entries } of segmentsIn(found, incarnation)) {
+      for (const { configuration } of entries) learn(configuration);
+    }
+  }
+  known.delete('');
+  return known;
+}
+
 function newestSnapshot(found: readonly Collection[]) {
   let newest: { snapshot: SnapshotMetadata | null; holder: Collection | null } = {
     snapshot: null,
