@@ -107,6 +107,34 @@ test('the original flags restart the same member, but cannot start a different o
   });
 });
 
+test('a member joins neither a cluster of another name, nor as a cluster of its own', async () => {
+  const clientListen = { host: '127.0.0.1', port: await freePort() };
+  const real = await boot(alone(directory(), { clientListen }));
+  await store(real, 'a', '1');
+  const request = { endpoints: [`127.0.0.1:${clientListen.port}`] };
+
+  const namesake = directory();
+  const own = await boot(alone(namesake));
+  await store(own, 'a', '2');
+  await own.stop();
+  expect(await startNode(alone(namesake, { start: { how: 'join', ...request } }))).toMatchObject({
+    code: 'IDENTITY_MISMATCH',
+    sentence: expect.stringContaining('is another one of that name'),
+  });
+  await boot(alone(namesake, { start: { how: 'existing' } }));
+
+  const empty = directory();
+  const start = { how: 'join', ...request, clusterId: 'green' } as const;
+  expect(await startNode(alone(empty, { start }))).toMatchObject({
+    code: 'IDENTITY_MISMATCH',
+    sentence: expect.stringMatching(/meant for the cluster "green".* is "alone"/),
+  });
+  expect(real.status().configuration.members).toHaveLength(1);
+  expect(await startNode(alone(empty, { start: { how: 'existing' } }))).toMatchObject({
+    code: 'DIRECTORY_EMPTY',
+  });
+});
+
 test('an empty directory does not start as a member', async () => {
   const start = { how: 'existing' } as const;
   expect(await startNode(alone(directory(), { start }))).toMatchObject({

@@ -171,9 +171,13 @@ describe('settings that belong together', () => {
     const joinRequest = { endpoints: ['a:2'], promote: true };
     expect(start({ ...flags, id: '2', 'peer-listen': 'b:1' }).start).toMatchObject({
       how: 'bootstrap',
-      unlessBegun: joinRequest,
+      unlessBegun: { ...joinRequest, clusterId: flags.cluster },
     });
-    expect(start({ ...flags, id: '3' }).start).toEqual({ how: 'join', ...joinRequest });
+    expect(start({ ...flags, id: '3' }).start).toEqual({
+      how: 'join',
+      ...joinRequest,
+      clusterId: flags.cluster,
+    });
   });
 
   test('a cluster of one needs no list', () => {

@@ -255,6 +255,7 @@ export function joiningOf(environment: NodeEnvironment): Joining {
   return {
     storage,
     endpoints: requested.endpoints ?? [],
+    clusterId: requested.clusterId ?? '',
     name: requested.name ?? '',
     ticket: requested.id ?? 0,
     machine: environment.machine.machineInfo ?? null,

@@ -362,7 +362,8 @@ function joinOf({ join, ticket, ...options }: CreateNodeOptions): Start | null {
   }
   const known = [ticket.leaderAddr, ...ticket.peers.map(({ clientAddress }) => clientAddress)];
   const endpoints = [...new Set(join ?? known)].filter((address) => address !== '');
-  return { how: 'join', endpoints, token, id: ticket.reservedId, promote: false };
+  const { clusterId, reservedId: id } = ticket;
+  return { how: 'join', endpoints, token, clusterId, id, promote: false };
 }
 
 /** The token that this member presents at the others' client ports, or '' if it has none. */

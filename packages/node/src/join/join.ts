@@ -33,6 +33,8 @@ import type { Answer, MemberConnection } from './ask-member.ts';
 export interface Joining {
   readonly storage: Storage;
   readonly endpoints: readonly string[];
+  /** The name that the cluster must have, or '' if the options give none. */
+  readonly clusterId: string;
   readonly name: string;
   /** The id that was reserved for this member, or 0. */
   readonly ticket: MemberId;
@@ -98,7 +100,10 @@ export async function join(
     if ('code' in leader) failure = leader;
     else {
       try {
-        const refusal = refusalOfVersions(leader) ?? refusalIfOtherMachine(joining, leader);
+        const refusal =
+          refusalIfOtherName(joining, leader) ??
+          refusalOfVersions(leader) ??
+          refusalIfOtherMachine(joining, leader);
         if (refusal !== null) return refusal;
 
         if (identity === null) {
@@ -166,6 +171,18 @@ function joinFailed(cause: JoinFailure): StorageRefusal {
     code: 'JOIN_FAILED',
     sentence: `This member could not join the cluster: ${cause.reason}. Check the endpoints, the token (it needs the role admin, and comes from the variable SEEDRAFT_TOKEN, or is the first admin token in --tokens-file) and that a majority is up; then start again with the same directory.`,
     cause,
+  };
+}
+
+function refusalIfOtherName(
+  { clusterId }: Joining,
+  { address, status }: Leader,
+): StorageRefusal | null {
+  if (clusterId === '' || clusterId === status.clusterId) return null;
+  return {
+    outcome: 'refused',
+    code: 'IDENTITY_MISMATCH',
+    sentence: `This member is meant for the cluster "${clusterId}", but the cluster at ${address} is "${status.clusterId}". Give --join an address of "${clusterId}", or to join "${status.clusterId}", give --cluster that name. With a ticket, request a new one from the cluster to join.`,
   };
 }
 

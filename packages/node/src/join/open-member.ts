@@ -4,6 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { firstConfiguration } from '../../../core/src/index.ts';
+import { latestConfiguration } from '../../../store/src/level/index.ts';
 import type { StoreInbox } from '../driver/store-inbox.ts';
 import { joinRequestOf, type Start } from '../settings/options.ts';
 import type {
@@ -94,9 +95,25 @@ async function checkIdentity(
   }
 
   const isMember = cluster.members.some((member) => member.incarnation === incarnation);
-  if (isMember || !cluster.hasBegun || !needsBootstrap(opened)) return opened;
+  if (isMember || !cluster.hasBegun) return opened;
+  if (needsBootstrap(opened)) {
+    await opened.close();
+    return joinAndOpen(context, null, incarnation);
+  }
+  // With other members, it starts all the same: a stranger at an endpoint must not stop a cluster.
+  if (!isAlone(opened)) return opened;
   await opened.close();
-  return joinAndOpen(context, null, incarnation);
+  return refused(
+    'IDENTITY_MISMATCH',
+    `${directory} holds a cluster "${clusterId}" with one member, and the cluster at ${cluster.address} is another one of that name. ` +
+      `Leave out --join to start that member alone, or give --data an empty directory to join the cluster at ${cluster.address}.`,
+  );
+}
+
+/** Whether the member is the only one in its cluster. */
+function isAlone({ identity, recovered }: OpenedStorage): boolean {
+  const { members } = latestConfiguration(recovered);
+  return members.length === 1 && members[0]!.id === identity.id;
 }
 
 /**

@@ -59,6 +59,8 @@ export type Start =
 
 export interface JoinRequest {
   readonly endpoints: readonly string[];
+  /** The name of the cluster to join. Default: whichever answers at the endpoints. */
+  readonly clusterId?: string;
   readonly name?: string;
   /** An id reserved for this member (`member add`). Default: the next free one. */
   readonly id?: MemberId;

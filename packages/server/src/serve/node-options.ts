@@ -108,6 +108,7 @@ function joinRequest(settings: ServeSettings): JoinRequest | null {
   return {
     endpoints: settings.join,
     promote: !settings.learner,
+    ...(settings.cluster !== '' && { clusterId: settings.cluster }),
     ...(settings.name !== '' && { name: settings.name }),
     ...(process.env.SEEDRAFT_TOKEN !== undefined && { token: process.env.SEEDRAFT_TOKEN }),
   };
