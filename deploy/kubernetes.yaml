@@ -97,7 +97,8 @@ spec:
             - { name: SEEDRAFT_SECRET_FILE, value: /etc/seedraft/secret }
             - { name: SEEDRAFT_TOKENS_FILE, value: /etc/seedraft/tokens }
             # The HTTP API of your own state machine. Give the members a certificate, or end TLS at
-            # your ingress and set SEEDRAFT_API_TLS_ONLY to "false".
+            # your ingress and set SEEDRAFT_API_TLS_ONLY to "false". If the ingress passes its host
+            # name on, name it in SEEDRAFT_API_ORIGIN, as https://NAME.
             # - { name: SEEDRAFT_API, value: "http=0.0.0.0:8080" }
             - { name: SEEDRAFT_API_TLS_ONLY, value: "true" }
             - { name: SEEDRAFT_LOG_FORMAT, value: json }

@@ -144,6 +144,7 @@ describe('the Host header', () => {
     ['member.test', true],
     ['own.test:1', true],
     ['other.test', false],
+    ['other.local', false],
     ['other.test.', false],
     ['localhost.other.test', false],
     ['notlocalhost', false],
@@ -185,14 +186,16 @@ describe('the Host header', () => {
     expect(await statusOf('GET /version', headers)).toBe(200);
   });
 
-  test('is checked for as long as a request without a token has a role', async () => {
+  test('is checked despite a token for as long as a request without one has a role', async () => {
     let anonymous = 'read';
-    await open([], { access: (token: string) => (token === '' ? anonymous : 'admin') });
+    await open([], {
+      access: (token: string) => ({ '': anonymous, operator: 'admin' })[token] ?? 'none',
+    });
     const proxied = { host: 'other.test', authorization: 'Bearer operator' };
     expect(await statusOf('GET /version', proxied)).toBe(403);
     anonymous = 'none';
     expect([await statusOf('GET /version', proxied), await statusFor('other.test')]).toEqual([
-      200, 401,
+      200, 403,
     ]);
   });
 
@@ -206,12 +209,39 @@ describe('the Host header', () => {
     expect([await statusFor('member.test'), await statusFor('other.test')]).toEqual([200, 403]);
   });
 
-  test.each([
-    ['beyond loopback', { listen: { host: '0.0.0.0', port: 0 } }],
-    ['that allows all pages', { origins: ['*'] }],
-  ])('is not checked on a port %s', async (_, options) => {
-    await open([], options);
+  test('is not checked on a port that allows all pages', async () => {
+    await open(['*']);
     expect(await statusFor('other.test')).toBe(200);
+  });
+
+  const listen = { host: '0.0.0.0', port: 0 };
+
+  test('beyond loopback may also be a name that nobody can register', async () => {
+    await open([], { listen });
+    for (const host of ['n1:80', 'a.b.svc', 'a.svc.cluster.local.', 'A.Internal', '10.1.2.3'])
+      expect(await statusFor(host), host).toBe(200);
+    for (const host of ['other.test', 'a.svc.other.test', 'a.notlocal', 'other.test.:80'])
+      expect(await statusFor(host), host).toBe(403);
+    // This port takes any token.
+    expect(await statusOf('GET /version', { host: 'other.test', authorization: 'Bearer a' })).toBe(
+      403,
+    );
+  });
+
+  test('beyond loopback is not checked with a token, nor in its preflight', async () => {
+    const roles = { '': 'read', operator: 'admin' };
+    await open([PAGE], { listen, access: (token: string) => roles[token] ?? 'none' });
+    const host = 'other.test';
+    expect([
+      await statusFor(host),
+      await statusOf('GET /version', { host, authorization: 'Bearer operator' }),
+      await statusOf('GET /version', { host, authorization: 'Bearer guessed' }),
+      await statusOf('OPTIONS /version', {
+        host,
+        origin: PAGE,
+        'access-control-request-method': 'GET',
+      }),
+    ]).toEqual([403, 200, 401, 204]);
   });
 });
 

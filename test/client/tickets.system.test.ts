@@ -147,7 +147,7 @@ test('an embedded member can reserve an id, join and lead', async () => {
       clientAddress: await address(),
       data: path.join(folder, `${open.length}`),
       machine: () => new KvMachine(),
-      tokens: [{ token: 'an-admin', role: 'admin' }],
+      tokens: [{ token: 'the-token-of-an-admin', role: 'admin' }],
       ...more,
     });
     open.unshift({ close: () => node.stop() });

@@ -251,7 +251,7 @@ test.skipIf(chromium === null)(
     const built = vite().then(() => vite('--ssr', 'server.ts', '--outDir', 'build'));
     const [peer, client, api, login] = await Promise.all(Array.from({ length: 4 }, freeAddress));
     const env = { JWT_SECRET: 'a'.repeat(64) };
-    writeFileSync(`${cwd}/tokens`, 'write login-server');
+    writeFileSync(`${cwd}/tokens`, 'write for-the-login-server');
     // This is stricter than the guide: the port is on loopback, and --api-origin names no host.
     const flags = `--bootstrap --cluster links --machine machine.ts --tokens-file tokens --peer-listen ${peer} --client-listen ${client} --http-listen off --api http=${api}`;
     const member = serve(flags.split(' '), cwd, env);
@@ -261,7 +261,12 @@ test.skipIf(chromium === null)(
       file: process.execPath,
       args: ['build/server.js'],
       cwd,
-      env: { ...env, ENDPOINTS: client, SEEDRAFT_TOKEN: 'login-server', PORT: login.split(':')[1] },
+      env: {
+        ...env,
+        ENDPOINTS: client,
+        SEEDRAFT_TOKEN: 'for-the-login-server',
+        PORT: login.split(':')[1],
+      },
     }).start();
     onTestFinished(async () => void (await loginServer.end('SIGKILL')));
     const port = await freePorts(1);

@@ -163,7 +163,7 @@ test('replaced tokens apply to open connections', async () => {
   const write = { type: 'OpenSession', timeout: 60_000 } as const;
   a.ask(1, write);
   expect(await a.message()).toMatchObject({ reply: { code: 'UNAUTHORIZED' } });
-  credentials.replace({ tokens: [{ token: 'a', role: 'write' }] });
+  credentials.replaceTokens([{ token: 'a', role: 'write' }]);
   expect(await b.message()).toMatchObject({ type: 'goodbye', code: 'UNAUTHORIZED' });
   a.ask(2, write);
   expect(await a.message()).toMatchObject({ reply: { type: 'Ok' } });
@@ -172,8 +172,8 @@ test('replaced tokens apply to open connections', async () => {
 
 test('a refused replacement is remembered until one is applied', () => {
   const credentials = new Credentials({});
-  credentials.refuse('the file is missing');
-  expect(credentials.refusal).toBe('the file is missing');
+  credentials.noteRefusal(new Error('the file is missing'), () => {});
+  expect(credentials.refusal).toContain('the file is missing');
   credentials.replace({});
   expect(credentials.refusal).toBeNull();
 });

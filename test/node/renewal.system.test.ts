@@ -11,25 +11,24 @@ afterEach(() => void vi.useRealTimers());
 
 const root = issue('root', { isCa: true });
 const leaf = (profile = {}) => files([issue('member', { by: root, ...profile })], [root]);
-const token = (text) => [{ token: text, role: 'admin' }];
-const using = (material) =>
-  new Credentials({ peers: { kind: 'tls', ...material }, clients: { tokens: token('old') } });
+const using = (material) => new Credentials({ peers: { kind: 'tls', ...material } });
 
 function refusedAsEarly() {
   vi.useFakeTimers();
   const credentials = using(leaf());
-  const early = { peers: leaf({ from: 60_000 }), tokens: token('new') };
+  const early = { peers: leaf({ from: 60_000 }) };
   expect(() => credentials.replace(early)).toThrow('is not valid before');
-  expect(credentials.refusal).toMatch(/old tokens still work.* is tried again at/);
+  expect(credentials.refusal).toMatch(/old certificates stay.* is tried again at/);
   return credentials;
 }
 
-test('a certificate that is not valid yet is loaded, with its tokens, once it is', () => {
+test('a certificate that is not valid yet is loaded once it is', () => {
   const credentials = refusedAsEarly();
+  const old = credentials.peerTls;
   vi.advanceTimersByTime(58_000);
-  expect(credentials.roleOf('old')).toBe('admin');
+  expect(credentials.peerTls).toBe(old);
   vi.advanceTimersByTime(2000);
-  expect([credentials.roleOf('old'), credentials.refusal]).toEqual(['none', null]);
+  expect([credentials.peerTls === old, credentials.refusal]).toEqual([false, null]);
 });
 
 test("a certificate that has just become valid is taken, although OpenSSL's clock lags", async () => {
@@ -42,10 +41,11 @@ test("a certificate that has just become valid is taken, although OpenSSL's cloc
 
 test('a later reload ends that wait, whether it succeeds or not', () => {
   const [applied, refused] = [refusedAsEarly(), refusedAsEarly()];
-  applied.replace({ tokens: token('later') });
+  applied.replace({});
+  const old = [applied.peerTls, refused.peerTls];
   expect(() => refused.replace({ peers: leaf({ from: -9 * DAY, to: -DAY }) })).toThrow('expired');
   vi.advanceTimersByTime(DAY);
-  expect([applied.roleOf('new'), refused.roleOf('new')]).toEqual(['none', 'none']);
+  expect([applied.peerTls, refused.peerTls]).toEqual(old);
   expect([applied.refusal, refused.refusal]).toEqual([null, expect.not.stringContaining('again')]);
 });
 

@@ -65,7 +65,7 @@ test.each([
   [{ config: { leaseRead: true } }, /^config\.leaseRead .* Did you mean leaseReads\?$/],
   [{ snapshot: { entries: 5 } }, /Did you mean everyEntries\?$/],
   [{ peers: [{ id: 2, address: 'a:1', clientAdress: 'a:2' }] }, /^peers\[0\].* clientAddress\?$/],
-  [{ tokens: [{ token: 'hidden', role: 'Admin' }] }, /^tokens\[0\]\.role.* admin\?$/],
+  [{ tokens: [{ token: 'hidden'.repeat(3), role: 'Admin' }] }, /^tokens\[0\]\.role.* admin\?$/],
   [{ security: { client: {} } }, /Did you mean clients\?$/],
   [{ security: { peers: { kind: 'TLS' } } }, /^security\.peers\.kind: .* Did you mean tls\?$/],
   [{ maxStateBytes: 0 }, /^maxStateBytes: 0 is not a whole number above 0/],
@@ -79,7 +79,17 @@ test.each([
   [{ secret: 'hidden', security: { peers: { kind: 'open' } } }, /^secret and security\.peers/],
   [{ cluster: 'blue', join: ['a:1'] }, /^cluster: a member that joins/],
   [{ tokens: [] }, /^tokens: give at least one/],
-  [{ tokens: [{ token: 'hidden\n', role: 'admin' }] }, /^tokens\[0\]\.token: give one word/],
+  [{ tokens: [{ token: 'hidden\n', role: 'admin' }] }, /^tokens\[0\]\.token contains white space/],
+  [{ tokens: [{ token: 'hidden', role: 'admin' }] }, /^tokens\[0\]\.token has fewer than 16/],
+  [
+    { security: { clients: { tokens: [{ token: '<hidden-admin-token>', role: 'read' }] } } },
+    /^security.clients.tokens\[0\]\.token is a placeholder/,
+  ],
+  [
+    { tokens: ['read', 'admin'].map((role) => ({ token: 'hidden'.repeat(3), role })) },
+    /^tokens\[1\] gives the token of tokens\[0\] another role/,
+  ],
+  [{ secret: '<hidden-cluster-secret>' }, /secret is a placeholder/],
   [{ insecure: 'yes' }, /^insecure: "yes" is not true or false/],
   [{ peers: [{ id: 1, address: 'a:1' }] }, /^id and peers: two members have the same id/],
   [{ advertise: { client: 'a:1' } }, /^advertise\.client needs clientAddress/],
@@ -144,7 +154,7 @@ test.each([
   [{ address: '0.0.0.0:1', insecure: true }],
   [{ address: '0.0.0.0:1', secret: 'sixteen characters' }],
   [{ clientAddress: '0.0.0.0:1', insecure: true }],
-  [{ apis: { redis: '0.0.0.0:1' }, tokens: [{ token: 'a', role: 'read' }] }],
+  [{ apis: { redis: '0.0.0.0:1' }, tokens: [{ token: 'a'.repeat(20), role: 'read' }] }],
 ])('%j is not refused as an open port', async (more) => {
   const data = path.join(folder, 'a file');
   writeFileSync(data, '');

@@ -62,7 +62,7 @@ test('members listen on every interface, and tell others the address that they a
     clientAddress: id === 1 ? onAll(client) : undefined,
     advertise: { peer: address, ...(id === 1 && { client }) },
     secret: 'sixteen characters',
-    tokens: [{ token: 'token', role: 'admin' }],
+    tokens: [{ token: 'the-token-of-an-admin', role: 'admin' }],
   }));
   expect(nodes[0].clientAddress).toBe(client);
   expect(JSON.stringify(leader.peers)).not.toContain('0.0.0.0');

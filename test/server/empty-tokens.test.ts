@@ -29,12 +29,8 @@ test('on loopback it is allowed', () => {
   expect(problem({ tokens: [] }, { clientListen: local })).toBeNull();
 });
 
-test.each([
-  [{ tokens }, 'none'],
-  [{ tokens, anonymous: 'read' }, 'read'],
-  [{}, 'admin'],
-])('revoking all tokens of %j leaves clients without one the role %s', (clients, role) => {
-  const credentials = new Credentials({ clients });
-  credentials.replace({ tokens: [] });
-  expect([credentials.roleOf(''), credentials.roleOf(tokens[0].token)]).toEqual([role, 'none']);
+test('a reload without tokens keeps the old ones', () => {
+  const credentials = new Credentials({ clients: { tokens } });
+  credentials.replaceTokens([]);
+  expect([credentials.roleOf(''), credentials.roleOf(tokens[0].token)]).toEqual(['none', 'admin']);
 });

@@ -22,7 +22,7 @@ import seats from './machines/seats.ts';
 
 const chromium = findChromium();
 const ANY_PORT = '127.0.0.1:0';
-const TOKENS = [{ token: 'operator', role: 'admin' }];
+const TOKENS = [{ token: 'the-token-of-an-operator', role: 'admin' }];
 const portOf = (address: string): string => address.split(':')[1]!;
 const statusFor = async (url: string, host: string): Promise<number> =>
   (await send(`GET ${url}`, { host })).status;
@@ -61,7 +61,7 @@ test('each HTTP port of createNode serves only the hosts in its options', async 
   }
 });
 
-test('with tokens, only the status port checks the host, and only on loopback', async () => {
+test('an unknown host is served with a token, and beyond loopback for probes', async () => {
   const [narrow, wide] = [await freeAddress(), await freeAddress()];
   const { apis } = await startMember({
     httpAddress: narrow,
@@ -69,10 +69,18 @@ test('with tokens, only the status port checks the host, and only on loopback', 
     apis: { uring: ANY_PORT },
   });
   await startMember({ httpAddress: `0.0.0.0:${portOf(wide)}` });
-  const proxied = { host: 'other.test', authorization: 'Bearer operator' };
+  const proxied = { host: 'other.test', authorization: 'Bearer the-token-of-an-operator' };
   expect((await send(`GET http://${apis.uring}/status`, proxied)).status).toBe(200);
   expect(await statusFor(`http://${narrow}/healthz`, 'other.test')).toBe(403);
+  expect(await statusFor(`http://${apis.uring}/status`, 'other.test')).toBe(403);
   expect(await statusFor(`http://${wide}/healthz`, 'other.test')).toBe(200);
+  const probe = () => send(`GET http://${wide}/readyz`, { host: 'other.test' });
+  await expect.poll(probe).toMatchObject({ status: 200, text: 'ready\n' });
+  for (const path of ['', 'metrics', 'status', 'cluster']) {
+    const url = `http://${wide}/${path}`;
+    expect((await send(`GET ${url}`, proxied)).status, url).toBe(403);
+    expect(await statusFor(url, 'seedraft.shop.svc:7402'), url).toBe(200);
+  }
 });
 
 test('a port with an anonymous role checks the host, and knows those of its certificate', async () => {

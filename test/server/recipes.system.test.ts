@@ -35,11 +35,11 @@ const [certificate, key, ca] = ['member.pem', 'member.key', 'ca.pem'].map((name)
   path.join(root, name),
 ) as [string, string, string];
 const tokens = path.join(root, 'tokens');
-writeFileSync(tokens, 'read for-watching\nadmin for-operators\n');
+writeFileSync(tokens, 'read a-token-for-watching\nadmin a-token-for-operators\n');
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 /** The environment of the operator's shell. */
-const SHELL = { SEEDRAFT_TOKEN: 'for-operators', SEEDRAFT_TLS_CA: ca, NO_COLOR: '1' };
+const SHELL = { SEEDRAFT_TOKEN: 'a-token-for-operators', SEEDRAFT_TLS_CA: ca, NO_COLOR: '1' };
 /** The environment of every member. */
 const MEMBER = {
   SEEDRAFT_PEER_CERT: certificate,
@@ -226,7 +226,7 @@ test.skipIf(isMissing('redis-cli'))('runs with the settings of security.md', asy
       .replaceAll('/etc/seedraft', root)
       .replaceAll(/\ba:6379/g, `127.0.0.1:${port}`)
       .replace('-h a -p 6379', `-p ${port}`)
-      .replace('TOKEN', 'for-operators');
+      .replace('TOKEN', 'a-token-for-operators');
   folder = mkdtempSync(path.join(root, 'secured-'));
   writeFileSync(path.join(folder, 'member.yaml'), onThisMachine(yaml));
   await run(

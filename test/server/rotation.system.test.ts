@@ -98,11 +98,10 @@ test.each([
   ['an unchanged certificate', 'of-ca', 'of-ca', 'next', 'does not chain to a CA'],
   ['one that is no worse', 'of-next', 'server', 'ca', 'lacks clientAuth'],
   ['a doubtful name', 'of-ca', 'of-next', 'next', 'does not name elsewhere'],
-])('%s raises a problem, and holds up no token', async (_, old, next, bundle, problem) => {
+])('%s is loaded, and raises a problem', async (_, old, next, bundle, problem) => {
   const credentials = using(material(old));
   const peers = { ...material(next, bundle), cert: `${material(next).cert}\n` };
-  credentials.replace({ peers, tokens: [{ token: 'a', role: 'read' }] });
-  expect(credentials.roleOf('a')).toBe('read');
+  credentials.replace({ peers });
   expect(await problemOf(credentials, 'elsewhere:1')).toContain(problem);
 });
 
@@ -168,7 +167,7 @@ test('the CA changes in three steps, and the second is refused before the first'
   sh(`${use('of-ca')}; cp ca.pem bundle`);
   const cluster = await underLoad('tls', flags);
   for (const [step, said] of [
-    [use('of-next'), 'SIGHUP changed nothing'],
+    [use('of-next'), 'SIGHUP changed no certificate'],
     [`${use('of-ca')}; cat next.pem >> bundle`, 'the CA file for members has changed'],
     [use('of-next'), 'was replaced'],
     ['cp next.pem bundle', 'the certificate for members is unchanged'],

@@ -197,7 +197,7 @@ describe('settings that belong together', () => {
     const secret = path.join(folder, 'secret');
     const tokens = path.join(folder, 'tokens');
     writeFileSync(secret, 'sixteen characters or more\n');
-    writeFileSync(tokens, '# who\nread abc\nadmin def\n');
+    writeFileSync(tokens, '# who\nread abcdefghijklmnop\nadmin defghijklmnopqrs\n');
     const listen = { 'peer-listen': '0.0.0.0:7400' };
     const problem = (flags) => problemOf(start(flags));
     expect(problem(listen)).toMatch(
@@ -224,13 +224,13 @@ describe('settings that belong together', () => {
       peers: { kind: 'secret', secret: 'sixteen characters or more' },
       clients: {
         tokens: [
-          { token: 'abc', role: 'read' },
-          { token: 'def', role: 'admin' },
+          { token: 'abcdefghijklmnop', role: 'read' },
+          { token: 'defghijklmnopqrs', role: 'admin' },
         ],
       },
     });
     writeFileSync(tokens, 'root abc\n');
-    expect(() => start(safe)).toThrow(/line 1: a line must hold a role/);
+    expect(() => start(safe)).toThrow(/line 1: it does not begin with a role/);
     writeFileSync(tokens, '# nobody\n');
     expect(() => start(safe)).toThrow(/holds no token/);
   });

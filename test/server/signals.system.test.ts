@@ -1,7 +1,8 @@
 /**
  * Real members and signals at every moment. Proves: SIGHUP with a half-written certificate changes
  * nothing, and the member reaches others afterwards; SIGHUP and SIGTERM while it waits to join are
- * heeded; a second SIGTERM does not cut a stop short; one bad line of tokens changes nothing.
+ * heeded; a second SIGTERM does not cut a stop short; neither a bad line nor a bad certificate
+ * keeps a removed token valid.
  */
 import { X509Certificate } from 'node:crypto';
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -41,12 +42,13 @@ const secured = [
   path.join(certificates, 'ca.pem'),
   '--tokens-file',
   tokens,
+  '--api-tls-only=false',
 ];
 
 test('signals are handled at every stage of a member process', async () => {
   const original = path.join(certificates, 'member.pem');
   copyFileSync(original, certificate);
-  writeFileSync(tokens, 'admin the-first\n');
+  writeFileSync(tokens, 'admin the-first-long-token\n');
   const port = await freePorts(4);
   // It waits for a cluster that is not there yet.
   const joiner = startServing('two', port + 2, '--join', `127.0.0.1:${port + 1}`, ...secured);
@@ -58,20 +60,20 @@ test('signals are handled at every stage of a member process', async () => {
 
   writeFileSync(certificate, readFileSync(original).subarray(0, 300));
   first.signal('SIGHUP');
-  const refused = await first.said(/SIGHUP changed nothing: .*/);
+  const refused = await first.said(/SIGHUP changed no certificate: .*/);
   expect(refused).toContain(`${certificate} (--peer-cert) does not hold a complete certificate`);
   expect(refused).toContain('valid for members until 2126-10-28');
   copyFileSync(original, certificate);
   // Each of the two dials the other; its token is from its own file.
   await joiner.said(/this member is a voter/);
 
-  writeFileSync(tokens, 'admin the-second\nnobody knows this\n');
+  writeFileSync(tokens, 'admin the-sec');
   first.signal('SIGHUP');
-  expect(await first.said(/SIGHUP changed nothing: .*/)).toContain(`${tokens}, line 2`);
+  expect(await first.said(/SIGHUP changed no token: .*/)).toContain(`${tokens}, line 1`);
   const endpoints = [`127.0.0.1:${port + 1}`];
-  await (await connect({ endpoints, token: 'the-first' })).close();
+  await (await connect({ endpoints, token: 'the-first-long-token' })).close();
   const problems = async () => {
-    const client = await connect({ endpoints, token: 'the-first' });
+    const client = await connect({ endpoints, token: 'the-first-long-token' });
     return (await client.status().finally(() => client.close())).problems;
   };
   expect(await problems()).toContainEqual(
@@ -80,16 +82,26 @@ test('signals are handled at every stage of a member process', async () => {
       sentence: expect.stringContaining('The old tokens still work'),
     }),
   );
-  writeFileSync(tokens, 'admin the-second\nread the-third\n');
+  writeFileSync(
+    tokens,
+    'admin the-second-long-token\nnobody knows this\nread the-third-long-token\n',
+  );
+  writeFileSync(certificate, 'half written');
   first.signal('SIGHUP');
+  await first.said(/line 2: it does not begin with a role/);
   await first.said(/tokens: 2 added, 1 removed, 0 with another role/);
-  await (await connect({ endpoints, token: 'the-third' })).close();
-  await expect(connect({ endpoints, token: 'the-first' })).rejects.toThrow('UNAUTHORIZED');
+  await first.said(/SIGHUP changed no certificate/);
+  copyFileSync(original, certificate);
+  await (await connect({ endpoints, token: 'the-third-long-token' })).close();
+  await expect(connect({ endpoints, token: 'the-first-long-token' })).rejects.toThrow(
+    'UNAUTHORIZED',
+  );
 
   first.signal('SIGTERM');
   await first.said(/stopping|handing/i);
   first.signal('SIGHUP');
   expect(await first.end('SIGTERM')).toBe(0);
+  writeFileSync(tokens, 'admin the-second-long-token\n');
   const late = startServing('three', port, '--join', `127.0.0.1:${port + 1}`, ...secured);
   await late.said(/not yet/);
   expect(await late.end('SIGTERM')).toBe(130);
@@ -97,25 +109,24 @@ test('signals are handled at every stage of a member process', async () => {
 
 test('a reload whose certificate is not valid yet takes effect when it is', async () => {
   const root = issue('root', { isCa: true });
-  function write(from: number, token: string): string[] {
+  function write(from: number): string[] {
     const parts = Object.entries(files([issue('member', { by: root, from })], [root]));
     for (const [part, text] of parts) writeFileSync(file(part), text);
-    writeFileSync(tokens, `admin ${token}\n`);
-    return [...parts.flatMap(([part]) => [`--peer-${part}`, file(part)]), '--tokens-file', tokens];
+    return parts.flatMap(([part]) => [`--peer-${part}`, file(part)]);
   }
-  const flags = ['--bootstrap', '--cluster', 'early', ...write(-60_000, 'old')];
+  const flags = ['--bootstrap', '--cluster', 'early', ...write(-60_000)];
   const member = startServing('early', await freePorts(2), ...flags);
   await member.said(/leader/);
 
   // A busy host may read the certificate only when it is valid. The next one then begins later.
   for (let lead = 2000, isEarly = false; !isEarly; lead *= 2) {
     expect(lead, 'a reload that is refused').toBeLessThan(40_000);
-    write(lead, `token-${lead}`);
+    write(lead);
     member.signal('SIGHUP');
-    const outcome = await member.said(/The reload is tried again at|tokens: 1 added, 1 removed/);
+    const outcome = await member.said(/The reload is tried again at|members was replaced/);
     isEarly = outcome.startsWith('The reload');
   }
-  await member.said(/tokens: 1 added, 1 removed/);
+  await member.said(/members was replaced/);
   const { validFromDate } = new X509Certificate(readFileSync(file('cert')));
   expect(Date.now()).toBeGreaterThanOrEqual(validFromDate.getTime());
 });

@@ -51,7 +51,7 @@ await member.said(/leads the cluster/);
 async function isTakenBySignal(side: Side, material: TlsMaterial): Promise<boolean> {
   write(side, material);
   member.signal('SIGHUP');
-  return (await member.said(/SIGHUP(: | changed nothing)/)) === 'SIGHUP: ';
+  return (await member.said(/SIGHUP(: | changed no certificate)/)) === 'SIGHUP: ';
 }
 
 /** Starts a member, and sends it bytes that are no frame. It sees them only if TLS has succeeded. */

@@ -43,7 +43,7 @@ const READERS: Record<string, [name: string, text: string, (file: string) => unk
   ],
   'a list of tokens': [
     'tokens',
-    '# für alle\nread abc\nadmin dëf\n',
+    '# für alle\nread abcdefghijklmnop\nadmin dëfghijklmnopqrs\n',
     (at) => securityOf(secret, at),
   ],
   'a config': [
@@ -52,7 +52,7 @@ const READERS: Record<string, [name: string, text: string, (file: string) => unk
     async (at) => (await bundleConfig(at)).hash,
   ],
 };
-const tokens = file('some-tokens', 'read abc\n');
+const tokens = file('some-tokens', 'read abcdefghijklmnop\n');
 const secret = file('some-secret', 'sixteen characters or more\n');
 
 describe.each(Object.entries(READERS))('%s', (_, [name, text, read]) => {

@@ -22,6 +22,7 @@ import {
   corsHeaders,
   isPreflight,
   NO_SNIFFING,
+  type PageRefusal,
   type PageRules,
   validateRequest,
 } from './origin.ts';
@@ -205,7 +206,7 @@ export class HttpDialect implements Dialect {
     if (!gate.admit(request.socket.remoteAddress ?? '')) {
       return this.#overloaded();
     }
-    const refusal = validateRequest(request, this.#context);
+    const refusal = this.#validatePage(request);
     if (refusal !== null) return this.#service.error(403, refusal.code, refusal.message);
     if (isPreflight(request.method ?? '', request.headers)) return { status: 204, body: '' };
 
@@ -314,9 +315,16 @@ export class HttpDialect implements Dialect {
       return this.#service.error(400, 'NO_UPGRADE', 'This port does not support WebSocket.');
     }
     if (!this.#context.gate.admit(request.socket.remoteAddress ?? '')) return this.#overloaded();
-    const refusal = validateRequest(request, this.#context);
+    const refusal = this.#validatePage(request);
     if (refusal !== null) return this.#service.error(403, refusal.code, refusal.message);
     return this.#service.upgrade(request, socket, head, credentialsOf(request).token);
+  }
+
+  #validatePage(request: IncomingMessage): PageRefusal | null {
+    // Where any text passes for a token, a foreign page has one too.
+    const isVerified =
+      credentialsOf(request).token !== '' && this.#context.access(INVALID_TOKEN) === 'none';
+    return validateRequest(request, this.#context, isVerified);
   }
 
   #overloaded(): HttpAnswer {
@@ -335,6 +343,8 @@ export class HttpDialect implements Dialect {
   }
 }
 
+const INVALID_TOKEN = '\n';
+
 /** Matches an absent header, an empty token, and the schemes of a browser's login to a proxy. */
 const NO_TOKEN = /^(|Bearer|(Basic|Digest|Negotiate|NTLM) .*)$/i;
 
@@ -342,7 +352,7 @@ const NO_TOKEN = /^(|Bearer|(Basic|Digest|Negotiate|NTLM) .*)$/i;
 function credentialsOf({ headers }: IncomingMessage): { token: string; isMalformed: boolean } {
   const { authorization = '' } = headers;
   const token = NO_TOKEN.test(authorization) ? '' : /^Bearer +(\S+)$/i.exec(authorization)?.[1];
-  return { token: token ?? '\n', isMalformed: token === undefined };
+  return { token: token ?? INVALID_TOKEN, isMalformed: token === undefined };
 }
 
 /**

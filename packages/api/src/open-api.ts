@@ -44,9 +44,8 @@ export interface ApiOptions {
    */
   readonly origins?: readonly string[];
   /**
-   * Whether a host name, which is given in lower case, belongs to this member. An HTTP port on
-   * loopback that needs no token serves only these names, the hosts of `listen`, `advertiseHost`
-   * and `origins`, `localhost`, and IP addresses.
+   * Whether a host name, which is given in lower case, belongs to this member. So do the hosts of
+   * `listen`, `advertiseHost` and `origins`.
    */
   readonly isOwnHost?: (name: string) => boolean;
   readonly limits?: Partial<ApiLimits>;
@@ -135,11 +134,6 @@ export async function openMachineApi(
   };
 }
 
-/**
- * A port serves any host if it needs tokens, since a foreign page then gets only what is public, or
- * if it listens beyond loopback, where clients use names that the member cannot know. A reload can
- * change the tokens, so each request is judged anew.
- */
 function accessRules(
   options: Pick<ApiOptions, 'listen' | 'advertiseHost' | 'access' | 'origins' | 'isOwnHost'>,
   listener: () => ApiListener,
@@ -147,11 +141,11 @@ function accessRules(
   const { listen: address, advertiseHost = address.host, origins = [], isOwnHost } = options;
   const access = options.access ?? (() => 'admin');
   const names = [address.host, advertiseHost].map(hostName);
-  const servesAnyHost = (): boolean => !listener().isLoopback || access('') === 'none';
   return {
     access,
     origins,
-    servesHost: (name) => servesAnyHost() || names.includes(name) || isOwnHost?.(name) === true,
+    servesHost: (name) => names.includes(name) || isOwnHost?.(name) === true,
+    hasRemoteClients: () => !listener().isLoopback || access('') === 'none',
   };
 }
 

@@ -5,8 +5,8 @@
  *
  * - `Origin` (RFC 6454) names the page. Origins other than the port's own are refused unless they
  *   are listed, and listed ones get CORS headers.
- * - `Host` shows DNS rebinding, in which a foreign site resolves its own name to 127.0.0.1, so that
- *   its pages have the port's own origin.
+ * - `Host` shows DNS rebinding, in which a foreign site resolves its own name to the port's
+ *   address, so that its pages have the port's own origin.
  * - `Sec-Fetch-Site` marks the requests that have no `Origin`, such as those for images.
  */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
@@ -30,6 +30,11 @@ export interface PageRules {
    * and the hosts of `origins` are always served. Default: no other name is.
    */
   readonly servesHost?: (name: string) => boolean;
+  /**
+   * Whether the port listens beyond loopback or needs tokens, and so has clients whose names for it
+   * the member cannot know. It then refuses only requests that DNS rebinding could have caused.
+   */
+  readonly hasRemoteClients?: () => boolean;
 }
 
 export interface PageRefusal {
@@ -37,14 +42,21 @@ export interface PageRefusal {
   readonly message: string;
 }
 
-/** Checks a request or a WebSocket handshake. Returns null if it is allowed. */
+/**
+ * Checks a request or a WebSocket handshake. Returns null if it is allowed. With `hasToken`, the
+ * request has a token that the port is going to verify.
+ */
 export function validateRequest(
-  { method, headers }: Pick<IncomingMessage, 'method' | 'headers'>,
+  { method = '', headers, socket }: Pick<IncomingMessage, 'method' | 'headers' | 'socket'>,
   rules: PageRules,
+  hasToken = false,
 ): PageRefusal | null {
   const onlyReads = (method === 'GET' || method === 'HEAD') && headers.upgrade === undefined;
+  // A foreign page has no token, and no certificate names its host. A preflight, which never has a
+  // token, runs nothing.
+  const cannotBeRebound = hasToken || 'encrypted' in socket || isPreflight(method, headers);
   return (
-    validateHost(headers, rules) ??
+    (cannotBeRebound && rules.hasRemoteClients?.() ? null : validateHost(headers, rules)) ??
     validateOrigin(headers, rules) ??
     (onlyReads ? null : validateSite(headers, rules))
   );
@@ -69,14 +81,18 @@ export function validateChangeByGet(
   return isSuspect ? validateListed(headers, rules) : validateSite(headers, rules);
 }
 
+/** Names that nobody can register: one label, and the domains of private networks and clusters. */
+const PRIVATE_NAME = /^[\w-]+$|\.(svc|local|internal|localdomain|home\.arpa|lan|home|corp|consul)$/;
+
 /** The port in `Host` is not compared, since a proxy or a tunnel may change it. */
 export function validateHost(
   { host = '', origin = '' }: IncomingHttpHeaders,
-  { origins, servesHost }: PageRules,
+  { origins, servesHost, hasRemoteClients }: PageRules,
 ): PageRefusal | null {
   const name = hostName(host.replace(/:\d*$/, ''));
   // Nobody else can choose where these lead. Health checks may send no `Host` at all.
   if (host === '' || isIP(name) !== 0 || /^([\w-]+\.)*localhost$/.test(name)) return null;
+  if (PRIVATE_NAME.test(name) && hasRemoteClients?.()) return null;
   const hasName = (url: string): boolean =>
     URL.canParse(url) && hostName(new URL(url).hostname) === name;
   if (servesHost?.(name) || origins.some((one) => one === ANY_ORIGIN || hasName(one))) return null;

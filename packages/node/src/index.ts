@@ -37,17 +37,19 @@ export { PROBLEMS } from './runtime/problems.ts';
 export { Turn } from './runtime/turn.ts';
 export { describeCode, describeError } from './runtime/user-code.ts';
 export { VERSION } from './runtime/version.ts';
+export { flawOfToken, validateSecret } from './settings/chosen-secret.ts';
 export { Credentials, type Security } from './settings/credentials.ts';
 export { stateLimits } from './settings/memory-limits.ts';
 export {
   type ClientRole,
   type ClientSecurity,
+  type ClientToken,
   type FirstMember,
   type JoinRequest,
+  joinRequestOf,
   type NodeOptions,
   type PeerSecurity,
   type Start,
-  validateSecret,
 } from './settings/options.ts';
 export type { Renewal } from './settings/renewal.ts';
 export { type Starting, startNode } from './start-node.ts';

@@ -78,13 +78,14 @@ export interface CreateNodeOptions {
   readonly apis?: Readonly<Partial<Record<ApiName, string>>>;
   /**
    * Origins of web pages that may use these ports over HTTP and WebSocket (`https://host:port`;
-   * `*`: all). Default: only pages from the port itself. Tokenless ports on loopback, including
-   * that of `httpAddress`, refuse unknown host names, but serve the hosts of these origins.
+   * `*`: all). Default: only pages from the port itself. These ports and that of `httpAddress`
+   * refuse unknown host names, but serve the hosts of these origins.
    */
   readonly apiOrigins?: readonly string[];
   /**
    * Refuses clients without TLS on the ports of `apis`. With false, all protocols but `http` accept
-   * plain text too. Default: true if `security.clients.tls` is given.
+   * plain text too. Default: true if `security.clients.tls` is given. A member that has tokens, and
+   * TLS only for its peers, starts only with false.
    */
   readonly apiTlsOnly?: boolean;
   /**
@@ -151,7 +152,10 @@ export interface CreateNodeOptions {
    * member. It does not encrypt connections.
    */
   readonly secret?: string;
-  /** Tokens of clients with their roles. Default: every client has full access. */
+  /**
+   * Tokens of clients, each with one role and at least 16 characters. Default: every client has
+   * full access.
+   */
   readonly tokens?: readonly { readonly token: string; readonly role: ClientRole }[];
   /** TLS, and the role of clients without a token. `security.peers` replaces `secret`. */
   readonly security?: NodeOptions['security'];

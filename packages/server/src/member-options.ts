@@ -3,6 +3,7 @@ import {
   type Address,
   type Credentials,
   formatAddress,
+  joinRequestOf,
   type NodeEvent,
   type NodeOptions,
 } from '../../node/src/index.ts';
@@ -42,6 +43,7 @@ export interface SettingNames
       | 'secret'
       | 'tokens'
       | 'tlsOnly'
+      | 'allowPlainText'
       | 'certificate'
       | 'insecure'
       | 'members',
@@ -59,6 +61,7 @@ const OPTION_NAMES: SettingNames = {
   secret: 'secret',
   tokens: 'tokens (at least one)',
   tlsOnly: 'apiTlsOnly',
+  allowPlainText: 'set apiTlsOnly: false',
   certificate: 'security.clients.tls',
   insecure: 'set insecure: true',
   members: 'id and peers',
@@ -73,6 +76,9 @@ export function problemOf(options: Omit<MemberOptions, 'log'>): string | null {
   if (unfit !== null) return `${names.apis}: ${unfit}.`;
   if (isTlsOnly && apis.length > 0 && credentials.clientTls === null)
     return `${names.tlsOnly} needs a certificate. Give ${names.certificate}, or leave it out.`;
+  const hasTokens = Boolean(credentials.clients.tokens?.length || joinRequestOf(start)?.token);
+  if (hasTokens && credentials.peerTls && !credentials.clientTls && isTlsOnly !== false)
+    return `This member has a certificate only for its peer port, so tokens would travel in plain text, among them the admin token with which members join and call each other. Give ${names.certificate}, which may be those of the peer port. To keep the other ports without TLS, as behind an ingress, ${names.allowPlainText}.`;
   const ids = start.how === 'bootstrap' ? start.members.map(({ id }) => id) : [];
   if (new Set(ids).size < ids.length)
     return `${names.members}: two members have the same id. Give each its own.`;

@@ -7,6 +7,7 @@
 import { describeUnknownOption, didYouMean } from '../../basics/src/index.ts';
 import { isFields, isObject } from '../../codec/src/index.ts';
 import { defaultConfig } from '../../core/src/index.ts';
+import { type ClientToken, flawOfToken } from '../../node/src/index.ts';
 import { UsageError } from '../../support/src/index.ts';
 import type { CreateNodeOptions } from './create-node.ts';
 import { camelCase, OPTION_FOR } from './option-names.ts';
@@ -145,11 +146,22 @@ const secret = checked(isTextOrBytes, 'a string of at least 16 characters');
 const pem = checked(isTextOrBytes, 'the contents of a PEM file');
 const TLS = { cert: pem, key: pem, ca: pem };
 
-const token = checked(
-  (value) => typeof value === 'string' && /^\S+$/.test(value),
-  'one word, without white space',
-);
-const tokenList = listOf(fields({ token, role: oneOf(...kinds.ROLES) }));
+const token: Reader = (value, name) => {
+  const flaw = typeof value === 'string' ? flawOfToken(value) : 'is not a string. Give one word';
+  if (flaw === null) return value;
+  throw new UsageError(`${name} ${flaw}.`);
+};
+const tokenList: Reader = (value, name) => {
+  const list = listOf(fields({ token, role: oneOf(...kinds.ROLES) }))(value, name) as ClientToken[];
+  for (const [at, one] of list.entries()) {
+    const first = list.findIndex((other) => other.token === one.token);
+    if (list[first]!.role === one.role) continue;
+    throw new UsageError(
+      `${name}[${at}] gives the token of ${name}[${first}] another role. Keep one of the two.`,
+    );
+  }
+  return list;
+};
 /** An empty list would admit everybody. */
 const tokens: Reader = (value, name) =>
   checked((list) => Object(list).length > 0, 'at least one, or leave the option out')(

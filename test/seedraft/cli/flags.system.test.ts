@@ -73,10 +73,10 @@ test('each command that connects obeys the connection flags', async () => {
     path.join(ROOT, 'test/node/certificates', name),
   );
   const [cert, key, ca] = files.map((file) => readFileSync(file, 'utf8'));
-  const tokens = [{ role: 'admin', token: 'right' }];
+  const tokens = [{ role: 'admin', token: 'the-one-right-token' }];
   const node = await startMember({ security: { clients: { tls: { cert, key, ca }, tokens } } });
   const nobody = await freeAddress();
-  const { seedraft, text } = terminal({ env: { SEEDRAFT_TOKEN: 'right' } });
+  const { seedraft, text } = terminal({ env: { SEEDRAFT_TOKEN: 'the-one-right-token' } });
   await text(`member list --endpoints ${node.clientAddress} --tls-ca ${files[2]}`);
 
   for (const one of COMMANDS.filter(({ connects }) => connects)) {

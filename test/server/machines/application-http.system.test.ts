@@ -95,7 +95,7 @@ test('a key gives its first answer again, at any member and under a new leader, 
 
 test('a stream shows its own caller, and ends with the token; an internal command has no route', async () => {
   const world = worldOf();
-  const tokens = ['read', 'admin'].map((role) => ({ role, token: `the-${role}-token` }));
+  const tokens = ['read', 'admin'].map((role) => ({ role, token: `the-long-${role}-token` }));
   const security = { clients: { tokens, anonymous: 'write' } };
   const {
     nodes: [node],
@@ -121,13 +121,13 @@ test('a stream shows its own caller, and ends with the token; an internal comman
   for (const [status, code, route, token, body] of [
     [401, 'UNAUTHORIZED', '/queries/note', 'forged'],
     [401, 'UNAUTHORIZED', '/live/note', 'forged'],
-    [401, 'UNAUTHORIZED', '/commands/add', 'the-read-token'],
-    [409, 'WHO', '/commands/write', 'the-admin-token', '"x"'],
+    [401, 'UNAUTHORIZED', '/commands/add', 'the-long-read-token'],
+    [409, 'WHO', '/commands/write', 'the-long-admin-token', '"x"'],
     [
       404,
       'UNKNOWN_OPERATION',
       '/commands/sent',
-      'the-admin-token',
+      'the-long-admin-token',
       '{"input": {"to": "a"}, "result": "b"}',
     ],
     [400, 'INVALID_INPUT', '/live/below', ADA, '"1"'],

@@ -21,10 +21,10 @@ test('failing effects are reported, and wait for an operator after a restore', a
     }),
   );
   const place = { address: await freeAddress(), clientAddress: await freeAddress() };
-  const tokens = ['write', 'admin'].map((role) => ({ role, token: `the-${role}-token` }));
+  const tokens = ['write', 'admin'].map((role) => ({ role, token: `the-long-${role}-token` }));
   const options = { ...place, machine, security: { clients: { tokens } } };
   const cwd = temporaryFolder();
-  const env = { SEEDRAFT_ENDPOINTS: place.clientAddress, SEEDRAFT_TOKEN: 'the-admin-token' };
+  const env = { SEEDRAFT_ENDPOINTS: place.clientAddress, SEEDRAFT_TOKEN: 'the-long-admin-token' };
   const seedraft = (...words) => runInProcess({ cwd, env }, ...words);
 
   const old = await startMember(options);
@@ -34,7 +34,7 @@ test('failing effects are reported, and wait for an operator after a restore', a
   const [listed, status, refused, called] = await Promise.all([
     seedraft('effects', 'list', '--failing'),
     seedraft('status'),
-    seedraft('effects', 'list', '--token', 'the-write-token'),
+    seedraft('effects', 'list', '--token', 'the-long-write-token'),
     seedraft('call', 'whoAmI', '--caller-token', ADA),
     seedraft('backup', 'notes.backup'),
   ]);

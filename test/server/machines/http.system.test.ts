@@ -68,7 +68,7 @@ test('tokens have roles, and a certificate makes the port refuse plain text', as
   const [cert, key, ca] = ['member.pem', 'member.key', 'ca.pem'].map((name) =>
     readFileSync(path.join(import.meta.dirname, '../../node/certificates', name), 'utf8'),
   );
-  const tokens = ['read', 'write'].map((role) => ({ role, token: `${role}-token` }));
+  const tokens = ['read', 'write'].map((role) => ({ role, token: `the-long-${role}-token` }));
   const security = { clients: { tokens, tls: { cert, key, ca } } };
   const node = await startMember({ machine: seats, apis, security });
   const call = caller(node, { dispatcher: new Agent({ connect: { ca } }) }, 'https');
@@ -76,9 +76,9 @@ test('tokens have roles, and a certificate makes the port refuse plain text', as
     (await call(route, body, { headers: { authorization: `Bearer ${token}` } }))[0];
 
   expect(await statusFor('wrong', '/queries/free')).toBe(401);
-  expect(await statusFor('read-token', '/queries/free')).toBe(200);
-  expect(await statusFor('read-token', '/commands/book', ADA)).toBe(401);
-  expect(await statusFor('write-token', '/commands/book', ADA)).toBe(200);
+  expect(await statusFor('the-long-read-token', '/queries/free')).toBe(200);
+  expect(await statusFor('the-long-read-token', '/commands/book', ADA)).toBe(401);
+  expect(await statusFor('the-long-write-token', '/commands/book', ADA)).toBe(200);
   expect(await (await fetch(`http://${node.apis.http}/`)).text()).toContain('use https://');
 });
 
@@ -100,7 +100,7 @@ test.each([
 });
 
 test('an offer of HTTP/2 and a byte order mark are ignored, and 401 names the scheme', async () => {
-  const security = { clients: { tokens: [{ role: 'write', token: 'write-token' }] } };
+  const security = { clients: { tokens: [{ role: 'write', token: 'the-long-write-token' }] } };
   const node = await startMember({ machine: seats, apis, security });
   const send = (headers, body) =>
     new Promise((resolve) => {
@@ -110,7 +110,7 @@ test('an offer of HTTP/2 and a byte order mark are ignored, and 401 names the sc
     });
 
   const offer = { connection: 'Upgrade, HTTP2-Settings', upgrade: 'h2c', 'http2-settings': '' };
-  const authorization = 'Bearer write-token';
+  const authorization = 'Bearer the-long-write-token';
   expect(await send({ authorization, ...offer }, `\ufeff${ADA}`)).toMatchObject({
     statusCode: 200,
   });

@@ -125,18 +125,22 @@ test('status, the page and the metrics show tables and handlers; the log has few
 
 test('rows come back as they were imported, which only an admin may do', async () => {
   const tokens = [
-    { token: 'admin-token', role: 'admin' },
-    { token: 'write-token', role: 'write' },
+    { token: 'the-long-admin-token', role: 'admin' },
+    { token: 'the-long-write-token', role: 'write' },
   ];
   const { node, cwd, seedraft, clientAddress } = await serve({ tokens });
   const asAdmin = (line) =>
-    seedraft(...documented(`${line} --endpoints a:7401`, clientAddress), '--token', 'admin-token');
+    seedraft(
+      ...documented(`${line} --endpoints a:7401`, clientAddress),
+      '--token',
+      'the-long-admin-token',
+    );
   const importing = (text) => {
     writeFileSync(path.join(cwd, 'users.jsonl'), text);
     return asAdmin('rows import users users.jsonl');
   };
 
-  const writer = await connect({ endpoints: [clientAddress], token: 'write-token' });
+  const writer = await connect({ endpoints: [clientAddress], token: 'the-long-write-token' });
   onTestFinished(() => writer.close());
   const command = encodeImport({ table: 'users', rows: [[1, {}]] });
   await expect(writer.command(command)).rejects.toMatchObject({ code: 'UNAUTHORIZED' });

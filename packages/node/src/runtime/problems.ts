@@ -68,7 +68,7 @@ export const PROBLEMS = {
   // The reload has already logged it, or has thrown.
   RELOAD_REFUSED: {
     level: 'debug',
-    meaning: 'the last reload was refused, so the old certificates and tokens still work',
+    meaning: 'the last reload has refused certificates, or lines of the tokens file',
   },
   NO_LEADER: {
     level: 'warn',

@@ -1,11 +1,11 @@
 /**
- * A member's current certificates and tokens, shared by all its listeners and connections. A
- * replacement is validated first, and then applied entirely or not at all.
+ * A member's current certificates and tokens, shared by all its listeners and connections. Each
+ * of the two is replaced by itself, so that a flawed certificate keeps no revoked token valid.
  */
 
 import { expiryOf, type TlsMaterial } from '../net/secure-context.ts';
 import { Tokens } from './client-roles.ts';
-import type { ClientRole, ClientSecurity, PeerSecurity } from './options.ts';
+import type { ClientRole, ClientSecurity, ClientToken, PeerSecurity } from './options.ts';
 import {
   checkRenewal,
   type OwnAddresses,
@@ -29,7 +29,8 @@ export class Credentials {
   #clients: ClientSecurity;
   #tokens: Tokens;
   readonly #listeners = new Set<() => void>();
-  #refusal: string | null = null;
+  #certificateRefusal: string | null = null;
+  #tokenRefusal: string | null = null;
   #retry: NodeJS.Timeout | undefined;
 
   constructor({ peers = { kind: 'open' }, clients = {} }: Security = {}) {
@@ -63,19 +64,13 @@ export class Credentials {
     return this.#clients.tokens?.find(({ role }) => role === 'admin')?.token ?? '';
   }
 
-  /** Why the last replacement was refused; null if it was applied. */
+  /** What the last reload has refused, and why; null if all of it was applied. */
   get refusal(): string | null {
-    return this.#refusal;
-  }
-
-  /** Records that a replacement could not be read. */
-  refuse(message: string): void {
-    clearTimeout(this.#retry);
-    this.#refusal = message;
+    return [this.#tokenRefusal, this.#certificateRefusal].filter(Boolean).join(' ') || null;
   }
 
   /**
-   * @internal Records that `error` has refused a replacement, and returns the explanation. If a
+   * @internal Records that `error` has refused new certificates, and returns the explanation. If a
    * certificate only is not valid yet, `again` is called once it is, unless another replacement
    * comes first.
    */
@@ -84,11 +79,11 @@ export class Credentials {
     const sentences = [
       (error as Error).message.replace(/\.?$/, '.'),
       this.#describeKeptCertificates(),
-      this.#clients.tokens?.length ? 'The old tokens still work, also any that were removed.' : '',
       validAt === null ? '' : `The reload is tried again at ${new Date(validAt).toISOString()}.`,
     ];
     const explanation = sentences.filter((one) => one !== '').join(' ');
-    this.refuse(`The last reload was refused: ${explanation}`);
+    clearTimeout(this.#retry);
+    this.#certificateRefusal = `The last reload of certificates was refused: ${explanation}`;
     if (validAt !== null) this.#retryAt(validAt, again);
     return explanation;
   }
@@ -111,17 +106,16 @@ export class Credentials {
   }
 
   /**
-   * Replaces certificates and tokens. Throws if a certificate cannot be read, or would replace a
+   * Replaces the certificates. Throws if one of them cannot be read, or would replace a
    * working one although its dates, usage or issuer are wrong, and then changes nothing. One that
    * is not valid yet is tried again when it is. TLS cannot be turned on here if it was off at the
    * start.
    */
-  replace({ peers, clients, tokens }: Renewal): void {
+  replace({ peers, clients }: Renewal): void {
     // The caller may change its objects later.
     const renewal: Renewal = {
       ...(peers !== undefined && { peers: { ...peers } }),
       ...(clients !== undefined && { clients: { ...clients } }),
-      ...(tokens !== undefined && { tokens }),
     };
     try {
       checkRenewal(this, renewal);
@@ -148,20 +142,33 @@ export class Credentials {
     this.#apply(renewal);
   }
 
-  #apply({ peers, clients, tokens }: Renewal): void {
+  /**
+   * Replaces the tokens, unless there are none: a file may be half written, and without tokens
+   * everybody would be an admin. `flaws` are sentences about the lines that were left out. Returns
+   * the refusal that these amount to, or null.
+   */
+  replaceTokens(tokens: readonly ClientToken[], flaws: readonly string[] = []): string | null {
+    if (tokens.length > 0) {
+      this.#clients = { ...this.#clients, tokens };
+      this.#tokens = new Tokens(this.#clients);
+      for (const listener of this.#listeners) listener();
+    }
+    const outcome =
+      tokens.length > 0
+        ? 'Only the tokens of the other lines work.'
+        : 'The old tokens still work, also any that were removed.';
+    this.#tokenRefusal = flaws.length > 0 ? [...flaws, outcome].join(' ') : null;
+    return this.#tokenRefusal;
+  }
+
+  #apply({ peers, clients }: Renewal): void {
     if (peers !== undefined && this.#peers.kind === 'tls') this.#peers = { kind: 'tls', ...peers };
     if (clients !== undefined && this.#clients.tls !== undefined) {
       this.#clients = { ...this.#clients, tls: clients };
     }
-    if (tokens !== undefined) {
-      // Revoking the last token must not make everybody an admin.
-      const isClosed = tokens.length === 0 && this.#tokens.roleOf('') === 'none';
-      this.#clients = { ...this.#clients, tokens, ...(isClosed && { anonymous: 'none' }) };
-      this.#tokens = new Tokens(this.#clients);
-    }
 
     clearTimeout(this.#retry);
-    this.#refusal = null;
+    this.#certificateRefusal = null;
     for (const listener of this.#listeners) listener();
   }
 

@@ -16,6 +16,7 @@ import { type TlsMaterial, validateTls } from '../net/secure-context.ts';
 import type { NodeEvent } from '../runtime/events.ts';
 import type { CodeTracer } from '../runtime/user-code.ts';
 import type { Storage, StorageRefusal } from '../storage/storage.ts';
+import { validateSecret } from './chosen-secret.ts';
 import { Credentials, type Security } from './credentials.ts';
 import { stateLimits } from './memory-limits.ts';
 
@@ -117,10 +118,16 @@ export interface NodeBackups {
   problems(code: BackupProblem): ReadonlyMap<string, string>;
 }
 
+export interface ClientToken {
+  /** A secret of at least 16 characters, which has only this role. */
+  readonly token: string;
+  readonly role: ClientRole;
+}
+
 export interface ClientSecurity {
   /** Role of a client without a token. Default: admin if there are no tokens, otherwise none. */
   readonly anonymous?: ClientRole | 'none';
-  readonly tokens?: readonly { readonly token: string; readonly role: ClientRole }[];
+  readonly tokens?: readonly ClientToken[];
   /** Encrypts the client port. Clients need no certificate. */
   readonly tls?: TlsMaterial;
 }
@@ -270,14 +277,7 @@ export interface Settings {
   readonly raiseLevelAfter: number;
 }
 
-const MIN_SECRET_LENGTH = 16;
 const ENTRY_ID = /^[1-9]\d*:[0-9a-f]{8}$/;
-
-/** Returns why the secret cannot be used, or null. */
-export function validateSecret(secret: string): string | null {
-  if (secret.length >= MIN_SECRET_LENGTH) return null;
-  return `The cluster secret must have at least ${MIN_SECRET_LENGTH} characters: a short one can be guessed from one connection.`;
-}
 
 /** Applies the defaults. Returns the settings, or one message for each invalid option. */
 export function resolveOptions(options: NodeOptions): Settings | readonly string[] {

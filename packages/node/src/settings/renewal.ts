@@ -1,18 +1,15 @@
 /**
- * Decides whether new certificates may replace those in use. A refusal also holds up the tokens of
- * the same reload, so only a certificate that is worse than the old one is refused. Other flaws are
- * reported as problems.
+ * Decides whether new certificates may replace those in use. Only a certificate that is worse than
+ * the old one is refused. Other flaws are reported as problems.
  */
 import { becomesValidAt, certificatesIn, type Port, whyRefused } from '../net/certificate-chain.ts';
 import { type TlsMaterial, validateTls } from '../net/secure-context.ts';
 import { verifyByHandshake } from '../net/self-handshake.ts';
-import type { ClientSecurity } from './options.ts';
 
 /** Fields that are left out stay unchanged. */
 export interface Renewal {
   readonly peers?: TlsMaterial;
   readonly clients?: TlsMaterial;
-  readonly tokens?: ClientSecurity['tokens'];
 }
 
 /** Where others connect to a member, which its certificates must name. */

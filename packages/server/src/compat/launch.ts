@@ -21,6 +21,7 @@ import {
   type RunningNode,
   type Start,
   type StartCode,
+  validateSecret,
 } from '../../../node/src/index.ts';
 import { EXIT, UsageError } from '../../../support/src/index.ts';
 import { leaderAsker } from '../serve/ask-leader.ts';
@@ -83,15 +84,13 @@ export interface StartFailure {
 const TIMEOUTS = { electionTimeoutMin: 500, electionTimeoutMax: 1000, heartbeatInterval: 100 };
 
 const SECRET_VARIABLE = 'SEEDRAFT_CLUSTER_SECRET';
-const MIN_SECRET_LENGTH = 16;
 const REJOIN_POLL_MS = 200;
 
 export async function launch(plan: Launch): Promise<number> {
   const { protocol, name, listen, apiListen, directory, others, answers, membership } = plan;
   const secret = process.env[SECRET_VARIABLE] ?? null;
-  if (secret !== null && secret.length < MIN_SECRET_LENGTH) {
-    throw new UsageError(`${SECRET_VARIABLE}: give at least ${MIN_SECRET_LENGTH} characters.`);
-  }
+  const weakness = secret === null ? null : validateSecret(secret);
+  if (weakness !== null) throw new UsageError(`${SECRET_VARIABLE}: ${weakness}`);
 
   const logger = createLogger(name, { 'log-level': plan.logLevel, 'log-format': 'text' });
   const address = formatAddress(listen);

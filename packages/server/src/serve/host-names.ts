@@ -1,4 +1,4 @@
-/** The host names under which a member's tokenless HTTP ports on loopback may be called. */
+/** The host names under which a member's HTTP ports may be called. */
 
 import { hostName } from '../../../api/src/origin.ts';
 import { type Address, parseAddress } from '../../../node/src/net/address.ts';

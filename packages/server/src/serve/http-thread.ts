@@ -16,7 +16,7 @@ import {
 } from '../../../api/src/origin.ts';
 import type { Address } from '../../../node/src/index.ts';
 
-/** The address to listen on, and the further hosts that the port serves if that is loopback. */
+/** The address to listen on, and the further hosts that the port serves. */
 export interface MonitoringPort extends Address {
   readonly hostNames?: readonly string[];
   /** The origins of `--api-origin`. Only their hosts matter here. */
@@ -55,9 +55,17 @@ const STUCK = {
 
 const { host, port, hostNames = [], origins = [] } = workerData as MonitoringPort;
 let isLoopback = true;
-const rules: PageRules = { origins, servesHost: (name) => !isLoopback || hostNames.includes(name) };
+const rules: PageRules = {
+  origins,
+  servesHost: (name) => hostNames.includes(name),
+  hasRemoteClients: () => !isLoopback,
+};
+/** Beyond loopback these answer under any host name, since a probe may use any. */
+const PROBES: readonly string[] = ['/healthz', '/readyz'];
 
 const pending = new Map<number, ServerResponse>();
+/** Probes under an unknown host name get no reasons, which may name members and tables. */
+const statusOnly = new WeakSet<ServerResponse>();
 let lastId = 0;
 let isStarted = false;
 let isStuck = false;
@@ -71,9 +79,11 @@ const server = createServer(
   (request, response) => {
     // The bodies of requests are ignored.
     request.resume();
+    const path = pathOf(request.url ?? '/');
     // No other check is needed: the port changes nothing, and sends no CORS headers.
     const refusal = validateHost(request.headers, rules);
-    if (refusal !== null) {
+    if (refusal !== null && !isLoopback && PROBES.includes(path)) statusOnly.add(response);
+    else if (refusal !== null) {
       const body = `${refusal.code}: ${refusal.message}\n`;
       send(response, { status: 403, type: 'text/plain', body });
       return;
@@ -84,7 +94,6 @@ const server = createServer(
       return;
     }
 
-    const path = pathOf(request.url ?? '/');
     const own = path === '/healthz' ? health() : path === '/' ? pageFor(request) : null;
     if (own !== null) {
       send(response, own);
@@ -156,8 +165,10 @@ function busy(): Answer {
   return { status: 503, type: 'text/plain', body: `${what}\n` };
 }
 
-function send(response: ServerResponse, { status, type, body }: Answer): void {
+function send(response: ServerResponse, { status, type, body: whole }: Answer): void {
   if (response.headersSent) return;
+  const summary = status === 200 ? `${whole.split('\n', 1)[0]}\n` : 'unavailable\n';
+  const body = statusOnly.has(response) ? summary : whole;
   response.writeHead(status, {
     'content-type': type,
     'content-length': Buffer.byteLength(body),

@@ -4,8 +4,7 @@
  */
 
 import {
-  type ClientRole,
-  type ClientSecurity,
+  type ClientToken,
   Credentials,
   formatAddress,
   type JoinRequest,
@@ -19,8 +18,9 @@ import {
 import { timeoutsFor } from '../../../replica/src/index.ts';
 import { readInput, readText, UsageError } from '../../../support/src/index.ts';
 import type { MemberOptions, SettingNames } from '../member-options.ts';
-import { parseApi, parseFirstMember, parsePeer, ROLES } from './setting-kinds.ts';
+import { parseApi, parseFirstMember, parsePeer } from './setting-kinds.ts';
 import type { ServeSettings, SettingName } from './settings.ts';
+import { readTokensFile } from './tokens-file.ts';
 
 type Given = ReadonlySet<SettingName>;
 
@@ -32,6 +32,7 @@ const FLAG_NAMES: SettingNames = {
   secret: '--secret-file (or --peer-cert, --peer-key and --peer-ca)',
   tokens: '--tokens-file',
   tlsOnly: '--api-tls-only',
+  allowPlainText: 'give --api-tls-only=false',
   certificate: '--client-cert, --client-key and --client-ca',
   insecure: 'give --insecure',
   members: '--members',
@@ -110,7 +111,7 @@ function joinRequest(settings: ServeSettings): JoinRequest | null {
     promote: !settings.learner,
     ...(settings.cluster !== '' && { clusterId: settings.cluster }),
     ...(settings.name !== '' && { name: settings.name }),
-    ...(process.env.SEEDRAFT_TOKEN !== undefined && { token: process.env.SEEDRAFT_TOKEN }),
+    ...(process.env.SEEDRAFT_TOKEN && { token: process.env.SEEDRAFT_TOKEN }),
   };
 }
 
@@ -173,25 +174,26 @@ function onlyMember(settings: ServeSettings) {
 
 /** Reads the current files. Throws UsageError with the name of the file. */
 function securityOf(settings: ServeSettings): Required<Security> {
-  const peers = peerSecurity(settings);
-  const clients = clientSecurity(settings);
-  if (peers.kind === 'tls') checkTls(settings, 'peer', peers);
-  if (clients.tls !== undefined) checkTls(settings, 'client', clients.tls);
-  return { peers, clients };
+  const peers = checkedPeerSecurity(settings);
+  const tls = clientTls(settings);
+  const file = settings['tokens-file'];
+  return {
+    peers,
+    clients: { ...(file !== '' && { tokens: allTokens(file) }), ...(tls && { tls }) },
+  };
 }
 
-/** The credentials that SIGHUP reads again. A secret changes only at a restart. */
+/** The certificates that SIGHUP reads again. A secret changes only at a restart. */
 export function renewalOf(settings: ServeSettings): Renewal {
-  const { peers, clients } = securityOf({
-    ...settings,
-    'secret-file': '',
-    'second-secret-file': '',
-  });
-  return {
-    ...(peers.kind === 'tls' && { peers }),
-    ...(clients.tls && { clients: clients.tls }),
-    ...(clients.tokens && { tokens: clients.tokens }),
-  };
+  const peers = checkedPeerSecurity({ ...settings, 'secret-file': '', 'second-secret-file': '' });
+  const clients = clientTls(settings);
+  return { ...(peers.kind === 'tls' && { peers }), ...(clients && { clients }) };
+}
+
+function checkedPeerSecurity(settings: ServeSettings): PeerSecurity {
+  const peers = peerSecurity(settings);
+  if (peers.kind === 'tls') checkTls(settings, 'peer', peers);
+  return peers;
 }
 
 function checkTls(settings: ServeSettings, side: 'peer' | 'client', tls: TlsMaterial): void {
@@ -248,44 +250,29 @@ function readSecret(flag: string, file: string): string {
 
 const MAX_SECRET_MEBIBYTES = 1;
 
-function clientSecurity(settings: ServeSettings): ClientSecurity {
+function clientTls(settings: ServeSettings): TlsMaterial | null {
   const names = ['client-cert', 'client-key', 'client-ca'] as const;
-  const files = names.map((name) => settings[name]);
-  const named = files.filter((file) => file !== '').length;
+  const named = names.filter((name) => settings[name] !== '').length;
   if (named > 0 && named < 3) {
     throw new UsageError(
       'TLS for clients needs all of --client-cert, --client-key and --client-ca.',
     );
   }
-  const [cert, key, ca] = named === 0 ? [] : names.map((name, at) => read(name, files[at]!));
-  const tls = cert === undefined ? null : { cert, key: key!, ca: ca! };
-
-  const file = settings['tokens-file'];
-  const tokens = file === '' ? [] : parseTokens(file, read('tokens-file', file));
-  return { ...(tokens.length > 0 && { tokens }), ...(tls !== null && { tls }) };
+  if (named === 0) return null;
+  const [cert, key, ca] = names.map((name) => read(name, settings[name]));
+  const tls = { cert: cert!, key: key!, ca: ca! };
+  checkTls(settings, 'client', tls);
+  return tls;
 }
 
-function parseTokens(file: string, text: string) {
-  const tokens: { token: string; role: ClientRole }[] = [];
-  for (const [at, line] of text.split('\n').entries()) {
-    if (line.trim() === '' || line.startsWith('#')) continue;
-    const [role, token, ...rest] = line.trim().split(/\s+/);
-    const known = ROLES.find((one) => one === role);
-    if (known === undefined || token === undefined || rest.length > 0) {
-      throw new UsageError(
-        `${file}, line ${at + 1}: a line must hold a role (${ROLES.join(', ')}) and a token.`,
-      );
-    }
-    tokens.push({ token, role: known });
-  }
-  if (tokens.length === 0)
-    throw new UsageError(
-      `${file} holds no token: add a line with a role (${ROLES.join(', ')}) and a token.`,
-    );
+/** At the start, every line must be valid. */
+function allTokens(file: string): readonly ClientToken[] {
+  const { tokens, flaws } = readTokensFile(file);
+  if (flaws.length > 0) throw new UsageError(flaws.join('\n'));
   return tokens;
 }
 
-/** Reads a credentials file. PEM files need not be UTF-8, since their comments may be anything. */
+/** PEM files need not be UTF-8, since their comments may be anything. */
 function read(name: SettingName, file: string): string {
-  return readText(file, { name: `--${name} ${file}`, isLenient: name !== 'tokens-file' });
+  return readText(file, { name: `--${name} ${file}`, isLenient: true });
 }

@@ -1,5 +1,6 @@
-/** Reads certificates and tokens again on SIGHUP. Either all of them are replaced, or none. */
+/** Reads certificates and tokens again on SIGHUP. A flaw in one does not hold up the other. */
 import {
+  type ClientToken,
   type Credentials,
   expiryOf,
   type Renewal,
@@ -8,6 +9,7 @@ import {
 import type { Logger } from './log.ts';
 import { renewalOf } from './node-options.ts';
 import type { ServeSettings } from './settings.ts';
+import { readTokensFile, type TokensFile } from './tokens-file.ts';
 
 /** Installs the handler. Call it when the process starts, since joining a cluster may take long. */
 export function reloadOnSignal(
@@ -24,7 +26,7 @@ export function reloadOnSignal(
   };
 
   async function reload(read: () => Renewal, signal: number): Promise<void> {
-    const { peerTls, clientTls, clients } = credentials;
+    const { peerTls, clientTls } = credentials;
     let renewal: Renewal = {};
     try {
       renewal = read();
@@ -34,24 +36,39 @@ export function reloadOnSignal(
       const explanation = credentials.noteRefusal(error, () => {
         if (signal === signals) enqueue(() => renewal);
       });
-      logger.error(`SIGHUP changed nothing: ${explanation}`);
+      logger.error(`SIGHUP changed no certificate: ${explanation}`);
       return;
     }
 
     const changes = [
       describeCertificate('members', peerTls, credentials.peerTls),
       describeCertificate('clients', clientTls, credentials.clientTls),
-      describeTokens(clients.tokens ?? [], credentials.clients.tokens ?? []),
-    ];
-    logger.info(
-      `SIGHUP: ${changes.filter((one) => one !== '').join('; ') || 'there are no certificates or tokens to read again'}`,
-    );
+    ].filter((one) => one !== '');
+    if (changes.length > 0) logger.info(`SIGHUP: ${changes.join('; ')}`);
+    else if (settings['tokens-file'] === '')
+      logger.info('SIGHUP: there are no certificates or tokens to read again');
   }
 
   process.on('SIGHUP', () => {
     signals += 1;
+    if (settings['tokens-file'] !== '') reloadTokens(settings['tokens-file'], credentials, logger);
     enqueue(() => renewalOf(settings));
   });
+}
+
+/** Takes the valid lines, so that a slip in one line keeps no removed token valid. */
+function reloadTokens(file: string, credentials: Credentials, logger: Logger): void {
+  let read: TokensFile;
+  try {
+    read = readTokensFile(file);
+  } catch (error) {
+    read = { tokens: [], flaws: [(error as Error).message] };
+  }
+  const before = credentials.clients.tokens ?? [];
+  const refusal = credentials.replaceTokens(read.tokens, read.flaws);
+  const isTaken = read.tokens.length > 0;
+  if (refusal !== null) logger.error(`SIGHUP${isTaken ? '' : ' changed no token'}: ${refusal}`);
+  if (isTaken) logger.info(`SIGHUP: ${describeTokens(before, read.tokens)}`);
 }
 
 const dayOf = (material: TlsMaterial): string =>
@@ -73,10 +90,7 @@ function describeCertificate(
   return `the certificate for ${whose} ${state}, valid until ${dayOf(after)}${authority}`;
 }
 
-type Tokens = NonNullable<Credentials['clients']['tokens']>;
-
-function describeTokens(before: Tokens, after: Tokens): string {
-  if (after.length === 0) return '';
+function describeTokens(before: readonly ClientToken[], after: readonly ClientToken[]): string {
   const had = new Map(before.map(({ token, role }) => [token, role]));
   const has = new Map(after.map(({ token, role }) => [token, role]));
   const added = [...has.keys()].filter((token) => !had.has(token)).length;

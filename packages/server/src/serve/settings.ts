@@ -122,12 +122,12 @@ const TABLE = {
   'api-tls-only': setting(
     { ...toggle, operand: '[true|false]' },
     false,
-    'refuse clients without TLS on the ports of --api (default: true with --client-cert). With false, they also accept clients without TLS, except the port of the protocol http',
+    'refuse clients without TLS on the ports of --api (default: true with --client-cert). With false, they also accept clients without TLS, except the port of the protocol http, and a member with tokens may have --peer-cert without --client-cert',
   ),
   'api-origin': setting(
     origins,
     [],
-    'origins of web pages that may use the ports of --api. Loopback ports that need no token, including --http-listen, also accept the host names of these origins',
+    'origins of web pages that may use the ports of --api. These ports and that of --http-listen also accept the host names of these origins',
   ),
   'election-timeout': setting(
     duration,
@@ -244,7 +244,7 @@ const TABLE = {
   'tokens-file': setting(
     path,
     '',
-    'file with one client token per line: role (read, write or admin), token',
+    'file with one client token per line: a role (read, write or admin), a space, and a token of at least 16 characters',
   ),
   insecure: setting(toggle, false, 'listen beyond loopback without secret, tokens or TLS'),
   'log-level': setting(

@@ -165,10 +165,14 @@ test('a wrong table, file, role or machine is named', async () => {
 
   const guarded = await terminalWithMember({
     machine,
-    tokens: [{ role: 'write', token: 'writer' }],
+    tokens: [{ role: 'write', token: 'the-token-of-a-writer' }],
   });
-  await guarded.refuses('rows import users - --token writer', 'UNAUTHORIZED', 69);
-  await guarded.refuses('rows export users --token writer --json', 'UNAUTHORIZED', 69);
+  await guarded.refuses('rows import users - --token the-token-of-a-writer', 'UNAUTHORIZED', 69);
+  await guarded.refuses(
+    'rows export users --token the-token-of-a-writer --json',
+    'UNAUTHORIZED',
+    69,
+  );
 });
 
 test('a backup is exported as it is, or as a later version would migrate it', async () => {

@@ -1,0 +1,43 @@
+/** Tells a token or secret that somebody chose from text that others can guess. */
+
+const MIN_LENGTH = 16;
+
+/** What a template, a shell or a manual leaves where a value was to be filled in. */
+const PLACEHOLDERS: readonly RegExp[] = [
+  // Variables and commands: ${NAME}, $(command), {{ name }}, $NAME, $env:NAME, %NAME%, {name}.
+  /[$#%]\{.+\}|\$\(.+\)|\{\{.+\}\}/,
+  /^(\$(env:)?[a-z_]\w*|%\w+%|@\w+@|\{\w+\}|<.+>|\[.+\]|`.+`)$/i,
+  // The name of a variable, or what JavaScript makes of one that is not set.
+  /^_*[A-Z]+(_+[A-Z]+)+_*$|\bundefined\b/,
+  // A reference into a store of secrets.
+  /^[a-z]+:\/\//,
+  /change[-_ ]?(me|this)|replace[-_ ]?(me|this|with)|placeholder/i,
+  /^your[-_ ].*(token|secret)|(token|secret)[-_ ](goes[-_ ])?here/i,
+];
+
+/** Random bytes and long texts could match a pattern by chance. */
+const SHORT_LINE = /^[ -~]{1,200}$/;
+
+const isPlaceholder = (text: string): boolean =>
+  SHORT_LINE.test(text) && PLACEHOLDERS.some((pattern) => pattern.test(text));
+
+const HOW_TO_CHOOSE = 'Create one with `openssl rand -hex 32`';
+
+/** Returns why the token cannot be used, as the rest of a sentence that never quotes it, or null. */
+export function flawOfToken(token: string): string | null {
+  if (isPlaceholder(token))
+    return `is a placeholder that nothing has filled in, and anyone could guess it. ${HOW_TO_CHOOSE}`;
+  if (/\s/.test(token)) return 'contains white space. Give one word';
+  if (/\p{C}/u.test(token)) return 'contains an invisible character. Remove that character';
+  if ([...token].length < MIN_LENGTH)
+    return `has fewer than ${MIN_LENGTH} characters, and could be guessed. ${HOW_TO_CHOOSE}`;
+  return null;
+}
+
+/** Returns why the secret cannot be used, or null. */
+export function validateSecret(secret: string): string | null {
+  if (isPlaceholder(secret))
+    return `The cluster secret is a placeholder that nothing has filled in, and anyone could guess it. ${HOW_TO_CHOOSE}.`;
+  if (secret.length >= MIN_LENGTH) return null;
+  return `The cluster secret must have at least ${MIN_LENGTH} characters: a short one can be guessed from one connection.`;
+}
