@@ -6,7 +6,7 @@ const ALLOWED = {
   check: '',
   replica: 'basics core codec',
   kv: 'basics replica codec',
-  wire: 'core replica codec',
+  wire: 'basics core replica codec',
   store: 'basics core replica wire codec',
   node: 'basics core replica store wire codec client',
   client: 'basics core codec replica kv wire',

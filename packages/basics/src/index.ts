@@ -1,3 +1,10 @@
+export {
+  type ClusterFacts,
+  Identity,
+  incarnationsOf,
+  type Peer,
+  type Standing,
+} from './cluster-identity.ts';
 export { Heap } from './collections/heap.ts';
 export { PackedMap } from './collections/packed-map.ts';
 export { firstFrom } from './collections/sorted.ts';

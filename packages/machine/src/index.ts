@@ -25,6 +25,12 @@ export {
 } from './define.ts';
 export type { EffectContext, EffectSpec, TimerContext } from './effect-spec.ts';
 export { hiddenErrorMessage } from './hidden-errors.ts';
+export {
+  INTRODUCTION_HEADER,
+  type Introduction,
+  MEMBER_ID_LENGTH,
+  OPERATOR,
+} from './introduction.ts';
 export { type Indexed, type LiveEnd, type LivePort, LiveQuery } from './live-query.ts';
 export {
   type Answer,

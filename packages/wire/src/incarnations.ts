@@ -3,20 +3,12 @@
  * incarnation. A member reports its own incarnation and those of its peers. Two members belong to
  * the same cluster if their reports have an incarnation in common.
  */
+import { incarnationsOf } from '../../basics/src/index.ts';
 import type { Configuration } from '../../core/src/index.ts';
 
 interface Reported {
   readonly incarnation: string;
   readonly configuration: Configuration;
-}
-
-/**
- * Returns the incarnations (ids of data directories) that a member knows: its own, and those in its
- * cluster configuration.
- */
-export function incarnationsOf({ incarnation, configuration }: Reported): string[] {
-  const all = [incarnation, ...configuration.members.map((member) => member.incarnation)];
-  return all.filter((one) => one !== '');
 }
 
 export function isSameCluster(one: Reported, other: Reported): boolean {

@@ -53,7 +53,7 @@ export {
   readProofFrame,
   readRefusalFrame,
 } from './handshake.ts';
-export { incarnationsOf, isSameCluster } from './incarnations.ts';
+export { isSameCluster } from './incarnations.ts';
 export {
   decodePeer,
   encodePeer,

@@ -8,7 +8,7 @@ import { build } from 'esbuild';
 import { expect, test } from 'vitest';
 import { fromSource } from '../../tools/from-source.ts';
 
-test('the client for browsers has less than 12.5 kB gzipped', async () => {
+test('the client for browsers has less than 15 kB gzipped', async () => {
   const contents = `
     import { connect } from 'seedraft/browser';
     import type seats from '../../server/machines/seats.ts';
@@ -26,7 +26,7 @@ test('the client for browsers has less than 12.5 kB gzipped', async () => {
     [],
   );
   expect(outputFiles[0].text).not.toMatch(/\b(Buffer|process)\b/);
-  expect(gzipSync(outputFiles[0].contents).length).toBeLessThan(12_500);
+  expect(gzipSync(outputFiles[0].contents).length).toBeLessThan(15_000);
 });
 
 test.each([

@@ -17,8 +17,8 @@ export function useVirtualTime() {
 export const after = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 export const range = (length) => Array.from({ length }, (_, at) => at);
 export const fail = () => Promise.reject(new TypeError('fetch failed'));
-export const jwt = (sub, iat, iss) =>
-  `e30.${Buffer.from(JSON.stringify({ sub, iat, iss })).toString('base64url')}.x`;
+export const jwt = (sub, iat, iss, tenant) =>
+  `e30.${Buffer.from(JSON.stringify({ sub, iat, iss, tenant })).toString('base64url')}.x`;
 
 const refusal = (status, code, outcome = 'not applied') =>
   Response.json({ error: { code, message: '', outcome } }, { status });
@@ -49,27 +49,30 @@ export const FAULTS = {
   overload: ofMachine('TRY_AGAIN', 'the leader is busy'),
 };
 
-/** Returns the user behind a token: a JWT's subject and issuer, or else the token itself. */
+/** Returns the user behind a token: that of a JWT's claims, or else its part before a slash. */
 export function callerOf(token) {
-  if (!token?.startsWith('e30.')) return token;
-  const { sub, iss } = JSON.parse(Buffer.from(token.split('.')[1], 'base64url'));
-  return sub ? `${sub} of ${iss}` : token;
+  if (!token?.startsWith('e30.')) return token?.split('/')[0].replace(/^write$/, 'role $&');
+  const { sub, iss, tenant } = JSON.parse(Buffer.from(token.split('.')[1], 'base64url'));
+  return sub ? `${sub} of ${iss} in ${tenant}` : token;
 }
 
 /**
  * Replaces `fetch` with a fake cluster, which runs a command once per caller and idempotency key.
- * Returns the list of the commands that it has run.
+ * Returns the list of the commands that it has run. With `isOld`, a member names no users.
  */
 export function network(faultFor = () => ({})) {
   const [log, indexes] = [[], new Map()];
   vi.stubGlobal('fetch', (url, { headers, body, signal }) => {
     const token = headers.get('authorization')?.split(' ')[1];
-    const { fault = 'none', delay = 100 } = faultFor(token, url) ?? {};
+    const { fault = 'none', delay = 100, isOld } = faultFor(token, url, body) || {};
+    const introduction = JSON.stringify({ id: 'first', user: callerOf(token) ?? '' });
+    const own = isOld ? {} : { 'seedraft-member': introduction };
     const run = async () => {
       await after(delay);
+      if (url.endsWith('/live')) return Response.json({ result: false }, { headers: own });
       const key = `${callerOf(token)} ${headers.get('idempotency-key')}`;
       if (!indexes.has(key)) indexes.set(key, log.push([JSON.parse(body), token]));
-      return Response.json({}, { headers: { 'seedraft-index': indexes.get(key) } });
+      return Response.json({}, { headers: { ...own, 'seedraft-index': indexes.get(key) } });
     };
     return new Promise((resolve, reject) => {
       signal.addEventListener('abort', reject);

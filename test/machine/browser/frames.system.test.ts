@@ -1,6 +1,11 @@
-/** Proves in Chromium, on three processes, what each painted frame of a React page shows. */
+/**
+ * Proves in Chromium, on three processes, what each painted frame of a React page shows, and as
+ * which user a call runs after an outage.
+ */
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { join } from 'node:path';
 import { build } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
 import { readClusterFile } from '../../../packages/server/src/local-cluster/cluster-file.ts';
@@ -16,7 +21,9 @@ const APPLICATION = `
   import { connect } from 'seedraft/browser';
   import { useConnection, useLive } from 'seedraft/react';
 
-  const client = connect({ urls: location.hash.slice(1).split(','), token: 'ada', timeout: 120000 });
+  const urls = location.hash.slice(1).split(',');
+  window.ofSession = connect({ urls, token: () => window.session, timeout: 120000 });
+  const client = connect({ urls, token: 'ada', timeout: 120000 });
   const List = () => <ul>{useLive(client.live.list).data?.map((id) => <li key={id} />)}</ul>;
   const Count = () => <h1>{useLive(client.live.count).data}</h1>;
   const Status = () => <h2>{Object.values(useConnection(client)).join(' ')}</h2>;
@@ -95,14 +102,63 @@ async function startCluster(site) {
   }).start();
   onTestFinished(() => up.end('SIGINT').then(() => project.remove()));
   await up.said(/Ctrl-C/);
-  return readClusterFile(project.path).members;
+  const revoke = (token) => writeFileSync(join(project.path, token), '');
+  return { members: readClusterFile(project.path).members, revoke };
+}
+
+const jwt = (sub, iat) =>
+  `e30.${Buffer.from(JSON.stringify({ sub, iat })).toString('base64url')}.x`;
+
+/**
+ * The page signs two notes during an outage, in which its token changes from `old` to `next`.
+ * Returns how the commands have ended, their authors, and how a live query has gone on.
+ */
+async function signDuringOutage(page, old, next, onChange = () => {}) {
+  const notes = [`${old} 1`, `${old} 2`];
+  await page.evaluate(async (token) => {
+    window.session = token;
+    window.live = ofSession.live.authors();
+    await live.next();
+  }, old);
+  await page.context().setOffline(true);
+  const ends = page.evaluate((all) => {
+    const endOf = (call) =>
+      call.then(
+        () => 'ok',
+        ({ code }) => code,
+      );
+    const signed = [...all.map((note) => endOf(ofSession.commands.sign(note))), endOf(live.next())];
+    return Promise.all(signed).finally(() => live.return());
+  }, notes);
+  await expect
+    .poll(() => page.evaluate(() => ofSession.connection))
+    .toEqual({ status: 'offline', pendingCommands: 2 });
+  await page.evaluate((session) => void Object.assign(window, { session }), next);
+  onChange(old);
+  await page.context().setOffline(false);
+  const [first, second, live] = await ends;
+  const authors = await page.evaluate(() => ofSession.queries.authors());
+  return { commands: [first, second], authors: notes.map((note) => authors[note]), live };
+}
+
+async function expectCallsToKeepTheirUser(page, tokenOf, revoke) {
+  const asAda = { commands: ['ok', 'ok'], authors: ['ada', 'ada'] };
+  const sign = (serial, user, onChange) =>
+    signDuringOutage(page, tokenOf('ada', serial), tokenOf(user, serial + 1), onChange);
+  expect(await sign(10, 'ada', revoke)).toEqual({ ...asAda, live: 'ok' });
+  expect(await sign(20, 'bob')).toEqual({ ...asAda, live: 'USER_CHANGED' });
+  expect(await sign(30, 'bob', revoke)).toEqual({
+    commands: ['UNAUTHORIZED', 'UNAUTHORIZED'],
+    authors: [undefined, undefined],
+    live: 'USER_CHANGED',
+  });
 }
 
 test.skipIf(chromium === null)(
-  'a list, its count and the resolved commands agree in every frame',
+  'a list, its count and the resolved commands agree in every frame, and calls keep their user',
   async () => {
     const site = await serveSite();
-    const members = await startCluster(site);
+    const { members, revoke } = await startCluster(site);
     const browser = await launch(chromium);
     onTestFinished(() => browser.close());
     const page = await browser.newPage({ viewport: { width: 100, height: 100 } });
@@ -138,5 +194,8 @@ test.skipIf(chromium === null)(
     expect(await page.evaluate(() => seen)).toMatchObject({ torn: 0, stale: 0, errors: [] });
     await page.evaluate(() => show([new Date('')]));
     await textOf('p').toBe('INVALID_INPUT');
+
+    await expectCallsToKeepTheirUser(page, jwt, revoke);
+    await expectCallsToKeepTheirUser(page, (user, serial) => `${user}-${serial}`, revoke);
   },
 );

@@ -52,11 +52,13 @@ test('a waiting command keeps the input and the user of its call, and delays no 
 test('a token that expires during an outage is renewed for the waiting commands', async () => {
   const isOver = () => performance.now() > 1000;
   const log = network(
-    (token) => token === 'old' && { fault: isOver() ? 'expiredToken' : 'noLeader' },
+    (token, url) =>
+      url.endsWith('save') &&
+      token === 'ada/1' && { fault: isOver() ? 'expiredToken' : 'noLeader' },
   );
-  const { commands } = open({ token: () => (isOver() ? 'new' : 'old') });
-  await finish(range(3).map((at) => commands.save(at)));
-  expect(log).toEqual(range(3).map((at) => [at, 'new']));
+  const { commands, queries } = open({ token: () => (isOver() ? 'ada/2' : 'ada/1') });
+  await finish([queries.read(0), ...range(3).map((at) => commands.save(at))]);
+  expect(log.slice(1)).toEqual(range(3).map((at) => [at, 'ada/2']));
 });
 
 test("a queue that advances outlasts the client's timeout, but not that of a call", async () => {
@@ -93,10 +95,11 @@ test('a token that never comes blocks the queue only until its timeout', async (
 });
 
 test('the token function can renew the token with a command', async () => {
-  const log = network((token) => token === 'old' && { fault: 'noLeader' });
+  const faults = ['noLeader', 'expiredToken'];
+  const log = network(() => ({ fault: faults.shift() }));
   const steps = [
-    () => 'old',
-    () => commands.renew(1).then(() => 'new'),
+    () => jwt('ada', 1),
+    () => commands.renew(1).then(() => jwt('ada', 2)),
     () => undefined,
     () =>
       after(10)
@@ -107,7 +110,7 @@ test('the token function can renew the token with a command', async () => {
   await finish([commands.save(2).then(() => commands.save(4))]);
   expect(log).toEqual([
     [1, undefined],
-    [2, 'new'],
+    [2, jwt('ada', 2)],
     [3, 'refresh'],
     [4, 'newer'],
   ]);
@@ -129,10 +132,11 @@ test('a page is never taken for a server', async () => {
 });
 
 test.each([
-  ['a renewed token', 4, 'old', 'new'],
+  ['a renewed token', 4, 'ada/1', 'ada/2'],
+  ["another user's token", 2, 'ada/1', 'bob/1'],
   ['a renewed JWT', 4, jwt('ada', 1), jwt('ada', 2)],
   ["another user's JWT", 2, jwt('ada', 1), jwt('bob', 2)],
-  ['userChanged()', 2, 'ada', 'bob', true],
+  ['userChanged()', 2, 'ada/1', 'ada/2', true],
   ['a logout', 2, 'ada', undefined],
 ])(
   'if a token expires in the queue, with %s %i of 4 commands run',

@@ -7,6 +7,7 @@ import { expect, test } from 'vitest';
 import { runDetails } from '../../tools/run-details.ts';
 import {
   after,
+  callerOf,
   FAULTS,
   fail,
   finish,
@@ -30,6 +31,7 @@ const TOKENS = {
     (cache[Math.floor(performance.now() / 700)] ??= await refresh(serial)),
   oldWhileRenewing: (serial) => (serial % 5 === 0 ? after(3000).then(() => 'new') : 'old'),
   visitorWhoLogsIn: (serial) => (serial < 4 ? undefined : 'ada'),
+  renewedOpaque: (serial) => `user-${Math.floor(serial / 5)}/${serial}`,
   renewedJwt: (serial) => jwt('ada', serial),
   jwtsOfSeveralUsers: (serial) => jwt(`user ${serial % 3}`, serial),
   jwtsWithoutSubject: (serial) => jwt(undefined, serial),
@@ -60,7 +62,12 @@ const SLOW_QUERY = { fault: 'indexBuild', delay: 2500 };
 const inOrder = (options, seen = new Set()) =>
   fc.property(story, async ({ token, faults, calls }) => {
     let [requests, tokens, time] = [0, 0, 0];
-    const log = network((_, url) => (url.includes('/queries/') ? SLOW_QUERY : faults[requests++]));
+    const users = new Map();
+    const log = network((sent, url, body) => {
+      if (url.includes('/queries/')) return SLOW_QUERY;
+      users.getOrInsert(body, callerOf(sent));
+      return faults[requests++];
+    });
     const cache = {};
     const client = open({ ...options, token: () => TOKENS[token](tokens++, cache) });
     client.queries.slow().catch(() => {});
@@ -78,13 +85,14 @@ const inOrder = (options, seen = new Set()) =>
       }),
     );
     expect(new Set(log.map(([at]) => at)).size).toBe(log.length);
+    for (const [at, used] of log) expect(callerOf(used)).toBe(users.get(String(at)));
     const applied = log.map(([at]) => at).filter((at) => ends[at].outcome !== 'unknown');
     expect(applied).toEqual(range(calls.length).filter((at) => ends[at].code === 'ok'));
     for (const { fault } of faults.slice(0, requests)) seen.add(fault);
     for (const { code, outcome } of ends) seen.add(code).add(outcome);
   });
 
-test('no command runs twice, and those with a known outcome run in order if they succeed', async () => {
+test('no command runs twice or as another user, and those with a known outcome run in order if they succeed', async () => {
   const seen = new Set();
   await fc.assert(inOrder({}, seen), { numRuns: 200 });
   expect([...seen]).toEqual(

@@ -64,10 +64,59 @@ describe('after a lost answer', () => {
   });
 });
 
-test('a command that has certainly not run takes a renewed token, except after userChanged()', async () => {
-  expect((await retry(['noLeader'], 'old', 'new')).sent).toEqual(['old', 'new']);
-  const { sent } = await retry(['noLeader'], 'old', 'new', (client) => client.userChanged());
-  expect(sent).toEqual(['old', 'old']);
+/**
+ * Makes a call with the token `old`, which a member has accepted before. The call meets `fault`,
+ * and from then on `old` has expired, and the application has `next`.
+ */
+async function renew(old, next, { fault = 'noLeader', isOld = () => false, group = 'commands' }) {
+  let token = old;
+  const log = network((sent, url) => {
+    if (url.endsWith('first')) return { isOld: isOld(url) };
+    if (token === next) return sent === old ? { fault: 'expiredToken' } : { isOld: isOld(url) };
+    token = next;
+    return { fault };
+  });
+  const client = open({ token: () => token });
+  const [{ code }] = await finish([client.commands.first(0).then(() => client[group].second(1))]);
+  return { code, ranAs: log.slice(1).map(([, used]) => used) };
+}
+
+describe.each(['commands', 'queries'])('when the token of %s expires in an outage', (group) => {
+  const [ONE, OTHER] = [jwt('ada', 1, 'a', 'one'), jwt('ada', 2, 'a', 'other')];
+
+  test.each([
+    ['an opaque token', 'ada/1', 'ada/2'],
+    ['a JWT', ADA, RENEWED],
+    ["an operator's token", 'write/1', 'write/2'],
+  ])('%s is renewed', async (_, old, next) => {
+    expect(await renew(old, next, { group })).toEqual({ code: 'ok', ranAs: [next] });
+  });
+
+  test.each([
+    ["another user's opaque token", 'ada/1', 'bob/1'],
+    ['a JWT of the same subject and another caller', ONE, OTHER],
+    ['the token of a login', undefined, 'ada/1'],
+    ['no token', 'ada/1', undefined],
+  ])('%s is not taken, whatever the version of the members', async (_, old, next) => {
+    for (const isOld of [() => false, () => true, (url) => !url.endsWith('first')])
+      expect(await renew(old, next, { group, isOld })).toEqual({ code: 'UNAUTHORIZED', ranAs: [] });
+  });
+});
+
+test('a command that may have run runs once with a renewed opaque token', async () => {
+  const fault = 'lostAnswer';
+  expect(await renew('ada/1', 'ada/2', { fault })).toEqual({ code: 'ok', ranAs: ['ada/1'] });
+  expect(await renew('write/1', 'write/2', { fault })).toMatchObject({ code: 'UNAUTHORIZED' });
+});
+
+test('during an upgrade, one member that names users is enough to renew an opaque token', async () => {
+  const isOld = (url) => !url.startsWith('/b');
+  expect(await renew('ada/1', 'ada/2', { isOld })).toEqual({ code: 'ok', ranAs: ['ada/2'] });
+  expect(await renew(ADA, RENEWED, { isOld: () => true })).toMatchObject({ code: 'ok' });
+});
+
+test('a command keeps its token for as long as the members accept it', async () => {
+  expect((await retry(['noLeader'], 'ada', 'bob')).sent).toEqual(['ada', 'ada']);
 });
 
 /**

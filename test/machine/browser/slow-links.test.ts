@@ -87,14 +87,15 @@ test("a response that is still arriving does not extend the caller's timeout", a
 });
 
 test('a large upload is given more time, but only if its member shows that it is alive', async () => {
-  const slow = ({ method }) => sleep(method === 'POST' ? 25_000 : 600).then(() => answered(1));
+  const slow = ({ url }) => sleep(url.endsWith('put') ? 25_000 : 600).then(() => answered(1));
   const { client, posts } = page({ a: never, b: slow, c: slow });
   expect(await outcomeOf(client.commands.put(LARGE))).toEqual({
     result: 1,
-    at: expect.closeTo(32_000, -1),
+    at: expect.closeTo(32_600, -1),
   });
   expect(posts.map(({ name, signal }) => [name, signal.aborted])).toMatchObject([
     ['a', true],
+    ['b', true],
     ['b', true],
   ]);
 });

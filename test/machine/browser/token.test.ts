@@ -4,10 +4,12 @@ import { connect } from 'seedraft/browser';
 import { expect, onTestFinished, test, vi } from 'vitest';
 
 /** A page that follows one query. Its member answers with the token of the request. */
-async function openPage(token = (page) => page.user) {
+async function openPage(token = (page) => page.user, namesUsers = false) {
   const page = { user: 'ada', note: 'first', index: 1, streams: [], calls: [], status: () => 200 };
   vi.stubGlobal('fetch', (url, { headers, signal, body: sent }) => {
     const user = headers.get('authorization')?.split(' ')[1] ?? 'nobody';
+    const introduction = { id: 'first', user: user.replace(/^nobody$|\/.*/, '') };
+    const own = namesUsers && { 'seedraft-member': JSON.stringify(introduction) };
     if (url !== '/live') {
       page.calls.push(user);
       const init = { status: page.status(), headers: { 'seedraft-index': page.index } };
@@ -26,7 +28,7 @@ async function openPage(token = (page) => page.user) {
       },
     });
     return Promise.resolve(
-      new Response(body, { headers: { 'content-type': 'text/event-stream' } }),
+      new Response(body, { headers: { ...own, 'content-type': 'text/event-stream' } }),
     );
   });
   page.client = connect({ urls: [''], token: () => token(page) });
@@ -78,6 +80,29 @@ test.each([
     expect(signal.aborted).toBe(true);
     expect(await page.next()).toBe(`${user}: first`);
   }
+});
+
+test('a live query goes on for its user, and for another only after userChanged()', async () => {
+  const page = await openPage(undefined, true);
+  page.user = 'ada/renewed';
+  page.update('second');
+  expect(await page.next()).toBe('ada/renewed: second');
+
+  page.client.userChanged();
+  page.user = 'bob';
+  expect(await page.next()).toBe('bob: second');
+
+  page.user = 'eve';
+  page.update('secret');
+  await expect(page.next()).rejects.toMatchObject({ code: 'USER_CHANGED' });
+});
+
+test('a live query that has no result yet is not answered for the next user', async () => {
+  const page = await openPage(undefined, true);
+  await page.live.return();
+  const next = page.client.live.mine().next();
+  page.user = 'bob';
+  await expect(next).rejects.toMatchObject({ code: 'USER_CHANGED' });
 });
 
 test('the same token keeps its stream', async () => {

@@ -10,7 +10,7 @@ export const IDENTITY: readonly ProgramMutant[] = [
   {
     id: 'NAME-IS-CLUSTER',
     title: 'a client takes any cluster of the right name for its own',
-    file: 'packages/client/src/engine/identity.ts',
+    file: 'packages/basics/src/cluster-identity.ts',
     find: 'if (this.isKnown && !this.#recognises(',
     replace: 'if (at < 0 && !this.#recognises(',
     rule: STAYS,
@@ -19,7 +19,7 @@ export const IDENTITY: readonly ProgramMutant[] = [
   {
     id: 'CLUSTER-SWITCHED',
     title: 'a client moves to an empty cluster that has taken the addresses of its own',
-    file: 'packages/client/src/engine/identity.ts',
+    file: 'packages/basics/src/cluster-identity.ts',
     find: 'return !this.#isSettled || (',
     replace: 'return this.hasMetOtherCluster || !this.#isSettled || (',
     rule: STAYS,
@@ -37,7 +37,7 @@ export const IDENTITY: readonly ProgramMutant[] = [
   {
     id: 'ROLLBACK-UNSEEN',
     title: 'a client repeats a write at a leader that lacks committed entries',
-    file: 'packages/client/src/engine/identity.ts',
+    file: 'packages/basics/src/cluster-identity.ts',
     find: 'status.lastIndex >= required.index',
     replace: 'status.lastIndex >= 0',
     rule: STAYS,

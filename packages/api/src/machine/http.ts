@@ -40,6 +40,7 @@ import {
   resultBody,
 } from './answers.ts';
 import { withHeartbeats } from './heartbeats.ts';
+import { Introductions } from './introductions.ts';
 import { type Context, type HttpKind, replayedKind, tablesKind } from './kinds.ts';
 import { errorStream, isFromEventSource } from './live-streams.ts';
 import { assertOperation, identifyRequester, specFor } from './permissions.ts';
@@ -74,10 +75,14 @@ export function machineService(machine: StateMachine, context: Context): HttpSer
     error(status, ROUTE_ERRORS[status], status === 404 ? `${message} Use ${known}` : message),
   );
 
-  async function answer(
-    request: HttpRequest,
-    caller: Caller | Refusal | null,
-  ): Promise<HttpAnswer> {
+  const introductions = new Introductions(context.gateway);
+
+  function answer(request: HttpRequest, caller: Caller | Refusal | null): Promise<HttpAnswer> {
+    const run = (): Promise<HttpAnswer> => serve(request, caller);
+    return caller !== null && 'code' in caller ? run() : introductions.answer(request, caller, run);
+  }
+
+  async function serve(request: HttpRequest, caller: Caller | Refusal | null): Promise<HttpAnswer> {
     try {
       if (caller !== null && 'code' in caller) throw refused(caller.code, caller.reason);
       return await route(request, caller);

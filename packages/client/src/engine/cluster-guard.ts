@@ -1,13 +1,14 @@
 /**
- * Keeps the client with its own cluster. identity.ts judges the status of each connection's member,
+ * Keeps the client with its own cluster. `Identity` judges the status of each connection's member,
  * and this file acts on the finding: it trusts the connection, leaves it, or ends the client.
  */
+
+import type { Identity } from '../../../basics/src/index.ts';
 import { describeTooOld, isTooOld, type MemberStatus } from '../../../wire/src/index.ts';
 import type { AddressBook } from './address-book.ts';
 import type { Connection } from './connection.ts';
 import type { Failover } from './failover.ts';
 import type { GiveUps } from './give-ups.ts';
-import { type Identity, isIdentified } from './identity.ts';
 import type { Ledger } from './ledger.ts';
 import type { Links } from './links.ts';
 import type { Outbox } from './outbox.ts';
@@ -179,4 +180,13 @@ export class ClusterGuard {
 function isOwnAddress(address: string, { id, configuration }: MemberStatus): boolean {
   const owners = configuration.members.filter(({ clientAddress }) => clientAddress === address);
   return owners.length === 1 && owners[0]!.id === id;
+}
+
+/** Whether a status has the fields that identify the cluster. All released versions send them. */
+function isIdentified(value: unknown): value is MemberStatus {
+  const status = value as Partial<MemberStatus> | null;
+  const members = status?.configuration?.members;
+  return (
+    typeof status?.incarnation === 'string' && Array.isArray(members) && members.every(Boolean)
+  );
 }

@@ -9,6 +9,7 @@
  *
  * Bytes that move in either direction are a sign of life too, unless they only trickle.
  */
+import type { Standing } from '../../../basics/src/index.ts';
 import { aliveUntil } from '../../../wire/src/index.ts';
 import type { Call } from './call.ts';
 import { type Estimates, LARGE_BYTES, LinkMeter } from './link-meter.ts';
@@ -39,16 +40,6 @@ const RESERVE = 16;
  * defer reads, which could otherwise occupy every slot.
  */
 const FOR_COMMANDS = 64;
-
-/**
- * What the client has concluded from a member's status (identity.ts).
- *
- * `own`: the member belongs to the client's cluster. `behind`: it does too, but lacks committed
- * entries, so it gets only requests that any member can answer. `stranger`: it belongs to another
- * cluster of the same name. `unknown`: its status has not been checked yet. The last two get only
- * requests that the caller explicitly sends to their address.
- */
-export type Standing = 'own' | 'behind' | 'unknown' | 'stranger';
 
 export class Connection {
   readonly id: number;

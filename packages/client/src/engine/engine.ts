@@ -14,6 +14,8 @@
  * - The client never moves to another cluster, and ends once it has proved a rollback (identity.ts).
  * - A session is not used once the client suspects a rollback.
  */
+
+import { Identity } from '../../../basics/src/index.ts';
 import type { ClientFrame, ClusterNews, Goodbye, Welcome } from '../../../wire/src/index.ts';
 import { AddressBook } from './address-book.ts';
 import type { Batching } from './batching.ts';
@@ -22,7 +24,6 @@ import { ClusterGuard } from './cluster-guard.ts';
 import type { Connection } from './connection.ts';
 import { Failover } from './failover.ts';
 import { GiveUps } from './give-ups.ts';
-import { Identity } from './identity.ts';
 import { Ledger } from './ledger.ts';
 import { type LinkOptions, Links } from './links.ts';
 import { Outbox } from './outbox.ts';

@@ -2,11 +2,12 @@
  * Handles a connection that has ended or fallen silent. Each of its open requests is sent to another
  * member if that is safe, and fails otherwise.
  */
+
+import type { Identity } from '../../../basics/src/index.ts';
 import type { AddressBook } from './address-book.ts';
 import type { LocalCode } from './call.ts';
 import type { Connection } from './connection.ts';
 import type { GiveUps } from './give-ups.ts';
-import type { Identity } from './identity.ts';
 import type { Ledger } from './ledger.ts';
 import { LARGE_BYTES } from './link-meter.ts';
 import type { LinkOptions, Links } from './links.ts';

@@ -1,6 +1,7 @@
 /** Fails calls that will get no answer, and words the reason of a timeout. */
+
+import type { Identity } from '../../../basics/src/index.ts';
 import type { Call, LocalCode } from './call.ts';
-import type { Identity } from './identity.ts';
 import type { Ledger } from './ledger.ts';
 import type { Links } from './links.ts';
 import type { Outbox } from './outbox.ts';

@@ -3,11 +3,12 @@
  * answer, repetitions first. A write gets its session and sequence number here, and keeps them as
  * long as its outcome is in doubt.
  */
+
+import type { Identity } from '../../../basics/src/index.ts';
 import { type Batching, nextGroup, sizeOf } from './batching.ts';
 import type { Call, FailureCode } from './call.ts';
 import type { Connection } from './connection.ts';
 import { Fifo } from './fifo.ts';
-import type { Identity } from './identity.ts';
 import type { Ledger } from './ledger.ts';
 import { LARGE_BYTES } from './link-meter.ts';
 import type { Links } from './links.ts';

@@ -1,5 +1,5 @@
+import type { Identity } from '../../../basics/src/index.ts';
 import type { AddressBook } from './address-book.ts';
-import type { Identity } from './identity.ts';
 import type { Ledger } from './ledger.ts';
 import type { LinkOptions, Links } from './links.ts';
 import type { Outbox } from './outbox.ts';

@@ -1,10 +1,11 @@
 /** Handles the members' replies and events: answers a call, fails it, or queues its request again. */
+
+import type { Identity } from '../../../basics/src/index.ts';
 import type { EventFrame, MemberStatus, ReplyFrame } from '../../../wire/src/index.ts';
 import { roughBytes } from './batching.ts';
 import type { ClusterGuard } from './cluster-guard.ts';
 import type { Connection } from './connection.ts';
 import type { Failover } from './failover.ts';
-import type { Identity } from './identity.ts';
 import type { Ledger } from './ledger.ts';
 import { LARGE_BYTES } from './link-meter.ts';
 import type { Links } from './links.ts';

@@ -6,6 +6,7 @@
 
 import type { Culprit } from '../rejection.ts';
 import { parseJsonText } from '../values/parse-json.ts';
+import type { Check, Verdict } from './cluster-guard.ts';
 import { partsOf, Silence, timeToSend } from './silence.ts';
 
 export type Outcome = 'not applied' | 'unknown';
@@ -28,6 +29,19 @@ export interface Answer {
 }
 
 type OnMark = ((index: number) => void) | undefined;
+
+/** One attempt of a call. */
+interface Attempt {
+  readonly url: string;
+  readonly path: string;
+  readonly headers: Headers;
+  readonly onMark?: OnMark;
+  /** This is called before each request. */
+  check(): Check;
+}
+
+/** A request that only gets a member's introduction. It changes a stream that no member has. */
+export const GREETING = { path: '/live', body: '{"stream":"","at":0}' };
 
 /** A member answers or sends a heartbeat within 5 s, so one that is silent for longer is gone. */
 const SILENCE = 7000;
@@ -87,25 +101,19 @@ export class Attempts {
    * Sends a request and returns the answer, or null if no complete answer arrives. If the answer to
    * an earlier request is already arriving, waits for that one and sends nothing.
    */
-  async next(url: string, path: string, headers: Headers, onMark: OnMark): Promise<Answer | null> {
+  async next(attempt: Attempt): Promise<Answer | null> {
     this.wasSent = true;
     if (!this.#answer)
       await new Promise<void>((wake) => {
         this.#wake = wake;
-        void this.#send(url, path, headers, onMark, wake);
+        void this.#send(attempt, wake);
       });
     const answer = await this.#answer;
     this.#answer = null;
     return answer;
   }
 
-  async #send(
-    url: string,
-    path: string,
-    headers: Headers,
-    onMark: OnMark,
-    wake: () => void,
-  ): Promise<void> {
+  async #send({ url, path, headers, onMark, check }: Attempt, wake: () => void): Promise<void> {
     const controller = new AbortController();
     const { signal } = controller;
     const body = this.#body;
@@ -120,24 +128,29 @@ export class Attempts {
       wake();
     });
     this.#open.push(controller);
-    // A large upload needs a long timeout, which would delay failover if the member is down. So
-    // send a HEAD request alongside, and extend the timeout only once that request has ended.
-    const mustProbe = upload > LARGE && this.#members > 1 && this.#timeouts === 0;
-    silence.start(limit, mustProbe ? 0 : upload);
-    if (mustProbe)
-      fetch(`${url}/`, { method: 'HEAD', mode: 'no-cors', cache: 'no-store', signal } as object)
-        .finally(() => response || signal.aborted || silence.start(limit, upload))
-        .catch(() => {});
+    const post = async (to: string, text: string): Promise<[Response, Verdict]> => {
+      const { parameter, verdictOn } = check();
+      const own = new Headers(headers);
+      own.append('accept', `*/*; heartbeat=1; wait=0${parameter}`);
+      silence.start(limit, timeToSend(text));
+      const got = await fetch(url + to, { method: 'POST', headers: own, body: text, signal });
+      return [got, verdictOn(got)];
+    };
 
     try {
-      headers.append('accept', '*/*; heartbeat=1; wait=0');
-      response = await fetch(url + path, { method: 'POST', headers, body, signal });
-      const isOfMachine = response.ok || response.headers.has(INDEX);
+      // A large upload needs a long timeout, which would delay failover if the member is down. It
+      // would also cross the link twice if the member held it. So a small request goes first.
+      if (upload > LARGE) await post(GREETING.path, GREETING.body);
+      let [got, verdict] = await post(path, body);
+      while (verdict.mustResend && wake === this.#wake) [got, verdict] = await post(path, body);
+      if (verdict.mustResend) return;
+      response = got;
+      const isOfMachine = !verdict.refusal && (response.ok || response.headers.has(INDEX));
       if (this.#answer || !(isOfMachine || wake === this.#wake)) return;
       if (isOfMachine) this.abort(controller);
       if (overdue.includes(controller)) overdue.splice(overdue.indexOf(controller), 1);
       silence.start(limit);
-      this.#answer = answerOf(response, silence, onMark).catch(() => null);
+      this.#answer = answerOf(response, verdict, silence, onMark).catch(() => null);
       this.#wake!();
       await this.#answer;
     } catch (error) {
@@ -151,12 +164,19 @@ export class Attempts {
   }
 }
 
-async function answerOf(response: Response, silence: Silence, onMark: OnMark): Promise<Answer> {
+async function answerOf(
+  response: Response,
+  { refusal, onIndex }: Verdict,
+  silence: Silence,
+  onMark: OnMark,
+): Promise<Answer> {
+  if (refusal) return refusal;
   const body = await bodyOf(response, silence);
   // An answer that began with heartbeats has its status and headers in its body.
   const { status, headers, ok } =
     response.status === 202 ? new Response(null, body as ResponseInit) : response;
   const index = Number(headers.get(INDEX) ?? -1);
+  onIndex?.(index);
   if (headers.has('seedraft-mark')) onMark?.(index);
   // A server that answers every path with its page is no member.
   return { status: ok && index === -1 ? 404 : status, index, body };

@@ -4,6 +4,7 @@ import { fromJson } from '../values/json.ts';
 import type { Body, Outcome } from './attempts.ts';
 
 export const CLOSED = 'the client is closed. Call connect() again';
+export const USER_CHANGED = 'USER_CHANGED';
 
 /** A request has failed, and not because the machine has rejected it. */
 export class RequestError extends Error {

@@ -2,7 +2,7 @@
 
 import { fromJson, toJson } from '../values/json.ts';
 import { parseJsonText } from '../values/parse-json.ts';
-import { CLOSED, RequestError } from './errors.ts';
+import { CLOSED, RequestError, USER_CHANGED } from './errors.ts';
 import { type Members, sleep } from './members.ts';
 
 /** The state of a live query: it is loading, has a result, or has failed. */
@@ -83,6 +83,9 @@ class LiveStore {
         }
         throw new RequestError('ABORTED', CLOSED, 'not applied');
       } catch (error) {
+        // A component shows the data of whoever uses the page.
+        if ((error as RequestError).code === USER_CHANGED && !signal.aborted)
+          return this.#restart();
         this.#set({ isLoading: false, data: undefined, error: error as Error }, signal);
       }
       if (members.isClosed) return;

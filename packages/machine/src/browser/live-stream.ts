@@ -6,7 +6,7 @@
  *
  * A stream's results belong to the token with which it was opened. That token is compared with the
  * current one before a result is delivered, so that a page never gets the data of its previous
- * user.
+ * user. A query goes on with another token only for the same user, or after `userChanged()`.
  */
 
 import { DONE, PendingReads } from '../pending-reads.ts';
@@ -14,7 +14,7 @@ import { fromJson, toJson } from '../values/json.ts';
 import { parseJsonText } from '../values/parse-json.ts';
 import { type Body, bodyOf, hasType } from './attempts.ts';
 import { onPageChange, reserveConnection } from './connection-budget.ts';
-import { badReply, errorOf, RequestError } from './errors.ts';
+import { badReply, errorOf, RequestError, USER_CHANGED } from './errors.ts';
 import { type Members, requestHeaders, sleep } from './members.ts';
 import { OwnCommands } from './own-commands.ts';
 import { isTransient } from './policy.ts';
@@ -40,12 +40,16 @@ const MAX_GRACE = 300;
 /** The backoff is reset once a stream has lasted this many ms. */
 const STABLE = 1000;
 const MAX_QUERIES = 100;
+const OF_OTHER_USER =
+  'this live query was started for another user. To keep live queries, call userChanged() at each login and logout';
 
 interface Followed extends Query {
   readonly reads: PendingReads;
   /** The latest result while it has not been read, as JSON. */
   latest: { readonly index: number; readonly text: string } | null;
   lastRead: string | null;
+  /** For whom the query was started. It is empty for a visitor, and while that is unknown. */
+  user: string;
   end: { readonly error: Error | null } | null;
 }
 
@@ -89,8 +93,16 @@ export class LiveStream {
 
   /** Each query yields again, even an equal result, since the page may have cleared its view. */
   userChanged(): void {
-    for (const one of this.#followed) one.lastRead = null;
+    for (const one of this.#followed) [one.lastRead, one.user] = [null, ''];
     this.#restart();
+  }
+
+  /** If no member has seen the current token, the first result of the query decides its user. */
+  async #noteUser(one: Followed): Promise<void> {
+    const { tokens, policy } = this.#members;
+    const { userChanges } = policy;
+    const token = await tokens.current().catch(() => '');
+    if (userChanges === policy.userChanges) one.user ||= policy.users.of(token) ?? '';
   }
 
   /** Discards the stream and its unread results, and opens another with the current token. */
@@ -123,6 +135,7 @@ export class LiveStream {
       reads: new PendingReads(),
       latest: null,
       lastRead: null,
+      user: '',
       end: null,
     };
     const stop = (): void => {
@@ -133,6 +146,7 @@ export class LiveStream {
     this.#syncSoon();
     signal?.addEventListener('abort', stop);
     if (signal?.aborted || this.#members.isClosed) stop();
+    else void this.#noteUser(one);
 
     const serve = async (): Promise<void> => {
       // The user may have changed while the result waited to be read.
@@ -300,7 +314,7 @@ export class LiveStream {
 
   /** Returns true if the stream has lasted until `closeAfter` ms after its first results. */
   async #read(url: string, closed: AbortSignal, closeAfter: number | null): Promise<boolean> {
-    const { connection } = this.#members;
+    const { connection, guard } = this.#members;
     const stream = new Subscription(url, this.#followed, this.#commands.answered);
     const { signal, firstQueries } = stream;
     this.#stream = stream;
@@ -312,17 +326,22 @@ export class LiveStream {
     };
     closed.addEventListener('abort', stream.close);
     try {
-      const response = await stream.open(await this.#authorize(firstQueries, signal));
-      if (!hasType(response, 'text/event-stream')) {
-        const refusal = await bodyOf(response, stream.silence);
-        const isFinal = !isTransient(response.status, refusal) && response.status !== 429;
+      const [token, headers] = await this.#authorize(firstQueries, signal);
+      const { parameter, verdictOn } = guard.check(url, token);
+      const response = await stream.open(headers, parameter);
+      const verdict = verdictOn(response);
+      stream.user = verdict.user;
+      if (verdict.refusal || !hasType(response, 'text/event-stream')) {
+        const { status } = verdict.refusal ?? response;
+        const refusal = verdict.refusal?.body ?? (await bodyOf(response, stream.silence));
+        const isFinal = !isTransient(status, refusal) && status !== 429;
         const isFull = refusal.error?.code === 'TOO_MANY_LIVE_QUERIES';
         if (isFull) this.#commands.release();
         isServed = isFull || (isFinal && refusal.error !== undefined);
         if (isServed) connection.noteAnswer();
         // A refusal of the previous user's token must not end the queries of the current one.
         if (!this.#isTokenAlwaysNew()) await this.#checkToken(signal);
-        const error = refusal.error ?? badReply(url, response.status);
+        const error = refusal.error ?? badReply(url, status);
         if (isFinal && !signal.aborted)
           for (const one of firstQueries) this.#end(one, errorOf(one.name, error));
         return false;
@@ -332,6 +351,7 @@ export class LiveStream {
       const hasFirstResults = (): boolean =>
         stream.id ? stream.mark !== undefined : answered.size >= firstQueries.length;
       for await (const { events, hasHeartbeat } of stream.read(response)) {
+        for (const { index } of events) verdict.onIndex?.(index);
         const isOpening = !hasFirstResults() && !events.some(({ at }) => answered.has(at));
         if (!stream.id) for (const { at } of events) answered.add(at);
         if (!isOpening || !this.#isTokenAlwaysNew()) await this.#checkToken(signal);
@@ -359,12 +379,12 @@ export class LiveStream {
     return isComplete;
   }
 
-  /** Returns the headers of a new stream. */
-  async #authorize(all: readonly Followed[], closed: AbortSignal): Promise<Headers> {
+  /** Returns the token and the headers of a new stream. */
+  async #authorize(all: readonly Followed[], closed: AbortSignal): Promise<[string, Headers]> {
     const token = await this.#members.tokens.current(closed);
     if (!closed.aborted) this.#useToken(token);
     try {
-      return requestHeaders(token);
+      return [token, requestHeaders(token)];
     } catch (error) {
       // The token is not valid in a header, so a retry would fail in the same way.
       if (!closed.aborted) for (const one of all) this.#end(one, error as Error);
@@ -404,7 +424,11 @@ export class LiveStream {
     stream.mark = mark;
     stream.startTime ??= performance.now() - stream.began;
     for (const [one, update] of stream.updates) {
-      if ('code' in update) {
+      one.user ||= stream.user ?? '';
+      if (one.user !== (stream.user ?? one.user)) {
+        if (this.#end(one, new RequestError(USER_CHANGED, OF_OTHER_USER, 'not applied')))
+          this.#syncSoon();
+      } else if ('code' in update) {
         stream.forget(one);
         this.#end(one, errorOf(one.name, update));
       } else if (one.end === null) one.latest = update.text === one.lastRead ? null : update;

@@ -3,7 +3,8 @@ import { assertOptions, type OptionNames } from '../../../basics/src/index.ts';
 import { COMMAND_OPTIONS, QUERY_OPTIONS } from '../call-options.ts';
 import type { CallOptions, QueryOptions } from '../types.ts';
 import { fromJson, toJson } from '../values/json.ts';
-import { Attempts } from './attempts.ts';
+import { Attempts, GREETING } from './attempts.ts';
+import { type Check, ClusterGuard } from './cluster-guard.ts';
 import { Connection } from './connection.ts';
 import { badReply, CLOSED, errorOf, RequestError } from './errors.ts';
 import { CallPolicy, ClientPolicy } from './policy.ts';
@@ -86,6 +87,7 @@ const withoutSlash = (url: string): string => url.replace(/\/$/, '');
 export class Members {
   readonly connection: Connection;
   readonly policy: ClientPolicy;
+  readonly guard: ClusterGuard;
   readonly tokens: TokenSource;
   isClosed = false;
   /** This listener gets each token that the application has given for a call. */
@@ -111,7 +113,8 @@ export class Members {
     if (options.ordered !== undefined && typeof options.ordered !== 'boolean')
       throw new TypeError('ordered: give true or false, or leave it out');
     this.#urls = options.urls;
-    this.connection = new Connection(new Set(options.urls.map(withoutSlash)).size);
+    const { size } = new Set(options.urls.map(withoutSlash));
+    this.connection = new Connection(size);
     this.tokens = new TokenSource(options);
     this.policy = new ClientPolicy({
       members: options.urls.length,
@@ -119,6 +122,7 @@ export class Members {
       ordered: options.ordered,
       random: () => Math.random(),
     });
+    this.guard = new ClusterGuard(this.policy.users, size);
   }
 
   userChanged(): void {
@@ -225,6 +229,7 @@ export class Members {
         const step = policy.next(performance.now());
         if (step === 'end') return;
         if (step === 'get token') await this.#getToken(call);
+        else if (step === 'ask for user') await this.#askForUser(call);
         else if (step === 'send') await this.#send(call);
         else await wait(call, step);
       }
@@ -257,12 +262,29 @@ export class Members {
     policy.onToken(token);
   }
 
-  async #send({ path, policy, attempts, key, signal }: Call): Promise<void> {
-    const headers = requestHeaders(policy.token!, key);
-    const expectMark = key === undefined ? undefined : this.requestMark?.(headers);
+  async #askForUser({ policy, signal }: Call): Promise<void> {
+    const token = policy.renewed!;
+    const attempts = new Attempts(GREETING.body, this.#urls.length);
+    const abort = (): void => attempts.abort();
     policy.onSend(performance.now());
     const url = this.urlOf(policy.member);
-    const answer = await attempts.next(url, path, headers, expectMark);
+    const headers = requestHeaders(token);
+    const check = (): Check => this.guard.check(url, token);
+    signal.addEventListener('abort', abort);
+    const answer = await attempts.next({ url, path: GREETING.path, headers, check });
+    signal.removeEventListener('abort', abort);
+    abort();
+    policy.onUserAnswer(answer, performance.now());
+  }
+
+  async #send({ path, policy, attempts, key, signal }: Call): Promise<void> {
+    const token = policy.token!;
+    const headers = requestHeaders(token, key);
+    const onMark = key === undefined ? undefined : this.requestMark?.(headers);
+    policy.onSend(performance.now());
+    const url = this.urlOf(policy.member);
+    const check = (): Check => this.guard.check(url, token, key !== undefined);
+    const answer = await attempts.next({ url, path, headers, onMark, check });
     if (policy.onAnswer(answer, attempts.wasSent, performance.now())) this.connection.noteAnswer();
     else if (!isCancelled(signal)) this.connection.noteFailure(url);
   }

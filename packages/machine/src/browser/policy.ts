@@ -3,13 +3,15 @@
  * it ends. This file does no I/O and reads no clock; members.ts carries the decisions out.
  *
  * - Order: queued commands are sent one at a time, so that no retry overtakes a later command.
- * - At most once: an idempotency key belongs to one caller, so a command that may have run is never
- *   sent for another caller.
+ * - One user: a call keeps its token until a member refuses it, and then takes another only if that
+ *   is the same user's. An idempotency key belongs to one caller, so a command also runs only once.
  * - Progress: a command that the machine keeps refusing gives way to the commands behind it.
  *
  * All times are in ms.
  */
+import { OPERATOR } from '../introduction.ts';
 import type { Answer, Body, Outcome } from './attempts.ts';
+import { haveSameClaims, Users } from './users.ts';
 
 const FIRST_BACKOFF = 50;
 const LAST_BACKOFF = 2000;
@@ -52,29 +54,6 @@ const isStored = ({ status, body }: Answer): boolean =>
   ![401, 403, 423, 429, 507].includes(status) &&
   !(status === 422 && body.error?.message.includes('in several attempts'));
 
-/** Returns the subject of a JWT with its issuer, or undefined if the token names no subject. */
-function subjectOf(token: string): string | undefined {
-  try {
-    const payload = atob(token.split('.')[1]!.replace(/-/g, '+').replace(/_/g, '/'));
-    const { iss, sub } = JSON.parse(payload) as Record<string, unknown>;
-    return (sub ?? '') === '' ? undefined : JSON.stringify([iss, sub]);
-  } catch {
-    return undefined;
-  }
-}
-
-/**
- * Whether a command that had the token `old` may be retried with the token `next`. If the command
- * may have run, both must name the same user (JWT subject), or it could run twice. If it has
- * certainly not run, two tokens that name no user also count as the same user's, and a command that
- * had no token may take any.
- */
-function mayReplace(old: string, next: string, mayHaveRun: boolean): boolean {
-  const subject = subjectOf(old);
-  if (mayHaveRun) return subject !== undefined && subject === subjectOf(next);
-  return old === '' || (next !== '' && subject === subjectOf(next));
-}
-
 interface ClientSettings {
   /** The number of members. */
   readonly members: number;
@@ -97,8 +76,7 @@ export class ClientPolicy {
   answeredAt = -Infinity;
   /** The total ms for which refused commands have blocked the queue, excluding the current one. */
   stalled = 0;
-  /** The last queued command that reached the machine, by the token of its call. */
-  accepted = { token: '', wasRenewed: false };
+  readonly users = new Users();
 
   constructor(settings: ClientSettings) {
     this.settings = settings;
@@ -143,12 +121,14 @@ interface CallFacts {
 }
 
 /** What a call does next. A number means: wait that many ms, or until the queue changes. */
-type Step = 'get token' | 'send' | 'end' | number;
+type Step = 'get token' | 'ask for user' | 'send' | 'end' | number;
 
 export class CallPolicy {
   readonly isQueued: boolean;
   /** The token of the next attempt. It is empty for a visitor, and undefined until it is known. */
   token: string | undefined;
+  /** The token that is to replace a refused one, while the members are asked for its user. */
+  renewed: string | undefined;
   /** Which member got the latest attempt, counted in the same way as `ClientPolicy.member`. */
   member: number;
   outcome: Outcome = 'not applied';
@@ -162,9 +142,11 @@ export class CallPolicy {
   readonly #stalledBeforeCall: number;
   #mayOvertake = false;
   #needsToken = true;
-  #firstToken = '';
-  #mayHaveExpired = false;
-  #wasRenewed = false;
+  /** Whether a refusal of the token is a reason to look for a renewed one. */
+  #mayHaveExpired: boolean;
+  /** How often a member has answered without naming the user of the renewed token. */
+  #unnamed = 0;
+  readonly #firstMember: number;
   /**
    * When the call times out. It is undefined until the first attempt is sent, and then stays fixed.
    */
@@ -186,11 +168,13 @@ export class CallPolicy {
     this.#facts = facts;
     this.#userChanges = client.userChanges;
     this.member = client.member;
+    this.#firstMember = client.member;
     // A command that renews the token must not wait for the one that needs the token.
     this.isQueued =
       facts.isCommand && !facts.isFromTokenFunction && (client.isOrdered ?? !facts.hasOwnToken);
     const [first] = client.queue;
     this.#hasWaited = this.isQueued && first !== undefined;
+    this.#mayHaveExpired = this.#hasWaited;
     this.#stalledBeforeCall = client.stalled + (first ? first.#refusedFor(facts.calledAt) : 0);
     if (this.isQueued) client.queue.add(this);
   }
@@ -235,6 +219,7 @@ export class CallPolicy {
     if (now < retryAt) return retryAt - now;
     // A command gets its token before it waits in the queue, since the user may change meanwhile.
     if (this.#needsToken && this.isSameUser()) return 'get token';
+    if (this.renewed !== undefined) return 'ask for user';
     if (this.answer !== undefined || this.token === undefined) return 'end';
     return this.isQueued && !this.#isFirst() && !this.#mayOvertake ? Infinity : 'send';
   }
@@ -242,19 +227,56 @@ export class CallPolicy {
   /** Takes the token that the application has now, if the call may use it. */
   onToken(current: string): void {
     const { token } = this;
-    const mayHaveRun = this.outcome === 'unknown' || this.#facts.hasOwnKey;
     this.#needsToken = false;
     if (!this.isSameUser() || current === token) return;
-    if (token === undefined) this.#firstToken = current;
-    else if (this.#facts.isCommand && !mayReplace(token, current, mayHaveRun)) return;
-    this.token = current;
-    // Discard a 401 or 403 that the previous token got, so that the call is sent with the new one.
-    this.#wasRenewed ||= this.answer !== undefined;
+    if (token === undefined) this.token = current;
+    else if (token !== '' && current !== '') this.#renewWith(current);
+  }
+
+  /** Handles the end of the request that has asked a member for the user of `renewed`. */
+  onUserAnswer(answer: Answer | null, now: number): void {
+    const renewed = this.renewed!;
+    if (answer === null || isTransient(answer.status, answer.body)) {
+      this.#failures += 1;
+      this.#onOutage(now);
+    } else if (this.#client.users.of(renewed) === undefined) {
+      // During an upgrade, another member may have a version that names users.
+      this.#unnamed += 1;
+      this.#offset += 1;
+    }
+    this.#renewWith(renewed);
+  }
+
+  #renewWith(renewed: string): void {
+    const { users, settings } = this.#client;
+    const [user, next] = [users.of(this.token!), users.of(renewed)];
+    const mustAsk = user !== undefined && next === undefined && this.#unnamed < settings.members;
+    this.renewed = mustAsk ? renewed : undefined;
+    if (mustAsk) return;
+    const isSame =
+      user === undefined || next === undefined
+        ? this.#trustsClaims() && haveSameClaims(this.token!, renewed)
+        : user === next && this.#keepsKey(user);
+    if (!isSame) return;
+    this.token = renewed;
     this.answer = undefined;
   }
 
+  /**
+   * Whether the claims of a JWT may stand in for a member's word. On a server, a forged token must
+   * not be replaced by the real one of another request, so that needs an outage.
+   */
+  #trustsClaims(): boolean {
+    return this.#facts.isPage || this.#failures > 0 || this.#firstMember !== this.#client.member;
+  }
+
+  /** A leader of 0.10.0 does not find an operator's idempotency key under another token. */
+  #keepsKey(user: string): boolean {
+    const mayHaveRun = this.outcome === 'unknown' || this.#facts.hasOwnKey;
+    return !mayHaveRun || !user.startsWith(OPERATOR);
+  }
+
   onSend(now: number): void {
-    if (this.#deadline === undefined) this.#mayHaveExpired = this.#mayHaveExpiredInQueue();
     this.#deadline = this.deadline;
     this.#sentAt = now;
     this.#retryAt = 0;
@@ -282,9 +304,7 @@ export class CallPolicy {
       this.outcome = 'unknown';
       this.#inDoubtUntil = now + REQUEST_LIFETIME;
     }
-    // A command that may have run keeps its token for as long as the members accept that token.
-    this.#mayHaveExpired = this.outcome === 'unknown';
-    this.#needsToken = !this.#mayHaveExpired;
+    this.#mayHaveExpired = true;
     if (isRefused) this.#onRefusal(now);
     else this.#onOutage(now);
     return isRefused || (answer?.index ?? -1) >= 0;
@@ -317,10 +337,7 @@ export class CallPolicy {
     this.answer = answer;
     this.#needsToken = this.#mayHaveExpired && (status === 401 || status === 403);
     this.#mayHaveExpired = false;
-    if (index < 0) return;
-    if (isStored(answer)) this.outcome = 'not applied';
-    if (this.isQueued)
-      this.#client.accepted = { token: this.#firstToken, wasRenewed: this.#wasRenewed };
+    if (index >= 0 && isStored(answer)) this.outcome = 'not applied';
   }
 
   #onRefusal(now: number): void {
@@ -376,17 +393,5 @@ export class CallPolicy {
   #endRefusals(now: number): void {
     if (this.#isFirst()) this.#client.stalled += this.#refusedFor(now);
     this.#refused = undefined;
-  }
-
-  /**
-   * On a server, the token function may by now return the token of another request, which must not
-   * replace one that was never valid. So outside a page, a renewal needs an outage, or an earlier
-   * command that had the same token or was renewed too.
-   */
-  #mayHaveExpiredInQueue(): boolean {
-    const { member, accepted } = this.#client;
-    if (!this.#hasWaited || this.token === '') return false;
-    if (this.#facts.isPage || member !== this.member) return true;
-    return accepted.token === this.token || accepted.wasRenewed;
   }
 }

@@ -70,6 +70,8 @@ export class Subscription<One extends Query> {
   startTime: number | undefined;
   /** How many ms the response headers took to arrive. It is added to the shorter timeouts. */
   roundTrip = 0;
+  /** The `user` in the member's introduction, if it has sent one. */
+  user: string | undefined;
   isChanging = false;
   hasFallenSilent = false;
   readonly #controller = new AbortController();
@@ -103,10 +105,11 @@ export class Subscription<One extends Query> {
     this.#controller.abort();
   };
 
-  async open(headers: Headers): Promise<Response> {
+  /** `parameter` is added to the header Accept. */
+  async open(headers: Headers, parameter: string): Promise<Response> {
     this.#headers = headers;
     // Unlike a header of our own, this one needs no change to a proxy's rules for CORS.
-    headers.set('accept', 'text/event-stream; version=2');
+    headers.set('accept', `text/event-stream; version=2${parameter}`);
     const response = await this.#post(this.firstQueries.map(requestOf), this.silence, SILENCE);
     this.roundTrip = Math.min(performance.now() - this.began, MAX_ROUND_TRIP);
     return response;

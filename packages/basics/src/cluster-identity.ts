@@ -1,6 +1,6 @@
 /**
  * Checks that each connection leads to the client's own cluster, and that the cluster's log has not
- * been rolled back.
+ * been rolled back. `seedraft/client` and `seedraft/browser` both follow these rules.
  *
  * Two clusters can have the same name. A session id is a log index, so in a different log (another
  * "history") the same id may belong to another client. The client therefore uses a new connection
@@ -8,9 +8,42 @@
  * directory) or history, and a log that reaches the highest index that the client has seen
  * committed.
  */
-import type { MemberStatus } from '../../../wire/src/index.ts';
-import { incarnationsOf } from '../../../wire/src/index.ts';
-import type { Connection, Standing } from './connection.ts';
+
+/** The fields of a member's status that identify its cluster and its log. */
+export interface ClusterFacts {
+  readonly incarnation: string;
+  readonly configuration: {
+    readonly members: readonly { readonly role: string; readonly incarnation: string }[];
+  };
+  readonly history?: { readonly id: string };
+  readonly isDev?: true;
+  readonly role: string;
+  readonly term: number;
+  readonly leader: number;
+  readonly commitIndex: number;
+  readonly leaderCommitIndex?: number;
+  readonly lastIndex: number;
+  readonly uptime: number;
+}
+
+/**
+ * What the client has concluded from a member's status.
+ *
+ * `own`: the member belongs to the client's cluster. `behind`: it does too, but lacks committed
+ * entries, so it gets only requests that any member can answer. `stranger`: it belongs to another
+ * cluster of the same name. `unknown`: its status has not been checked yet. The last two get only
+ * requests that the caller explicitly sends to their address.
+ */
+export type Standing = 'own' | 'behind' | 'unknown' | 'stranger';
+
+/** A connection to a member. For the browser client, each request counts as one. */
+export interface Peer {
+  standing: Standing;
+  readonly isTrusted: boolean;
+  /** The member's id, and the leader that it named last; 0 if unknown. */
+  readonly member: number;
+  readonly leader: number;
+}
 
 /**
  * A leader that lacks committed entries may have been rolled back, or may be deposed without
@@ -47,7 +80,7 @@ export class Identity {
   #hasAskedForHistory = false;
   /** Whether the client's cluster is the member of `seedraft dev`. */
   #isDev = false;
-  #required = new WeakMap<Connection, RequiredEntries>();
+  #required = new WeakMap<Peer, RequiredEntries>();
   /** The highest index that the client has seen committed, and when it first saw it. */
   #committed = 0;
   #committedAt = -Infinity;
@@ -86,7 +119,7 @@ export class Identity {
   }
 
   /** Marks a connection as unchecked. Call this before requesting its member's first status. */
-  challenge(connection: Connection): void {
+  challenge(connection: Peer): void {
     connection.standing = 'unknown';
     this.#required.set(connection, {
       index: this.#committed,
@@ -100,7 +133,7 @@ export class Identity {
    * Notes the leader that a member has announced. Returns whether the client should request the
    * announcing member's status again.
    */
-  onNews(connection: Connection, leader: number): boolean {
+  onNews(connection: Peer, leader: number): boolean {
     const required = this.#required.get(connection);
     if (required !== undefined && leader !== 0 && leader !== connection.member)
       required.mayHave = true;
@@ -114,7 +147,7 @@ export class Identity {
    * Classifies a member by its status. If the member belongs to the client's cluster, the client
    * remembers the incarnations and the history in that status, which it requested at `askedAt`.
    */
-  judge(at: number, askedAt: number, connection: Connection, status: MemberStatus): Finding {
+  judge(at: number, askedAt: number, connection: Peer, status: ClusterFacts): Finding {
     if (this.isKnown && !this.#recognises(status)) return 'stranger';
     this.#learn(status);
     if (!connection.isTrusted) this.#disconnectedAt = Math.min(this.#disconnectedAt, this.#heardAt);
@@ -157,12 +190,12 @@ export class Identity {
    * history of its backup until it jumps, so the member must also have the client's entries. A
    * parent history proves nothing, since a restore forks as a move can.
    */
-  #recognises(status: MemberStatus): boolean {
+  #recognises(status: ClusterFacts): boolean {
     if (incarnationsOf(status).some((one) => this.#incarnations.has(one))) return true;
     return this.#hasKnownHistory(status) && status.commitIndex >= this.#committed;
   }
 
-  #hasKnownHistory({ history }: MemberStatus): boolean {
+  #hasKnownHistory({ history }: ClusterFacts): boolean {
     return history !== undefined && this.#histories.has(history.id);
   }
 
@@ -171,7 +204,7 @@ export class Identity {
    * a stranger for a moment: while it joins or catches up, or before the first leader has recorded
    * the incarnations.
    */
-  isOfOtherCluster(status: MemberStatus): boolean {
+  isOfOtherCluster(status: ClusterFacts): boolean {
     const { members } = status.configuration;
     return (
       !this.#hasKnownHistory(status) &&
@@ -184,7 +217,7 @@ export class Identity {
    * Whether the client may forget what it knows, and take this member's cluster for its own. It may
    * if it has met no working cluster yet, or if `seedraft dev` has replaced its data directory.
    */
-  mayStartAfresh(status: MemberStatus): boolean {
+  mayStartAfresh(status: ClusterFacts): boolean {
     return !this.#isSettled || (this.#isDev && status.isDev === true);
   }
 
@@ -216,7 +249,7 @@ export class Identity {
   }
 
   /** Forgets the old cluster and log, and treats this member's cluster as the client's own. */
-  startAfresh(status: MemberStatus): void {
+  startAfresh(status: ClusterFacts): void {
     this.#incarnations.clear();
     this.#histories.clear();
     this.#required = new WeakMap();
@@ -227,7 +260,7 @@ export class Identity {
     this.#learn(status);
   }
 
-  #learn(status: MemberStatus): void {
+  #learn(status: ClusterFacts): void {
     for (const incarnation of incarnationsOf(status)) this.#incarnations.add(incarnation);
     if (status.history?.id) this.#histories.add(status.history.id);
     this.#isDev = status.isDev === true;
@@ -235,16 +268,19 @@ export class Identity {
   }
 }
 
-/** Whether a member has taken part in a working cluster. */
-function hasBegun({ lastIndex, leader }: MemberStatus): boolean {
-  return lastIndex > 0 || leader !== 0;
+/**
+ * Returns the incarnations (ids of data directories) that a member knows: its own, and those in its
+ * cluster configuration.
+ */
+export function incarnationsOf(status: {
+  readonly incarnation: string;
+  readonly configuration: { readonly members: readonly { readonly incarnation: string }[] };
+}): string[] {
+  const members = status.configuration.members.map(({ incarnation }) => incarnation);
+  return [status.incarnation, ...members].filter((one) => one !== '');
 }
 
-/** Whether a status has the fields that identify the cluster. All released versions send them. */
-export function isIdentified(value: unknown): value is MemberStatus {
-  const status = value as Partial<MemberStatus> | null;
-  const members = status?.configuration?.members;
-  return (
-    typeof status?.incarnation === 'string' && Array.isArray(members) && members.every(Boolean)
-  );
+/** Whether a member has taken part in a working cluster. */
+function hasBegun({ lastIndex, leader }: ClusterFacts): boolean {
+  return lastIndex > 0 || leader !== 0;
 }

@@ -1,0 +1,110 @@
+/** Proves that the browser client stays with its cluster. The members' introductions are real. */
+import { expect, test, vi } from 'vitest';
+import { Introductions } from '../../../packages/api/src/machine/introductions.ts';
+import { after, fail, finish, open, useVirtualTime } from './cluster-double.ts';
+
+useVirtualTime();
+
+/** Starts a member, which leads unless `status` says otherwise. Its log holds its commands. */
+function start(name, id, log = [], status = {}) {
+  const startedAt = performance.now();
+  const members = [1, 2].map((one) => ({ role: 'voter', incarnation: `${name} ${one}` }));
+  const introductions = new Introductions({
+    status: () => ({
+      incarnation: `${name} ${id}`,
+      configuration: { members },
+      history: { id: name },
+      role: 'leader',
+      term: 1,
+      leader: id,
+      commitIndex: log.length + 1,
+      lastIndex: log.length + 1,
+      uptime: performance.now() - startedAt,
+      ...status,
+    }),
+  });
+  async function run([group], input) {
+    if (group === 'commands') log.push(input);
+    const headers = { 'seedraft-index': log.length + 1 };
+    if (group !== 'live')
+      return { type: 'application/json', headers, body: `{"result":"${name}"}` };
+    return { type: 'text/event-stream', body: `id: 1\ndata: {"at":0,"result":"${name}"}\n\n` };
+  }
+  async function answer(segments, init) {
+    const headers = Object.fromEntries(init.headers);
+    const request = { segments, headers, token: '', access: 'write' };
+    const { body, type, ...rest } = await introductions.answer(request, null, () =>
+      run(segments, init.body),
+    );
+    return new Response(body, { headers: { ...rest.headers, 'content-type': type } });
+  }
+  return { log, answer };
+}
+
+/** Returns a client whose URLs lead to `hosts`, and which has sent one command to the first. */
+async function openAt(hosts) {
+  vi.mocked(Math.random).mockReturnValue(0);
+  vi.stubGlobal('fetch', async (url, init) => {
+    const [, host, ...segments] = url.split('/');
+    await after(10);
+    return hosts[host]?.answer(segments, init) ?? fail();
+  });
+  const client = open({ urls: Object.keys(hosts).map((host) => `/${host}`) });
+  expect(await finish([client.commands.book(0)])).toMatchObject([{ code: 'ok' }]);
+  return client;
+}
+
+const callAll = ({ commands, queries, live }) =>
+  finish([commands.book(1), queries.guest(), live.guest().next()]);
+
+test('while its cluster is down, calls wait for it, and none runs on another', async () => {
+  const [own, other] = [start('production', 1), start('staging', 1)];
+  const hosts = { a: own, b: other };
+  const client = await openAt(hosts);
+  hosts.a = undefined;
+  const first = client.live.guest().next();
+  expect(await finish([client.commands.book(1), client.queries.guest()])).toMatchObject(
+    Array(2).fill({ code: 'WRONG_CLUSTER', at: 30_000 }),
+  );
+  hosts.a = start('production', 2, own.log);
+  await finish([first.then(() => client.close())]);
+  expect((await first).value).toBe('production');
+  expect(other.log).toEqual([]);
+});
+
+test('if another cluster answers at every URL, calls and live queries fail at once', async () => {
+  const [own, other] = [start('production', 1), start('restored', 1)];
+  const hosts = { a: own };
+  const client = await openAt(hosts);
+  hosts.a = other;
+  expect(await callAll(client)).toEqual(
+    Array(3).fill({ code: 'WRONG_CLUSTER', outcome: 'not applied', at: expect.closeTo(10, -1) }),
+  );
+  hosts.a = own;
+  await finish([client.commands.book(2)]);
+  expect([own.log, other.log]).toEqual([['0', '2'], []]);
+});
+
+test('a rollback ends the client, but a follower that lags does not', async () => {
+  const own = start('production', 1);
+  const lagging = start('production', 2, [], { role: 'follower', leader: 1 });
+  const hosts = { a: own, b: lagging };
+  const client = await openAt(hosts);
+  hosts.a = undefined;
+  setTimeout(() => lagging.log.push('0'), 5000);
+  await finish([client.commands.book(1)]);
+  expect(lagging.log).toEqual(['0', '1']);
+
+  hosts.b = start('production', 2, ['0']);
+  expect(await callAll(client)).toMatchObject(Array(3).fill({ code: 'WRONG_CLUSTER' }));
+  expect(hosts.b.log).toEqual(['0']);
+});
+
+test('a client of dev follows it to new data, but not to a cluster', async () => {
+  const hosts = { a: start('first', 1, [], { isDev: true }) };
+  const client = await openAt(hosts);
+  hosts.a = start('reset', 1, [], { isDev: true });
+  expect(await finish([client.commands.book(1)])).toMatchObject([{ code: 'ok' }]);
+  hosts.a = start('production', 1);
+  expect(await finish([client.commands.book(2)])).toMatchObject([{ code: 'WRONG_CLUSTER' }]);
+});
