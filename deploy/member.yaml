@@ -1,6 +1,6 @@
 # /etc/seedraft/member.yaml: settings of one member, as `seedraft serve --help` names them. Flags
 # and SEEDRAFT_* variables override this file. The bootstrap settings apply only to the first start.
-# With a relative path, a start from another working directory would create a second cluster.
+# A cluster is created only at an absolute path.
 data: /var/lib/seedraft
 bootstrap: true
 cluster: blue

@@ -44,7 +44,11 @@ async function serveUntilLeader(build: string, folder: string): Promise<void> {
     `--bootstrap --cluster bench --id 1 --members 1=${peer}/${client} --log-format json ` +
     `--peer-listen ${peer} --client-listen ${client} --http-listen ${http}`;
   const bin = path.join(build, 'packages/seedraft/bin/seedraft.js');
-  const member = spawn(process.execPath, [bin, 'serve', ...flags.split(' ')], { cwd: folder, env });
+  const member = spawn(
+    process.execPath,
+    [bin, 'serve', '--data', path.join(folder, 'seedraft-data'), ...flags.split(' ')],
+    { cwd: folder, env },
+  );
   let log = '';
   for (const stream of [member.stdout, member.stderr]) {
     createInterface(stream).on('line', (line) => {

@@ -39,10 +39,10 @@ test('an archive outlasts an upgrade and a rollback', async ({ skip }) => {
   async function restart(member, program, flags = '') {
     await member.process?.end('SIGTERM');
     const { id, peerAddress, clientAddress, http } = member;
-    const line = `serve --bootstrap --cluster shop --id ${id} --members ${list} --data n${id}
+    const line = `serve --bootstrap --cluster shop --id ${id} --members ${list}
       --peer-listen ${peerAddress} --client-listen ${clientAddress} --http-listen ${http}
       --backup ${PREFIX} --archive 1h --archive-every 200ms ${flags}`;
-    const args = [...program, ...line.trim().split(/\s+/)];
+    const args = [...program, ...line.trim().split(/\s+/), '--data', `${place.cwd}/n${id}`];
     const started = new MemberProcess({ file: process.execPath, args, ...place }).start();
     onTestFinished(() => started.end('SIGKILL'));
     member.process = started;

@@ -2,15 +2,15 @@
  * Proves that a member still starts from the same file if YAML's type conversion once changed its
  * name or directory.
  */
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdtempSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePort } from '../node/free-ports.ts';
 import { serve, statusAt } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 
-test('"cluster: 2024.10" and "data: 01" still open "2024.1" in "1"', async () => {
+test('no cluster is created at a relative path, but "cluster: 2024.10" and "data: 01" still open "2024.1" in "1"', async () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-converted-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const [peer, http] = [await freePort(), await freePort()].map((port) => `127.0.0.1:${port}`);
@@ -23,7 +23,17 @@ test('"cluster: 2024.10" and "data: 01" still open "2024.1" in "1"', async () =>
   };
   const clusterId = async () => (await until('a status', () => statusAt(http))).clusterId;
 
-  const founder = startServing('cluster: "2024.1"\ndata: "1"');
+  for (const [data, remedy] of [
+    ['~/1', path.join(homedir(), '1')],
+    ['"1"', path.join(realpathSync(folder), '1')],
+  ]) {
+    const relative = startServing(`cluster: c\ndata: ${data}`);
+    expect(await relative.ended).toBe(64);
+    expect(relative.output.replaceAll(/\s+/g, ' ')).toContain(`give --data ${remedy}`);
+  }
+  expect(readdirSync(folder)).toEqual(['member.yaml']);
+
+  const founder = startServing(`cluster: "2024.1"\ndata: ${path.join(folder, '1')}`);
   expect(await clusterId()).toBe('2024.1');
   await founder.end('SIGTERM');
 

@@ -181,7 +181,7 @@ test('serve names a taken port by its flag, and exits with 64', async () => {
   const other = await member('taken');
   const running = await createNode(other);
   onTestFinished(() => running.stop());
-  const serve = `serve --bootstrap --cluster c --data served --peer-listen 127.0.0.1:${await freePort()}`;
+  const serve = `serve --bootstrap --cluster c --data ${path.join(folder, 'served')} --peer-listen 127.0.0.1:${await freePort()}`;
   for (const [ports, message] of [
     [`--http-listen ${other.address}`, /--http-listen: .* Give another, or off/],
     [`--http-listen off --api redis=${other.address}`, /--api, redis: /],

@@ -28,7 +28,8 @@ function storeOf(written) {
   return new S3Backups(bucket, 'team/');
 }
 
-const latest = (written) => selectBackup({ backups: storeOf(written) }, { latest: true });
+const latest = (written, mayAssumeSuccessor = true) =>
+  selectBackup({ backups: storeOf(written) }, { latest: true, mayAssumeSuccessor });
 
 test('backup names and --from accept any safe integer as a log index', async () => {
   await fc.assert(
@@ -52,6 +53,14 @@ test.each([
   ['a leader that has not moved', 'shop 6 a+1 2 this, shop 7 a 3 this, shop 9 a+1 4 1-2', 2],
 ])('--latest finds the newest data despite %s', async (_, written, at) => {
   expect(readName(await latest(written)).takenAt).toBe(START + at);
+});
+
+test.each([
+  ['a restored cluster', `shop 9, ${restoredAt(0.5)}`],
+  ['a forced one', `shop 9, ${FORCED} 3e15`],
+  ['copied directories', 'shop 5 a 1 this, shop 6 a+1 2 this, shop 9 a+1 2 2-2'],
+])('a restore does not choose between an original and %s', async (_, written) => {
+  await expect(latest(written, false)).rejects.toThrow(/may be a rehearsal.*(\n.*\.backup .*){2}$/);
 });
 
 test.each([

@@ -87,6 +87,7 @@ export { askStatus } from './serve/ask-leader.ts';
 export type { BackupSchedule } from './serve/backup-schedule.ts';
 export { startWithConvertedCluster, withConvertedPaths } from './serve/converted-settings.ts';
 export { eventWriter } from './serve/event-log.ts';
+export { onlyInAbsolute } from './serve/founding-directory.ts';
 export { createLogger, type Logger } from './serve/log.ts';
 export { LogThrottle } from './serve/log-throttle.ts';
 export { nodeOptions, peerSecurity } from './serve/node-options.ts';

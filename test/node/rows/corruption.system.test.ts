@@ -2,7 +2,7 @@
  * Proves, on the real LevelDB: a member finds an old row that is back by itself, gives its rows up
  * only for sound ones, and can be backed up meanwhile; `backup --check` and `restore` see the fault.
  */
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 import { defineMachine, table } from 'seedraft';
@@ -125,9 +125,13 @@ test('a lone member keeps its rows, is backed up and restored, and accepts them 
   const file = path.join(folder, 'wrong.backup');
   const backup = await seedraft('backup', file, '--at', nodes[0].clientAddress);
   expect(backup).toMatchObject({
-    code: 0,
+    code: 1,
     stderr: expect.stringContaining('does not match its digest'),
   });
+  const earlier = path.join(folder, 'earlier.backup');
+  writeFileSync(earlier, 'sound');
+  const forced = await seedraft('backup', earlier, '--force', '--at', nodes[0].clientAddress);
+  expect([forced.code, readFileSync(earlier, 'utf8')]).toEqual([1, 'sound']);
   const check = await seedraft('backup', '--check', file, '--json');
   expect([check.code, JSON.parse(check.stdout).error.code]).toEqual([1, 'BACKUP_DAMAGED']);
   const copy = await restored(file);
@@ -143,6 +147,9 @@ test('a lone member keeps its rows, is backed up and restored, and accepts them 
   expect(status).toMatchObject({ code: 1, stdout: expect.stringContaining('STATE_CORRUPT') });
   writeFileSync(order, '');
   await until('the end of the problem', () => !problemOf(nodes[0]));
+  const both = [nodes[0].clientAddress, copy.clientAddress].join();
+  const mixed = await seedraft('backup', earlier, '--force', '--endpoints', both);
+  expect([mixed.code, mixed.stderr]).toEqual([64, expect.stringContaining('WRONG_CLUSTER')]);
   for (const { clientAddress } of [nodes[0], copy]) {
     await seedraft('backup', file, '--force', '--at', clientAddress);
     const { stdout } = await seedraft('backup', '--check', file, '--json');
@@ -174,6 +181,13 @@ test('two members that have diverged serve nothing, also after a restart, until 
   const order = path.join(dataOf(1), 'accept-state');
   expect(verdictOf(nodes[1]).sentence).toContain(`create the file ${order} while the member runs`);
   await expect(nodes[0].queries.ids(undefined, { timeout: 300 })).rejects.toThrow(/STATE_DIVERGED/);
+  const file = path.join(temporaryFolder(), 'disputed.backup');
+  const backup = await seedraft('backup', file, '--stale', '--at', nodes[1].clientAddress);
+  expect([backup.code, backup.stderr, existsSync(file)]).toEqual([
+    1,
+    expect.stringContaining('STATE_DIVERGED'),
+    true,
+  ]);
 
   writeFileSync(order, '');
   await until('the end of both verdicts', () => !nodes.some(verdictOf));
@@ -205,7 +219,7 @@ test('a lone member with a stale page of a table is backed up, and that backup i
   await start(0);
   expect(problemOf(nodes[0]).sentence).toContain('serves no commands or reads');
   const file = path.join(folder, 'wrong.backup');
-  expect((await seedraft('backup', file, '--stale', '--at', nodes[0].clientAddress)).code).toBe(0);
+  expect((await seedraft('backup', file, '--stale', '--at', nodes[0].clientAddress)).code).toBe(1);
   expect((await seedraft('backup', '--check', file)).code).toBe(1);
   const copy = await restored(file, { machine });
   expect(await copy.queries.read(2)).toBe('old2');

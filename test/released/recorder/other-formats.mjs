@@ -22,7 +22,7 @@ export const recordArchive = (release, file) =>
     symlinkSync(release.build, path.join(cwd, 'release'));
     symlinkSync(path.join(ROOT, 'node_modules'), path.join(cwd, 'node_modules'));
     const args = `--preserve-symlinks --preserve-symlinks-main release/${BIN}
-      serve --bootstrap --cluster shop --id 1 --members ${MEMBERS} --data n1
+      serve --bootstrap --cluster shop --id 1 --members ${MEMBERS} --data ${path.join(cwd, 'n1')}
       --peer-listen ${ADDRESSES.address} --client-listen ${ADDRESSES.clientAddress}
       --http-listen ${HTTP_ADDRESS} --backup s3://bucket/ --archive 1h --archive-every 200ms`;
     const program = { file: process.execPath, args: args.split(/\s+/) };

@@ -120,7 +120,7 @@ test('restores to random moments equal the model, also on the restored cluster',
       .chain((n) => fc.integer({ min: times[n - 1], max: times[n] - 1 }));
     for (const date of await fc.sample(fc.noBias(moments), { numRuns: MOMENTS, seed: version }))
       await expectModel(`${source} --to ${new Date(date).toISOString()}`, version, date);
-    await expectModel(`--backup ${PREFIX} --latest`, version, Infinity);
+    await expectModel(`${source} --latest`, version, Infinity);
     const causes = (
       await lines(
         `changes ${PREFIX} --history ${history.id} --from ${new Date(min).toISOString()} --json`,
@@ -130,7 +130,9 @@ test('restores to random moments equal the model, also on the restored cluster',
     if (version === 3) break;
 
     for (const { id } of members)
-      await json(`restore ${PREFIX} --latest --data n${id} --id ${id} --members ${list} --json`);
+      await json(
+        `restore ${PREFIX} --latest --history ${history.id} --data n${id} --id ${id} --members ${list} --json`,
+      );
     await Promise.all(members.map((member) => start(member, `--data n${member.id}`)));
     await archived();
   }

@@ -58,7 +58,7 @@ test('failed or lost backups are reported, and --bootstrap is refused even if on
   );
 });
 
-test('without an archive, a copied cluster deletes no backup of the original, and restore --latest is refused once both have run', async () => {
+test('without an archive, a copied cluster deletes no backup of the original, and only --check follows it, until both have run', async () => {
   const { store, members, list, start, file, seedraft, refuses } = await deployment(
     1,
     '--backup-every 1s --backup-keep 1',
@@ -79,7 +79,9 @@ test('without an archive, a copied cluster deletes no backup of the original, an
   expect(backupsIn(store)).toEqual(expect.arrayContaining(before));
 
   const restore = `restore ${PREFIX} --latest --members ${list} --data`;
-  expect(await seedraft(`${restore} moved`)).toMatchObject({
+  const check = `backup --check ${PREFIX} --latest`;
+  await refuses(`${restore} moved`, /may be a rehearsal/);
+  expect(await seedraft(check)).toMatchObject({
     code: 0,
     stderr: expect.stringMatching(/following.*copy for a test/s),
   });
@@ -89,7 +91,7 @@ test('without an archive, a copied cluster deletes no backup of the original, an
     await member.process.said(/deleted \d old backup/);
     await member.process.end('SIGTERM');
   }
-  await refuses(`${restore} refused`, /--latest: several/);
+  await refuses(check, /--latest: several/);
 });
 
 test('status names a member with other settings for backups', async () => {

@@ -319,13 +319,19 @@ test('a restore continues into the history of a copy only if the original wrote 
   const archiveOf = ({ id }) => paths(new RegExp(`/${id}/`));
   const following = saying(new RegExp(`following history ${last.id}.*--history ${first.id}`), 0);
 
-  expect(await restore(LATEST)).toMatchObject({ ...following, stateDigest: last.stateDigest });
+  for (const source of [LATEST, `${PREFIX} --to ${last.time}`])
+    expect(await restore(source)).toMatchObject(
+      saying(/may be a rehearsal.*(--history .*){3}/s, 64),
+    );
   expect(await seedraft(CHECK)).toMatchObject(following);
   expect(await restore(`${LATEST} --history ${first.id}`)).toMatchObject({
     stateDigest: first.stateDigest,
   });
   for (const { time, id } of lives)
-    expect(await restore(`${PREFIX} --to ${time}`)).toMatchObject({ code: 0, history: id });
+    expect(await restore(`${PREFIX} --to ${time} --history ${id}`)).toMatchObject({
+      code: 0,
+      history: id,
+    });
   expect(await restore(`${PREFIX} --to ${first.stopped}`)).toMatchObject({
     stateDigest: first.stateDigest,
   });
@@ -350,7 +356,7 @@ test('a restore continues into the history of a copy only if the original wrote 
     () => remove(...lives.flatMap(archiveOf)),
   ]) {
     strike();
-    expect(await restore(LATEST)).toMatchObject(following);
+    expect(await seedraft(CHECK)).toMatchObject(following);
     reset();
   }
 
@@ -374,7 +380,7 @@ test('a restore continues into the history of a copy only if the original wrote 
     () => remove(...backupsOf(last), ...paths(new RegExp(`${last.id}/log/`))),
   ]) {
     strike();
-    expect(await restore(LATEST)).toMatchObject(saying(listing, 64));
+    expect(await seedraft(CHECK, { env: { COLUMNS: '10000' } })).toMatchObject(saying(listing, 64));
     expect(await restore(`${PREFIX} --to ${last.time}`)).toMatchObject({ code: 64 });
     expect(await restore(`${LATEST} --history ${first.id}`)).toMatchObject({ code: 0 });
     reset();

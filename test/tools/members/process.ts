@@ -1,6 +1,7 @@
 /** The child process of a member, with its output and exit. None outlives this process. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
+import path from 'node:path';
 import type { MemberStatus } from 'seedraft/wire';
 import { BIN } from '../command.ts';
 import { waitFor } from '../until.ts';
@@ -92,14 +93,20 @@ export class MemberProcess {
   }
 }
 
-/** Starts `seedraft serve`. */
+/** Starts `seedraft serve`. With `--bootstrap`, the data directory is made absolute, as it must be. */
 export function serve(
   flags: readonly string[],
   cwd: string,
   env: NodeJS.ProcessEnv = {},
   node = process.execPath,
 ): MemberProcess {
-  return new MemberProcess({ file: node, args: [BIN, 'serve', ...flags], cwd, env }).start();
+  const args = [BIN, 'serve', ...flags];
+  if (flags.includes('--bootstrap')) {
+    const at = args.lastIndexOf('--data') + 1;
+    if (at === 0) args.push('--data', path.resolve(cwd, 'seedraft-data'));
+    else args[at] = path.resolve(cwd, args[at]!);
+  }
+  return new MemberProcess({ file: node, args, cwd, env }).start();
 }
 
 /** Starts `seedraft compat`, the launcher that takes another system's flags. */

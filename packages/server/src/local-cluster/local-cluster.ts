@@ -135,7 +135,7 @@ export class LocalCluster {
   #commonFlags(member: LocalMember): string[] {
     return [
       '--data',
-      member.data,
+      path.resolve(member.data),
       '--name',
       member.name,
       '--peer-listen',

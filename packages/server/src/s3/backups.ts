@@ -228,8 +228,10 @@ export class S3Backups {
     const encoded = encodeBackup(about, all());
     const bytes = await this.bucket.write(key, metadata, encoded, signal, expectedBytes);
 
+    let isValid = false;
     try {
       const checked = await this.check(key, signal);
+      isValid = true;
       if (checked.bytes !== bytes || !isDeepStrictEqual(checked.about, about)) {
         throw new S3Failure(
           'BACKUP_DAMAGED',
@@ -237,8 +239,10 @@ export class S3Backups {
         );
       }
     } catch (error) {
+      // A valid backup under a key that the operator chose may be that of another job.
+      const isOwn = !isValid || options.key === null;
       // The damage is the error to report, even if these credentials may not delete.
-      if (isInvalidBackup(error)) await this.bucket.remove(key, signal).catch(() => {});
+      if (isOwn && isInvalidBackup(error)) await this.bucket.remove(key, signal).catch(() => {});
       throw error;
     }
     return { key, bytes };

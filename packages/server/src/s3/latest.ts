@@ -1,6 +1,6 @@
 /**
- * Selects the backup for `--latest`. A wrong choice would lose data unnoticed, so the operator must
- * choose unless the backups are those of one cluster and of the recoveries that followed it.
+ * Selects the backup for `--latest`. A wrong choice would lose data unnoticed, and the backups of a
+ * rehearsal look like those of a recovery. So the operator must choose between several clusters.
  */
 import { type BackupOrigin, MIN_JUMP } from '../../../replica/src/index.ts';
 import { UsageError } from '../../../support/src/index.ts';
@@ -15,11 +15,14 @@ import { folderOfKey } from './location.ts';
 export const originalFolder = ({ key }: StoredBackup): string =>
   originalName(folderOfKey(key).slice(0, -1));
 
-/** `found` must be sorted newest first, and not be empty. Throws UsageError if it is ambiguous. */
+/**
+ * `found` must be sorted newest first, and not be empty. Throws UsageError if it is ambiguous. With
+ * `assume`, which is told of it, a cluster that may have replaced another is taken to have done so.
+ */
 export async function selectLatest(
   backups: S3Backups,
   found: readonly StoredBackup[],
-  note: (message: string) => void,
+  assume: ((message: string) => void) | null,
 ): Promise<StoredBackup> {
   const folders = new Map<string, StoredBackup[]>();
   for (const backup of found) {
@@ -28,7 +31,7 @@ export async function selectLatest(
     folders.get(folder)!.push(backup);
   }
   const [current, ...earlier] = [...folders.values()];
-  const latest = await latestInFolder(backups, current!, note);
+  const latest = await latestInFolder(backups, current!, assume);
 
   // A cluster that went on beside the restored one, as during a rehearsal, was not replaced by it.
   const isReplaced = (backup: StoredBackup): boolean =>
@@ -36,10 +39,11 @@ export async function selectLatest(
     backup.name.takenAt < existedBy(current!.at(-1)!) &&
     backup.name.index <= latest.name.index;
   const lastOfOthers = earlier.map(([last]) => last!);
-  if (!lastOfOthers.every(isReplaced)) throw ambiguous(backups, [latest, ...lastOfOthers]);
+  if (!lastOfOthers.every((one) => assume && isReplaced(one)))
+    throw ambiguous(backups, [latest, ...lastOfOthers]);
   const [replaced] = lastOfOthers;
   if (replaced !== undefined)
-    note(
+    assume?.(
       `following the recovered cluster ${latest.name.clusterId}, since ${replaced.name.clusterId} has made no backup since the recovery. If the recovery was only a rehearsal, give ${backups.url(folderOfKey(replaced.key))} in place of the prefix`,
     );
   return latest;
@@ -60,7 +64,7 @@ function existedBy({ name: { index, takenAt } }: StoredBackup): number {
 async function latestInFolder(
   backups: S3Backups,
   all: readonly StoredBackup[],
-  note: (message: string) => void,
+  assume: ((message: string) => void) | null,
 ): Promise<StoredBackup> {
   const newest = all[0]!;
   const highest = all.reduce((best, one) => (one.name.index > best.name.index ? one : best));
@@ -70,8 +74,9 @@ async function latestInFolder(
     const rival = await rivalOf(backups, { ...origin, first }, all);
     if (rival !== undefined) throw ambiguous(backups, [newest, rival]);
     const before = all.find(({ modified }) => modified < first.modified);
+    if (before !== undefined && assume === null) throw ambiguous(backups, [newest, before]);
     if (before !== undefined && highest === newest)
-      note(
+      assume?.(
         `following the backups of moved data directories, since no other cluster seems to be making backups under this prefix. If those directories are a copy for a test, give ${backups.url(before.key)} in place of the prefix`,
       );
   }
@@ -110,6 +115,6 @@ async function rivalOf(
 function ambiguous(backups: S3Backups, candidates: readonly StoredBackup[]): UsageError {
   const lines = candidates.map(({ key, bytes }) => `\n  ${backups.url(key)} (${bytes} bytes)`);
   return new UsageError(
-    `--latest: several clusters have backups there. Leave out --latest, and name the last backup of the right one:${lines.join('')}`,
+    `--latest: several clusters have backups there, and any of them may be a rehearsal. Leave out --latest, and name the last backup of the right one:${lines.join('')}`,
   );
 }

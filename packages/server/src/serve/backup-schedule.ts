@@ -79,7 +79,8 @@ export class BackupSchedule {
 
   /** Returns a start that creates no cluster whose name has backups. */
   guarded(start: Start, signal?: AbortSignal): Start {
-    if (start.how !== 'bootstrap') return start;
+    // A start that has a guard already creates no cluster in any case.
+    if (start.how !== 'bootstrap' || start.guard !== undefined) return start;
     if (!this.#settings.ignoresBackups)
       return { ...start, guard: bootstrapGuard(this.#backups, start, this.#logger, signal) };
     this.#logger.warn(

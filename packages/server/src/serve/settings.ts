@@ -48,7 +48,11 @@ function setting<T extends SettingValue>(kind: Kind<T>, fallback: T, help: strin
 }
 
 const TABLE = {
-  data: setting(path, 'seedraft-data', 'the data directory of this member'),
+  data: setting(
+    path,
+    'seedraft-data',
+    'the data directory of this member; --bootstrap creates a cluster only at an absolute path',
+  ),
   name: setting(text, '', 'name of this member (default: n<id>)'),
   machine: setting(
     path,

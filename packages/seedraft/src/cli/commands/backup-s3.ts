@@ -37,15 +37,22 @@ export async function writeToS3(
   expectedBytes: number,
 ): Promise<{ readonly name: string; readonly bytes: number }> {
   const { backups, key, isObject } = await openLocation(destination, flags);
+  async function assertFree(): Promise<void> {
+    if (!isObject || flags.force || (await backups.bucket.metadata(key, signal)) === null) return;
+    throw new UsageError(
+      `OBJECT_EXISTS: ${destination} already exists. Choose another key, or use --force.`,
+    );
+  }
+  /** Another job may write the same key while this one uploads. */
+  async function* whileFree(): AsyncGenerator<Uint8Array, void> {
+    yield* chunks;
+    await assertFree();
+  }
   try {
-    if (isObject && !flags.force && (await backups.bucket.metadata(key, signal)) !== null) {
-      throw new UsageError(
-        `OBJECT_EXISTS: ${destination} already exists. Choose another key, or use --force.`,
-      );
-    }
+    await assertFree();
     const lineage = lineageOf(about.configuration);
     const options = { key: isObject ? key : null, lineage, signal, expectedBytes };
-    const written = await backups.write(about, chunks, options);
+    const written = await backups.write(about, whileFree(), options);
     return { name: backups.url(written.key), bytes: written.bytes };
   } finally {
     backups.bucket.close();
@@ -78,7 +85,10 @@ export async function checkInS3(source: string, flags: ArchiveFlags): Promise<S3
 
 async function checkOnce(location: OpenedLocation, flags: ArchiveFlags): Promise<S3CheckResult> {
   const { backups, isObject } = location;
-  const { key, history } = await backupWithHistory(location, flags);
+  const { key, history } = await backupWithHistory(location, {
+    ...flags,
+    mayAssumeSuccessor: true,
+  });
   if (!history?.hasArchive) {
     const { about, chunks, bytes, digest } = await checkWithDigest(backups, key);
     return { outcome: 'ok', file: backups.url(key), fileBytes: bytes, digest, about, chunks };

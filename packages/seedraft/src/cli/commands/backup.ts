@@ -3,11 +3,11 @@
  * such a backup.
  */
 
+import { existsSync } from 'node:fs';
 import { type Backup, openBackup, SeedraftError } from '../../../../client/src/index.ts';
 import { describeMachine } from '../../../../node/src/index.ts';
 import {
   askStatus,
-  BackupDigest,
   checkDigest,
   type DigestVerdict,
   describeWrongDigest,
@@ -50,6 +50,7 @@ import {
 } from '../shared/s3-flags.ts';
 import { parseTime } from '../shared/time.ts';
 import { checkInS3, writeToS3 } from './backup-s3.ts';
+import { assertOneCluster, checkedChunks, UnsoundState } from './backup-source.ts';
 
 export interface BackupFlags extends ConnectFlags, S3Flags {
   readonly history?: string;
@@ -69,7 +70,8 @@ export function addBackup(program: CliCommand): void {
     .description(
       'Saves the state of a running cluster (keys, sessions, cluster time) without pausing it. ' +
         'The backup contains every write acknowledged before it began. A file appears only when ' +
-        'it is complete; an S3 object is read back and verified. Requires the admin role.',
+        'it is complete; an S3 object is read back and verified. Exits with 1 if the ' +
+        'state is corrupt or disputed. Requires the admin role.',
     )
     .use(addConnectOptions)
     .use(addEndpointOption)
@@ -111,6 +113,7 @@ async function backup(file: string, flags: BackupFlags): Promise<number> {
 
   try {
     return await interruptible(async (signal) => {
+      await assertOneCluster(endpoints, credentials(flags));
       const opened = await openBackup({
         endpoints,
         mode: flags.stale ? 'stale' : 'linearizable',
@@ -120,18 +123,23 @@ async function backup(file: string, flags: BackupFlags): Promise<number> {
         signal,
       });
       try {
-        const digest = new BackupDigest();
-        const chunks = passing(opened.chunks, digest.take);
+        // Such a state may be all that is left. But it must not replace a backup, or be the latest.
+        const keepsUnsound = file === STDOUT || !(isS3(file) || existsSync(file));
+        let unsound = null as UnsoundState | null;
+        const chunks = checkedChunks(opened, credentials(flags), timeout, (finding) => {
+          if (!keepsUnsound) throw finding;
+          unsound = finding;
+        });
         const written = await write(file, opened, chunks, flags, signal);
+        if (unsound !== null) return reportUnsound(unsound, written.name, flags);
         printWritten(written, opened, flags);
-        if (digest.end(opened.about.stateDigest) === 'wrong')
-          note(`warning: ${describeWrongDigest('this backup')}. ${WRONG_DIGEST_REMEDY}.`);
         return EXIT.pass;
       } finally {
         opened.close();
       }
     });
   } catch (error) {
+    if (error instanceof UnsoundState) return reportUnsound(error, null, flags);
     if (!(error instanceof SeedraftError) && !(error instanceof S3Failure)) throw error;
     if (error.code !== 'ABORTED') {
       if (error instanceof S3Failure) throw error;
@@ -142,14 +150,20 @@ async function backup(file: string, flags: BackupFlags): Promise<number> {
   }
 }
 
-async function* passing(
-  chunks: AsyncIterable<Uint8Array>,
-  take: (chunk: Uint8Array) => void,
-): AsyncGenerator<Uint8Array, void> {
-  for await (const chunk of chunks) {
-    take(chunk);
-    yield chunk;
-  }
+/** `kept` is the file that holds the state nevertheless. */
+function reportUnsound(
+  { code, message: cause }: UnsoundState,
+  kept: string | null,
+  { json }: BackupFlags,
+): number {
+  const outcome =
+    kept === null
+      ? 'No backup was written. To salvage this state, name a file that does not exist yet'
+      : `${kept === STDOUT ? 'The output' : kept} holds this state, for salvage only`;
+  const message = `${cause}. ${outcome}. For a sound backup, give --at the address of a member for which \`${commandLine('status')}\` reports neither STATE_CORRUPT nor STATE_DIVERGED`;
+  if (json && kept !== STDOUT) out(JSON.stringify({ file: kept, error: { code, message } }));
+  note(`${code}: ${message}.`);
+  return EXIT.missing;
 }
 
 /** Name and size of a written backup. */

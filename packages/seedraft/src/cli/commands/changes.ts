@@ -88,7 +88,11 @@ async function changes(source: string, flags: ChangesFlags): Promise<number> {
     await whileObjectsVanish(
       async () => {
         listing = new Listing(flags, folder);
-        await listing.print(await archivesFor(location, flags, from, to), from, to);
+        await listing.print(
+          await archivesFor(location, { ...flags, mayAssumeSuccessor: true }, from, to),
+          from,
+          to,
+        );
       },
       () => listing.count === 0,
     );

@@ -15,6 +15,7 @@ import {
   type Member,
   mergeSettings,
   nodeOptions,
+  onlyInAbsolute,
   type Refusal,
   reloadOnSignal,
   SETTINGS,
@@ -112,6 +113,7 @@ async function serve(command: CliCommand): Promise<number> {
   let backups: BackupSchedule | null = null;
   try {
     const options = { ...nodeOptions(settings, given), ...machine?.options };
+    options.start = onlyInAbsolute(settings.data, options.start);
     reloadOnSignal(settings, options.credentials, logger);
 
     backups = await scheduleOf(settings, given, logger);

@@ -137,7 +137,12 @@ export async function archivesFor(
     );
   const last = to ? positionOf(to) : line.length - 1;
   const meant = line.slice(from ? Math.min(positionOf(from), last) : last, last + 1);
-  noteSuccession(root.line, line[last]!);
+  const isElsewhere = (one: StoredHistory): boolean =>
+    one.url !== root.url && hasBackup(one) && !canReplay(one);
+  // A rehearsal may have an archive although its original has none.
+  if (!flags.mayAssumeSuccessor && root.origin?.parent && histories.some(isElsewhere))
+    throw chooseHistory(MAY_BE_REHEARSAL, histories);
+  assumeSuccession(root.line, line[last]!, flags);
   for (const other of histories)
     if (to === undefined && other.url === root.url && !canReplay(other))
       note(
@@ -158,10 +163,19 @@ function mayHold(history: StoredHistory, moment: Moment | undefined): boolean {
   );
 }
 
-function noteSuccession(line: readonly StoredHistory[], chosen: StoredHistory): void {
+const MAY_BE_REHEARSAL =
+  'several histories under this prefix could be meant, since a later one may be a rehearsal';
+
+/** Says that `chosen` is taken for the successor of its ancestors, or throws if it may not be. */
+function assumeSuccession(
+  line: readonly StoredHistory[],
+  chosen: StoredHistory,
+  { mayAssumeSuccessor }: S3Flags,
+): void {
   const ancestors = line.slice(0, line.indexOf(chosen));
   if (ancestors.length === 0) return;
   const flags = ancestors.filter(hasBackup).map(({ id }) => `--history ${id}`);
+  if (flags.length > 0 && !mayAssumeSuccessor) throw chooseHistory(MAY_BE_REHEARSAL, line);
   const remedy =
     flags.length > 0
       ? `. If history ${chosen.id} is only a copy for a test, give ${flags.join(' or ')}`
@@ -225,7 +239,7 @@ export async function backupWithHistory(
 
   for (const { id } of rivals) note(`history ${id} is left out, since it has stored no data`);
   if (chosen === undefined) return { key, history: undefined };
-  noteSuccession(line, chosen);
+  assumeSuccession(line, chosen, flags);
   return chosen === owner && !chosen.hasArchive ? { key, history: chosen } : newestOf(chosen);
 }
 

@@ -23,6 +23,11 @@ export interface S3Flags {
   readonly s3Endpoint?: string;
   readonly s3Encryption?: string;
   readonly latest?: boolean;
+  /**
+   * Whether a restored or copied cluster may be taken for the successor of its original, although
+   * it could be a rehearsal. Only for commands that report, and make no use of the data.
+   */
+  readonly mayAssumeSuccessor?: boolean;
 }
 
 export function addEndpointOption(command: CliCommand): CliCommand {
@@ -70,7 +75,7 @@ export async function openLocation(
  */
 export async function selectBackup(
   { backups, bucket, key, isObject }: OpenedLocation,
-  { latest }: S3Flags,
+  { latest, mayAssumeSuccessor }: S3Flags,
   listed?: readonly StoredBackup[],
 ): Promise<string> {
   if (isObject) {
@@ -91,5 +96,5 @@ export async function selectBackup(
     throw new UsageError(
       `${prefix} is a prefix: name a backup, such as ${example}, or give --latest.`,
     );
-  return (await selectLatest(backups, found, note)).key;
+  return (await selectLatest(backups, found, mayAssumeSuccessor ? note : null)).key;
 }
