@@ -33,7 +33,7 @@ const PACKAGES = {
   node: '@types/node',
   machine: '@types/node cbor-x react',
   programs: '@types/node abstract-level acorn esbuild',
-  support: 'es-module-lexer esbuild',
+  support: 'es-module-lexer esbuild yaml',
   server: '@aws-sdk/client-s3 @prometheus-io/client esbuild pino yaml',
   testbed: '@exodus/bytes acorn esbuild fast-check fast-xml-builder piscina vitest yaml zod',
   seedraft: 'commander esbuild vitest',

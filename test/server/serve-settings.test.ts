@@ -111,8 +111,11 @@ describe('an invalid setting is reported with its source', () => {
     [
       'a non-breaking space',
       { file: 'data:\u00A0x\nname: y' },
-      /^member\.yaml:1:1: .*Write "name: value"/,
+      /^member\.yaml:1:6: this is a no-break space/,
     ],
+    ['one after a value', { file: 'cluster: blue\u00A0\n' }, /^member\.yaml:1:14: .*no-break/],
+    ['two documents', { file: 'id: 1\n---\nid: 2' }, /^member\.yaml:2:1: a second YAML document/],
+    ['a list for one value', { file: 'cluster: [a, b]' }, /cluster: this setting takes one value/],
   ] as const)('%s', (_, sources, message) => {
     expect(() => merge(sources as Written)).toThrow(message);
   });
@@ -237,6 +240,11 @@ describe('settings that belong together', () => {
 });
 
 describe('a file as it was typed', () => {
+  test('may end with a separator, and have no-break spaces in texts and comments', () => {
+    const file = '---\nname: a\u00A0b #\u00A0c\ncluster: "d\u00A0"\n---\n# the end\n';
+    expect(merge({ file }).settings).toMatchObject({ name: 'a\u00A0b', cluster: 'd\u00A0' });
+  });
+
   test.each(['2024.10', '007', '1e3', '0x1F', '+1', '.inf', 'True', '12345678901234567890'])(
     'the text %s stays as it is',
     (text) => {

@@ -92,7 +92,14 @@ describe('refused', () => {
     ],
     ['a tag', 'name: !thing x\n', /:1:7: Unresolved tag/],
     ['a key twice', 'name: x\nname: y\n', /:2:1: .*unique/],
-    ['two documents', 'name: x\n---\nname: y\n', /:2:1: .*multiple documents/],
+    ['two documents', 'name: x\n---\nname: y\n', /:2:1: a second YAML document/],
+    [
+      'a no-break space as indentation',
+      'workload:\n\u00a0\u00a0for: 1s\n',
+      /:2:1: .*no-break space/,
+    ],
+    ['a narrow space after a dash', 'faults:\n  -\u202fcrash: n1\n', /:2:4: .*U\+202F/],
+    ['a decimal comma in braces', 'network: { drop: 0,05 }\n', /:1:18: .*Write 0\.05/],
     ['nested too deeply', '['.repeat(50_000), /:1:\d+: .*call stack/],
   ])('%s', (name, text, problem) => {
     const at = file(`${name}.yaml`, text);

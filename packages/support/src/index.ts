@@ -32,6 +32,7 @@ export { preload } from './preload.ts';
 export { fileProblem, readInput } from './read-input.ts';
 export { readLines } from './read-lines.ts';
 export { readText } from './read-text.ts';
+export { readYaml } from './read-yaml.ts';
 export { importRepeatable, repeatable } from './repeatable-bundle.ts';
 export { replaceFile } from './replace-file.ts';
 export {

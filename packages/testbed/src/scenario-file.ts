@@ -3,7 +3,7 @@
  * Never throws, whatever the file contains.
  */
 
-import type { Document, LineCounter, Node, Pair } from 'yaml';
+import type { Document, LineCounter, Node, Pair, YAMLError } from 'yaml';
 import { loadYaml } from '#yaml';
 import {
   formatPath,
@@ -15,7 +15,7 @@ import {
   WHOLE_EXAMPLE,
 } from '../../../sim/src/index.ts';
 import { messageOf } from '../../codec/src/index.ts';
-import { commandLine } from '../../support/src/index.ts';
+import { commandLine, readYaml } from '../../support/src/index.ts';
 import { readPlan } from './run-folder/plan-file.ts';
 
 export interface FileProblem {
@@ -47,17 +47,17 @@ export function parseScenario(
 ): ScenarioFile {
   if (text.trim() === '') return { ok: false, problems: [atStart('the file is empty')] };
 
-  const yaml = loadYaml();
-  const lines = new yaml.LineCounter();
   let document: Document;
+  let lines: LineCounter;
   let value: unknown;
   try {
-    document = yaml.parseDocument(text, {
-      lineCounter: lines,
-      prettyErrors: false,
-      logLevel: 'error',
-    });
-    const problems = syntaxProblems(document, lines);
+    const file = readYaml(loadYaml(), text);
+    ({ document, lines } = file);
+    const slips = file.slips.map((slip) => ({ ...slip, path: '', suggestion: null }));
+    const problems =
+      slips.length > 0
+        ? slips.sort(byPosition)
+        : syntaxProblems([...file.errors, ...document.warnings], lines);
     if (problems.length > 0) return { ok: false, problems };
     // The number of aliases is limited, so that a small file cannot expand to a huge value.
     value = document.toJS({ maxAliasCount: 100 });
@@ -89,9 +89,9 @@ const byPosition = (left: FileProblem, right: FileProblem): number =>
  * Duplicate keys are errors in YAML, and unknown tags count as errors here, although YAML only
  * warns. One problem per position.
  */
-function syntaxProblems(document: Document, lines: LineCounter): FileProblem[] {
+function syntaxProblems(errors: readonly YAMLError[], lines: LineCounter): FileProblem[] {
   const problems: FileProblem[] = [];
-  for (const { pos, message } of [...document.errors, ...document.warnings]) {
+  for (const { pos, message } of errors) {
     const { line, col } = lines.linePos(pos[0]);
     const last = problems.at(-1);
     if (last?.line === line && (last.column === col || last.message === message)) continue;

@@ -2,22 +2,24 @@
  * Reads the file of `serve --config`. It is a separate module, so that members without a file do
  * not load the YAML parser.
  */
-import { type Document, isAlias, isMap, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
+import * as yaml from 'yaml';
 import { didYouMean } from '../../../basics/src/index.ts';
-import { UsageError } from '../../../support/src/index.ts';
+import { readYaml, UsageError } from '../../../support/src/index.ts';
 import { SETTINGS, type SettingsFile } from './settings.ts';
 
 const SYNTAX = `Write "name: value", and put a value such as '*' or '[::1]:7400' in quotes`;
 
 /** Values are taken as they are written. Throws UsageError with the position of the error. */
 export function readSettingsFile(name: string, written: string): SettingsFile {
-  const lineCounter = new LineCounter();
-  const document = parseDocument(written, { lineCounter, prettyErrors: false, logLevel: 'error' });
+  const { isAlias, isMap, isScalar, isSeq } = yaml;
+  const { document, lines, slips, errors } = readYaml(yaml, written);
   const errorAt = (offset: number, problem: string): UsageError => {
-    const { line, col } = lineCounter.linePos(offset);
+    const { line, col } = lines.linePos(offset);
     return new UsageError(`${name}:${line}:${col}: ${problem}.`);
   };
-  const [error] = document.errors;
+  const [slip] = slips;
+  if (slip) throw new UsageError(`${name}:${slip.line}:${slip.column}: ${slip.message}.`);
+  const [error] = errors;
   if (error !== undefined) throw errorAt(error.pos[0], `${error.message}. ${SYNTAX}`);
 
   const keys = new Map<string, string>();
@@ -30,7 +32,7 @@ export function readSettingsFile(name: string, written: string): SettingsFile {
 
   const resolve = (node: unknown): unknown => {
     if (!isAlias(node)) return node;
-    const target = node.resolve(document as Document);
+    const target = node.resolve(document);
     if (target !== undefined) return target;
     throw errorAt(node.range![0], `Unresolved alias ${node.source}. ${SYNTAX}`);
   };
@@ -46,6 +48,11 @@ export function readSettingsFile(name: string, written: string): SettingsFile {
         return item;
       throw new UsageError(`${name}, ${key}: give a plain value, or a list of them.`);
     });
+    if (items.length > 1 && !SETTINGS[known.indexOf(key)]!.kind.isMany) {
+      throw new UsageError(
+        `${name}, ${key}: this setting takes one value, not a list. Give one, and put it in quotes if it has brackets or commas.`,
+      );
+    }
     keys.set(key, items.map(({ source }) => source).join(','));
     const typed = items.map(({ value }) => value).join(',');
     if (typed !== keys.get(key)) converted.set(key, typed);

@@ -17,7 +17,7 @@ const line = (key, row = { email: `${key}` }) => `${JSON.stringify({ key, row })
 const lines = (count) => Array.from({ length: count }, (_, key) => line(key)).join('');
 
 test('rows come from a file, standard input or a named pipe', async () => {
-  const { seedraft, text, json, write, file } = await terminalWithMember({ machine });
+  const { seedraft, text, json, write, file, refuses } = await terminalWithMember({ machine });
   write('two', `${line(0)} \n${line(1)}`);
   expect(await json('rows import users two --json')).toEqual({ table: 'users', rows: 2 });
   expect(await seedraft('rows import users -', { stdin: line(2) })).toEqual({
@@ -25,7 +25,9 @@ test('rows come from a file, standard input or a named pipe', async () => {
     stdout: '1 row of users is set\n',
     stderr: '',
   });
-  expect(await text('rows import users -')).toBe('0 rows of users are set\n');
+  await refuses('rows import users -', 'nothing was imported: standard input is empty');
+  write('array', JSON.stringify([{ key: 1, row: 1 }], null, 2));
+  await refuses('rows import users array', /array:1: This is a JSON array.*jq -c '\.\[\]' array/s);
 
   await runProgram('mkfifo', [file('pipe')]);
   write('last', line(3));

@@ -8,7 +8,13 @@ import {
   isKey,
   type Key,
 } from '../../../../machine/src/index.ts';
-import { readLines, SeenTexts, sanitizeLine, UsageError } from '../../../../support/src/index.ts';
+import {
+  readLines,
+  SeenTexts,
+  sanitizeLine,
+  shellWord,
+  UsageError,
+} from '../../../../support/src/index.ts';
 
 export interface FileRow {
   readonly line: number;
@@ -33,10 +39,13 @@ export async function* rowsIn(
 ): AsyncGenerator<FileRow, undefined> {
   const keys = new SeenTexts();
   let isValue = hasValues;
+  let isFirst = true;
   for await (const { number: line, text } of readLines(file, name)) {
     if (text.trim() === '') continue;
     let row: FileRow;
     try {
+      if (isFirst) assertJsonLines(text, file);
+      isFirst = false;
       row = parseLine(text, line, isValue);
       isValue = row.isValue;
       const [key] = row.entry;
@@ -51,6 +60,17 @@ export async function* rowsIn(
     }
     yield row;
   }
+}
+
+/** Recognises by its first line a file that holds its rows as ordinary JSON. */
+function assertJsonLines(first: string, file: string): void {
+  const isArray = /^\s*\[/.test(first);
+  if (!isArray && first.trim() !== '{') return;
+  const cause = isArray
+    ? 'This is a JSON array, not JSON lines'
+    : 'This object spans several lines';
+  const convert = `jq -c '${isArray ? '.[]' : '.'}'${file === '-' ? '' : ` ${shellWord(file)}`}`;
+  throw new Error(`${cause}. ${FORM}. \`${convert}\` prints each on a line of its own`);
 }
 
 function parseLine(text: string, line: number, hasValues: boolean | undefined): FileRow {

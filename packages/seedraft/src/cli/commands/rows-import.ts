@@ -85,10 +85,14 @@ class Import {
     const counts = (): object => ({ table: this.#table, rows: this.#rows });
     try {
       await this.#setAll(rowsIn(file, name, this.#hasKeys));
-      if (this.#hasKeys && this.#rows === 0)
+      if (this.#rows === 0) {
+        const store = this.#hasKeys
+          ? ' This cluster runs the key-value store, which has no tables.'
+          : '';
         throw new UsageError(
-          `nothing was imported: this cluster runs the key-value store, which has no tables, and ${name} has no keys.`,
+          `nothing was imported: ${name} is empty. Check the command that has written it.${store}`,
         );
+      }
       return { text: this.#areSet(` of ${sanitizeLine(this.#table)}`), json: counts() };
     } catch (error) {
       if (this.#rows > 0)
