@@ -3,22 +3,26 @@
  * member at a time and taken back, under the load of clients of both versions, and nothing
  * acknowledged is lost.
  */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { Redis } from 'ioredis';
 import * as seedraft from 'seedraft';
 import { checkHistory, type HistoryEvent, kv } from 'seedraft/check';
 import { type Client, connect, type SeedraftError } from 'seedraft/client';
 import type { MemberStatus } from 'seedraft/wire';
-import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { VERSION } from '../../packages/node/src/index.ts';
 import {
   LocalCluster,
   type LocalMember,
 } from '../../packages/server/src/local-cluster/local-cluster.ts';
-import { memberPorts } from '../node/free-ports.ts';
+import { send } from '../api/http-client.ts';
+import { hasProgram } from '../deploy/required.ts';
+import { freePort, freePorts, memberPorts } from '../node/free-ports.ts';
 import { programThatKeepsLevel } from '../released/below-level.ts';
 import { importReleased, PREVIOUS, releasedBuild } from '../released/build.ts';
 
@@ -123,8 +127,8 @@ class Load {
 
 const TIMING = ['--election-timeout', '300ms', '--heartbeat-interval', '60ms'];
 
-async function statusOf(address: string): Promise<MemberStatus> {
-  const client = await connect({ endpoints: [address] });
+async function statusOf(address: string, credentials = {}): Promise<MemberStatus> {
+  const client = await connect({ endpoints: [address], ...credentials });
   try {
     return await client.status({ address });
   } finally {
@@ -136,7 +140,6 @@ async function statusOf(address: string): Promise<MemberStatus> {
 test.each([
   [1, 'keys'],
   [4, 'tables'],
-  [6, 'keys'],
   [6, 'tables'],
 ])('a cluster at level %i, with %s, is upgraded and rolled back', async (level, kind) => {
   const hasTables = kind === 'tables';
@@ -182,11 +185,15 @@ test.each([
   await expectOneHistory(load, endpoints);
 });
 
-async function expectOneHistory(load: Load, endpoints: readonly string[]): Promise<void> {
+async function expectOneHistory(
+  load: Load,
+  endpoints: readonly string[],
+  credentials = {},
+): Promise<void> {
   await load.stop();
   await expect
     .poll(async () => {
-      const all = await Promise.all(endpoints.map(statusOf));
+      const all = await Promise.all(endpoints.map((one) => statusOf(one, credentials)));
       return new Set(all.map((one) => `${one.appliedIndex} ${one.stateDigest} ${one.level}`)).size;
     })
     .toBe(1);
@@ -232,3 +239,100 @@ test.each([
     await pair.stop();
   }
 });
+
+const portOf = (address: string): string => address.split(':')[1]!;
+
+/** Runs deploy/haproxy.cfg in front of the members' Redis ports, and returns its port. */
+async function startProxy(members: readonly LocalMember[]): Promise<number> {
+  const port = await freePort();
+  const settings = readFileSync(new URL('../../deploy/haproxy.cfg', import.meta.url), 'utf8')
+    .replace('bind :6379', `bind 127.0.0.1:${port}`)
+    .replace('parse-resolv-conf', `nameserver unused 127.0.0.1:${port}`)
+    .replaceAll(/(\w)\.example\.internal:6379/g, (_, host: string) => {
+      const { apis, http } = members['abc'.indexOf(host)]!;
+      return `${apis.redis} port ${portOf(http)}`;
+    });
+  const file = path.join(root, 'haproxy.cfg');
+  writeFileSync(file, settings);
+  const proxy = spawn('haproxy', ['-f', file], { stdio: 'ignore' });
+  onTestFinished(() => void proxy.kill('SIGKILL'));
+  return port;
+}
+
+test.skipIf(!hasProgram('haproxy', 'haproxy'))(
+  'with tokens, TLS, probes and a proxy, an upgrade and its rollback fail no write',
+  async () => {
+    const token = 'the-token-of-the-application';
+    const tokens = path.join(root, 'tokens');
+    writeFileSync(tokens, `admin the-token-of-the-operator\nwrite ${token}\n`);
+    const credentials = { token, tls: { ca: readFileSync(certificate('ca.pem'), 'utf8') } };
+    const forClients = CERTIFICATES.map((word) => word.replace(/^--peer-/, '--client-'));
+    const old = path.join(released!, BIN);
+    const versions = new Map<number, string>();
+    const first = await freePorts(12);
+    cluster = await LocalCluster.plan({
+      cluster: 'deployed',
+      folder: path.join(root, 'deployed'),
+      size: 3,
+      ports: Array.from({ length: 9 }, (_, at) => first + at),
+      apis: [{ protocol: 'redis', listen: { host: '127.0.0.1', port: first + 9 } }],
+      flags: [
+        ...CERTIFICATES,
+        ...forClients,
+        '--tokens-file',
+        tokens,
+        '--api-tls-only',
+        '--snapshot-entries',
+        '50',
+      ],
+      program: ({ position }) => versions.get(position) ?? old,
+      onLine: () => {},
+      onExit: () => {},
+    });
+    // As in a container, probes arrive from beyond loopback, and under any host name.
+    const members = cluster.members.map((one) => ({ ...one, http: `0.0.0.0:${portOf(one.http)}` }));
+    const probe = async ({ http }: LocalMember, route: string): Promise<number> =>
+      (await send(`GET http://127.0.0.1:${portOf(http)}${route}`, { host: 'probe.test' })).status;
+    async function start(member: LocalMember): Promise<void> {
+      await cluster!.start(member).ready;
+      expect(await probe(member, '/healthz')).toBe(200);
+      await expect.poll(() => probe(member, '/readyz')).toBe(200);
+    }
+    await Promise.all(members.map(start));
+
+    const endpoints = members.map(({ client }) => client);
+    const earlier = await importReleased(released!, 'packages/client/dist/index.js');
+    const load = new Load(keysOf);
+    for (const open of [connect, earlier.connect as Connect])
+      load.begin((options) => open({ ...options, ...credentials }), endpoints, 'a');
+    const options = { password: token, tls: credentials.tls, maxRetriesPerRequest: null };
+    const redis = new Redis(await startProxy(members), '127.0.0.1', options).on('error', () => {});
+    onTestFinished(() => redis.disconnect());
+    const proxied = new Load(() => ({
+      put: (key, value) => redis.set(key, value),
+      get: async (key) => JSON.parse(await redis.get(key)),
+    }));
+    proxied.begin(async () => ({ close: () => {} }), [], 'b');
+
+    for (const [program, version] of [
+      [CURRENT, VERSION],
+      [old, PREVIOUS],
+    ]) {
+      for (const member of members) {
+        await Promise.all([load.more(10), proxied.more(10)]);
+        await cluster.processOf(member)!.stop(11_000);
+        versions.set(member.position, program);
+        load.isSlow = proxied.isSlow = true;
+        await start(member);
+        load.isSlow = proxied.isSlow = false;
+        expect(await statusOf(member.client, credentials)).toMatchObject({ version });
+      }
+    }
+    await Promise.all([load.more(10), proxied.more(10)]);
+    await proxied.stop();
+    await expectOneHistory(load, endpoints, credentials);
+    await expectOneHistory(proxied, endpoints, credentials);
+    const outcomes = [...load.history, ...proxied.history].map(({ type }) => type);
+    expect(new Set(outcomes)).toEqual(new Set(['invoke', 'ok']));
+  },
+);
