@@ -252,6 +252,8 @@ class LivenessPhase {
     yield* this.#catchUp(bound, within);
     yield* this.#keepLeader(bound);
     yield* this.#answerAll(bound, within);
+    // The leader may have held a change of members until now.
+    yield* this.#leaveJoint(bound, within);
     const checks = this.#checks;
     return { outcome: 'live', core: this.#core, bound: Math.ceil(bound / this.#timeout), checks };
   }

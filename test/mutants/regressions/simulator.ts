@@ -98,6 +98,11 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: ' && !isRefused(step)',
     replace: '',
   },
+  'joint-change-held-past-the-healing': {
+    file: 'sim/src/raft/liveness.ts',
+    find: 'members until now.\n    yield* this.#leaveJoint(bound, within);',
+    replace: 'members until now.',
+  },
   'late-beside-tight-timeouts': {
     file: 'sim/src/raft/timing.ts',
     find: 'spread, late)',
