@@ -173,7 +173,6 @@ describe('snapshots of another definition', () => {
   test.each([
     [{}, { version: 2 }, /version 1, but the definition has version 2: add migrate/],
     [{ version: 2 }, { migrate }, /start version 2 or later/],
-    [{ name: 'seats' }, {}, /written by the machine seats/],
   ])('are refused with a remedy: %j by %j', (written, reading, message) => {
     expect(() => open(written, reading)).toThrow(message);
   });

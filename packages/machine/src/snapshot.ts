@@ -22,9 +22,9 @@ export function writerOf(head: unknown): Writer | null {
 
 type Writer = Pick<MachineInfo, 'name' | 'version' | 'hasTables'>;
 
-/** Checks by its first chunk that a snapshot is of this machine, in any version, or throws. */
-export function assertOwnSnapshot(own: Omit<Writer, 'version'>, head: unknown): void {
-  const [mark, format, name] = Array.isArray(head) ? head : [];
+/** Checks by its first chunk that a snapshot has a format that this definition reads, or throws. */
+export function assertReadable(own: Pick<Writer, 'hasTables'>, head: unknown): void {
+  const [mark, format] = Array.isArray(head) ? head : [];
   if (mark !== MARK) {
     throw new SnapshotError(
       'the snapshot was not written by a machine of defineMachine: start the machine that wrote it',
@@ -34,9 +34,6 @@ export function assertOwnSnapshot(own: Omit<Writer, 'version'>, head: unknown): 
     throw new SnapshotError(
       `the snapshot has format ${format}, which this version cannot read: upgrade seedraft`,
     );
-  if (name !== null && name !== own.name) {
-    throw new SnapshotError(`the snapshot was written by the machine ${name}: start that machine`);
-  }
   if ((format === TABLES_FORMAT) !== (own.hasTables === true)) {
     throw new SnapshotError(`the snapshot ${own.hasTables ? HAS_NO_TABLES : HAS_TABLES}`);
   }

@@ -53,6 +53,6 @@ export {
 } from './settings/options.ts';
 export type { Renewal } from './settings/renewal.ts';
 export { type Starting, startNode } from './start-node.ts';
+export { machineOfDirectory, recordMachine } from './storage/directory-machine.ts';
 export type { LocalBackup } from './storage/local-backup.ts';
-export { describeMachine, mayContinue, tablesMismatch } from './storage/machine-match.ts';
 export type { Identity, Made, Opening, StartCode, Storage } from './storage/storage.ts';

@@ -4,7 +4,9 @@
  */
 import type { Socket } from 'node:net';
 import {
+  identityOf,
   isUsersClass,
+  type MachineIdentity,
   ownsDirectory,
   type StateMachine,
   streamsRestore,
@@ -61,7 +63,6 @@ export class NodeEnvironment {
   readonly settings: Settings;
   readonly log: EventLog;
   readonly problems: Problems;
-  readonly storage: Storage;
   readonly machine: StateMachine;
   /** Present for a definition with tables. */
   readonly supervisor: TableSupervisor | null;
@@ -86,6 +87,8 @@ export class NodeEnvironment {
   clientListener: Listener | null = null;
   #isListening = false;
   #hasMachineFiles = false;
+  #storage: Storage | undefined;
+  #machineIdentity: MachineIdentity | undefined;
   readonly #unsubscribe: () => void;
   onPeer: (socket: Socket) => void = (socket) => socket.destroy();
   onClient: (socket: Socket) => void = (socket) => socket.destroy();
@@ -107,12 +110,27 @@ export class NodeEnvironment {
       ? new TableSupervisor(settings.raft.electionTimeoutMin, evaluation, this)
       : null;
     if (this.supervisor !== null) evaluation?.supervise(this.supervisor);
-    const { directory, durability = 'default', state = 'memory' } = options;
-    this.storage =
-      options.storage ??
-      levelStorage(directory, durability, state, this.machine?.machineInfo, options.thresholds);
     this.isDiskNearlyFull = watchHeadroom(options, this.machine, this.clock);
     this.#unsubscribe = settings.credentials.onReplaced(() => this.#renew());
+  }
+
+  /** Read this and `storage` only once `machine` is known to be a state machine. */
+  get machineIdentity(): MachineIdentity {
+    this.#machineIdentity ??= identityOf(this.machine, this.options.previousMachine);
+    return this.#machineIdentity;
+  }
+
+  get storage(): Storage {
+    const {
+      storage,
+      directory,
+      durability = 'default',
+      state = 'memory',
+      thresholds,
+    } = this.options;
+    this.#storage ??=
+      storage ?? levelStorage(directory, durability, state, this.machineIdentity, thresholds);
+    return this.#storage;
   }
 
   /** Called once the data directory is locked. Throws if a class cannot open its directory. */
@@ -258,7 +276,7 @@ export function joiningOf(environment: NodeEnvironment): Joining {
     clusterId: requested.clusterId ?? '',
     name: requested.name ?? '',
     ticket: requested.id ?? 0,
-    machine: environment.machine.machineInfo ?? null,
+    machine: environment.machineIdentity,
     peerAddress: environment.peerAddress,
     clientAddress: environment.clientAddress,
     clock,

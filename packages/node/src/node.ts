@@ -16,6 +16,7 @@ import {
   LeasePromise,
   ownsDirectory,
   type Replica,
+  recordOf,
   refusalMessage,
   type StopStep,
 } from '../../replica/src/index.ts';
@@ -216,7 +217,7 @@ export class Member implements RunningNode {
 
   /** After a stop, this still has the role that the member had. */
   #lastStatus(digest: boolean): MemberStatus {
-    const { options, clock, problems, machine } = this.#environment;
+    const { options, clock, problems } = this.#environment;
     const uptime = clock.now() - this.#startedAt;
     const stateDigest = digest ? this.#statusDigest.of(this.#replica) : '';
     const { history } = this.#replica;
@@ -228,7 +229,7 @@ export class Member implements RunningNode {
       ...statusOf(
         this.#storage.identity,
         this.#replica,
-        machine,
+        this.#environment,
         this.#describeDamage(),
         uptime,
         stateDigest,
@@ -288,7 +289,13 @@ export class Member implements RunningNode {
 
     const reply = await this.#requests.send({ type: 'Capture', mode: 'linearizable' });
     if (reply.type === 'Ok') {
-      const from = { clusterId: this.clusterId, member: this.id, version: VERSION };
+      const machineIdentity = recordOf(this.#environment.machineIdentity);
+      const from = {
+        clusterId: this.clusterId,
+        member: this.id,
+        version: VERSION,
+        machineIdentity,
+      };
       return localBackup(from, reply.value as Capture, () => clients.endBackup());
     }
     clients.endBackup();

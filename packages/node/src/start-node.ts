@@ -8,6 +8,7 @@ import {
   BREACHES,
   type StateMachine,
   unwrapped,
+  whyNameRefused,
   whySchemasRefused,
 } from '../../replica/src/index.ts';
 import { validateNewMember } from './join/advertised-addresses.ts';
@@ -80,7 +81,9 @@ class StartingNode {
     if (typeof environment.machine?.apply !== 'function') return NOT_A_MACHINE;
     if (usedMachines.has(unwrapped(environment.machine))) return MACHINE_WAS_USED;
     if (state === 'disk' && environment.machine.disk === undefined) return NOT_FOR_DISKS;
-    const sentence = whySchemasRefused(environment.machine, environment.options.servesHttp);
+    const sentence =
+      whyNameRefused(environment.machine) ??
+      whySchemasRefused(environment.machine, environment.options.servesHttp);
     if (sentence !== null) return { outcome: 'refused', code: 'INVALID_OPTIONS', sentence };
 
     if (environment.supervisor !== null && environment.options.skipEntries?.length)

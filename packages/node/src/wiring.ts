@@ -3,9 +3,11 @@
 import { randomBytes } from 'node:crypto';
 import { type Event, type MemberId, memberOf } from '../../core/src/index.ts';
 import {
+  announcementOf,
   type DataDirectory,
   type LeasePromise,
   type ReplicaOptions,
+  recordOf,
   replaysUsersCode,
 } from '../../replica/src/index.ts';
 import type { MemberStatus, PeerRefusal } from '../../wire/src/index.ts';
@@ -111,6 +113,7 @@ export class Wiring {
       problems,
       tls: () => settings.credentials.peerTls,
       addresses: addressesOf(options),
+      machine: environment.machineIdentity,
     };
 
     return new Peers(parts, {
@@ -156,6 +159,7 @@ export class Wiring {
       replica: () => this.driver.replica,
       status,
       whyNoLeader,
+      machineIdentity: recordOf(environment.machineIdentity),
       definition: environment.machine.definedMachine,
       senderOf: environment.machine.evaluation?.senderOf,
       isKeyValueStore: environment.machine.isKeyValueStore === true,
@@ -246,6 +250,7 @@ function replicaOptions(
     facts: (configuration) => ({
       process: randomBytes(16).toString('hex'),
       version: VERSION,
+      machineIdentity: announcementOf(environment.machineIdentity),
       ...announcedFacts(options, environment, memberOf(configuration, identity.id)),
     }),
   };

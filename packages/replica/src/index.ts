@@ -107,6 +107,23 @@ export {
   ISOLATION_LEVEL,
   VALIDATION_LEVEL,
 } from './contract/levels.ts';
+export {
+  announcementOf,
+  declaringChange,
+  describeMachine,
+  identityOf,
+  identityOfDefinition,
+  isDefinition,
+  isUsersMachine,
+  labelOf,
+  MACHINE_LABEL,
+  type MachineIdentity,
+  mayContinue,
+  readIdentity,
+  recordOf,
+  whyNameRefused,
+  whyNotContinue,
+} from './contract/machine-identity.ts';
 export type { Received, Sent } from './contract/machine-types.ts';
 export type { About, Meet, ProcessFacts } from './contract/messages.ts';
 export type * from './contract/ports.ts';

@@ -5,7 +5,9 @@ import {
   Capture,
   ClusterTime,
   EVALUATION_LEVEL,
+  identityOf,
   ReplicatedState,
+  recordOf,
   type StateMachine,
 } from '../../replica/src/index.ts';
 import { type BackupFile, encodeBackup } from '../../store/src/level/index.ts';
@@ -44,7 +46,8 @@ export function convertBackup(backup: BackupFile, machine: TableMachine): Conver
     async function* chunks(): AsyncGenerator<Uint8Array> {
       for (let chunk = capture.next(); chunk; chunk = capture.next()) yield chunk;
     }
-    return encodeBackup({ ...backup.about, ...capture.about, version: version() }, chunks());
+    const writer = { version: version(), machineIdentity: recordOf(identityOf(machine)) };
+    return encodeBackup({ ...backup.about, ...capture.about, ...writer }, chunks());
   }
   return { ...conversion, encode };
 }

@@ -148,6 +148,11 @@ export interface CreateNodeOptions {
    */
   readonly skipEntries?: readonly string[];
   /**
+   * Declares that `machine` continues the data of another state machine, such as `class:Bank`. The
+   * error `IDENTITY_MISMATCH` names the value.
+   */
+  readonly previousMachine?: string;
+  /**
    * Secret that members use to authenticate each other, at least 16 characters, the same on every
    * member. It does not encrypt connections.
    */
@@ -260,7 +265,7 @@ async function memberOptionsOf(options: ReadOptions): Promise<MemberOptions> {
   }
 
   const { config, snapshot, durability, maxStateBytes, raiseLevelAfter } = options;
-  const { state, stateCacheBytes, skipEntries } = options;
+  const { state, stateCacheBytes, skipEntries, previousMachine } = options;
   return {
     directory: options.data,
     machine: options.machine,
@@ -286,6 +291,7 @@ async function memberOptionsOf(options: ReadOptions): Promise<MemberOptions> {
     ...(maxStateBytes !== undefined && { maxStateBytes }),
     ...(raiseLevelAfter !== undefined && { raiseLevelAfter }),
     ...(skipEntries && { skipEntries }),
+    ...(previousMachine && { previousMachine }),
   };
 }
 

@@ -58,10 +58,11 @@ export type { NodeHandle } from './node-handle.ts';
 export { pausedIn, withPaused } from './pause-backup.ts';
 export { problemsOf } from './problems-of.ts';
 export {
-  assertOpens,
+  backupFor,
   forcedClusterId,
   machineOfBackup,
   needsDisk,
+  ownerOfBackup,
   partsOf,
   restoredClusterId,
   restoreMember,

@@ -234,6 +234,7 @@ const OPTIONS = fields(
     durability: oneOf('default', 'paranoid'),
     state: oneOf('memory', 'disk'),
     skipEntries: texts(kinds.entries),
+    previousMachine: written({ ...kinds.text, expected: 'a state machine, such as class:Bank' }),
     stateCacheBytes: bytes,
     maxStateBytes: bytes,
     raiseLevelAfter: amount(kinds.duration, kinds.wholeOrZero),

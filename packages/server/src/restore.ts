@@ -10,25 +10,22 @@ import { messageOf } from '../../codec/src/index.ts';
 import { firstConfiguration } from '../../core/src/index.ts';
 import { KvMachine } from '../../kv/src/index.ts';
 import { assertRestorable, writerOf } from '../../machine/src/index.ts';
+import { type FirstMember, recordMachine, stateLimits } from '../../node/src/index.ts';
 import {
-  describeMachine,
-  type FirstMember,
-  mayContinue,
-  stateLimits,
-  tablesMismatch,
-} from '../../node/src/index.ts';
-import {
+  identityOf,
+  identityOfDefinition,
+  type MachineIdentity,
   machineChunksIn,
+  readIdentity,
+  recordOf,
   restoreAtOnce,
   type StateMachine,
   snapshotFits,
+  whyNameRefused,
+  whyNotContinue,
 } from '../../replica/src/index.ts';
 import { ChunkIndex } from '../../store/src/index.ts';
-import {
-  type BackupFile,
-  restoreDirectory,
-  writeMachineMark,
-} from '../../store/src/level/index.ts';
+import { type BackupFile, restoreDirectory } from '../../store/src/level/index.ts';
 import { UsageError } from '../../support/src/index.ts';
 import { originalName } from './cluster-name.ts';
 import type { LoadedMachine } from './load-machine.ts';
@@ -78,6 +75,13 @@ export function machineOfBackup(backup: BackupFile): ReturnType<typeof writerOf>
   return writerOf(head);
 }
 
+/** The machine that a backup belongs to. */
+export function ownerOfBackup(backup: BackupFile): MachineIdentity {
+  return (
+    readIdentity(backup.about.machineIdentity) ?? identityOfDefinition(machineOfBackup(backup))
+  );
+}
+
 /** Why the state of a definition in this backup cannot be restored, or null if it can. */
 export function whyUnrestorable(backup: BackupFile): string | null {
   try {
@@ -102,31 +106,35 @@ export function needsDisk(backup: BackupFile, loaded: LoadedMachine | null = nul
   return machine.disk !== undefined && !fitsInMemory(backup, machine);
 }
 
-/** Checks that the machine opens the backup, or throws UsageError. Null is the key-value store. */
-export function assertOpens(backup: BackupFile, loaded: LoadedMachine | null): void {
-  const machine = loaded?.create();
-  const [owner, own] = [machineOfBackup(backup), machine?.machineInfo ?? null];
-  const ofTables = tablesMismatch(owner, own);
-  if (ofTables !== null) throw new UsageError(`IDENTITY_MISMATCH: the backup ${ofTables}.`);
-  if (!mayContinue(owner, own)) {
-    const remedy =
-      owner === null
-        ? 'Leave out --machine, or give its class'
-        : 'Give --machine FILE with its definition';
-    throw new UsageError(
-      `IDENTITY_MISMATCH: the backup was written by ${describeMachine(owner)}, not by ${describeMachine(own)}. ${remedy}.`,
-    );
-  }
+/**
+ * Returns the backup as one of this machine, or throws UsageError unless the machine may continue
+ * it, and can open it. Null is the key-value store. `previous` is the value of --previous-machine.
+ */
+export function backupFor(
+  backup: BackupFile,
+  loaded: LoadedMachine | null,
+  previous?: string,
+): BackupFile {
+  const machine = loaded?.create() ?? new KvMachine();
+  const unnamable = whyNameRefused(machine);
+  if (unnamable !== null) throw new UsageError(`${loaded!.file}: ${unnamable}`);
+  const own = identityOf(machine, previous);
+  const why = whyNotContinue(ownerOfBackup(backup), own);
+  if (why !== null) throw new UsageError(`IDENTITY_MISMATCH: the backup ${why}`);
+  if (loaded !== null) assertOpens(backup, loaded.file, machine);
+  return { ...backup, about: { ...backup.about, machineIdentity: recordOf(own) } };
+}
 
+function assertOpens(backup: BackupFile, file: string, machine: StateMachine): void {
+  const [owner, own] = [machineOfBackup(backup), machine.machineInfo];
   // Tables may be larger than the memory, and members migrate them by themselves.
   if (owner?.hasTables) {
     if (owner.version <= own!.version) return;
     throw new UsageError(
-      `${loaded!.file} has version ${own!.version}, but the rows in the backup have version ${owner.version}: give --machine a file with that version or a later one.`,
+      `${file} has version ${own!.version}, but the rows in the backup have version ${owner.version}: give --machine a file with that version or a later one.`,
     );
   }
 
-  if (machine === undefined) return;
   const temporary = new TemporaryMachine(machine);
   try {
     if (!fitsInMemory(backup, machine)) return;
@@ -134,7 +142,7 @@ export function assertOpens(backup: BackupFile, loaded: LoadedMachine | null): v
     restoreAtOnce(temporary.machine, machineChunksIn(partsOf(backup)));
   } catch (error) {
     const reason = messageOf(error);
-    throw new UsageError(`${loaded!.file} cannot open the backup: ${reason}.`);
+    throw new UsageError(`${file} cannot open the backup: ${reason}.`);
   } finally {
     void temporary.close();
   }
@@ -169,7 +177,7 @@ export async function restoreMember(
   const made = await restoreDirectory(directory, identity, configuration, backup, undefined, jump);
   if (made.outcome === 'refused') throw new UsageError(`${made.code}: ${made.sentence}.`);
 
-  const machine = machineOfBackup(backup);
-  const refusal = machine && writeMachineMark(directory, machine);
+  const owner = ownerOfBackup(backup);
+  const refusal = owner.kind !== 'unknown' && recordMachine(directory, owner);
   if (refusal) throw new UsageError(`${refusal.code}: ${refusal.sentence}.`);
 }

@@ -6,6 +6,7 @@
  */
 import type { BackupHeader } from '../../replica/src/index.ts';
 import * as field from './field.ts';
+import { buildText, readBuild } from './releases.ts';
 import * as shape from './shapes.ts';
 import type { FrameError } from './validation.ts';
 
@@ -19,11 +20,11 @@ type Read<M> = { readonly ok: true; readonly message: M } | FrameError;
 
 /** The value of a backup's first event. */
 export function backupHeaderTuple(header: BackupHeader): unknown[] {
-  const { clusterId, member, version, index, term, clusterTime, stateDigest } = header;
+  const { clusterId, member, index, term, clusterTime, stateDigest } = header;
   const { configuration, configurationIndex } = header;
   const state = [index, term, clusterTime, stateDigest];
   const members = shape.configurationTuple(configuration);
-  return [clusterId, member, version, ...state, members, configurationIndex];
+  return [clusterId, member, buildText(header), ...state, members, configurationIndex];
 }
 
 export function readBackupHeader(value: unknown): Read<BackupHeader> {
@@ -34,7 +35,7 @@ export function readBackupHeader(value: unknown): Read<BackupHeader> {
     return {
       clusterId: field.text(t[0], 'clusterId'),
       member: field.identity(t[1], 'member'),
-      version: field.text(t[2], 'version'),
+      ...readBuild(field.text(t[2], 'version')),
       index: field.identity(t[3], 'index'),
       term: field.natural(t[4], 'term'),
       clusterTime: field.natural(t[5], 'clusterTime'),

@@ -49,7 +49,7 @@ const MAC_BYTES = 32;
  * another member listens at the address. VERSION: another PEER_VERSION. UNAUTHENTICATED: a missing or
  * wrong proof. MEMBER_WIPED: the id is bound to another data directory. UNKNOWN_MEMBER: the id was
  * removed, or the cluster began without it. NOT_READY: the member is still starting. TWO_PROCESSES:
- * another process runs as this member.
+ * another process runs as this member. WRONG_MACHINE: another state machine.
  */
 export const PEER_REFUSALS = [
   'WRONG_CLUSTER',
@@ -60,6 +60,7 @@ export const PEER_REFUSALS = [
   'UNKNOWN_MEMBER',
   'NOT_READY',
   'TWO_PROCESSES',
+  'WRONG_MACHINE',
 ] as const;
 export type PeerRefusalCode = (typeof PEER_REFUSALS)[number];
 

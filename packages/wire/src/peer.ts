@@ -27,6 +27,7 @@ import {
   sealFrame,
   validateFrame,
 } from './frame.ts';
+import { buildText, readBuild } from './releases.ts';
 import * as shape from './shapes.ts';
 import { type FrameError, frameError } from './validation.ts';
 
@@ -196,7 +197,7 @@ const EDITED = '\0\0edited ';
 const CONFLICT = '\0\0conflict';
 
 function aboutTuple(m: About): unknown[] {
-  const { from, to, term, level, process, version, name, peerAddress, clientAddress } = m;
+  const { from, to, term, level, process, name, peerAddress, clientAddress } = m;
   const tuple = [
     NUMBER.About,
     from,
@@ -204,7 +205,7 @@ function aboutTuple(m: About): unknown[] {
     term,
     level,
     process,
-    version,
+    buildText(m),
     name,
     peerAddress,
     clientAddress,
@@ -361,7 +362,7 @@ function readAbout(t: readonly unknown[], from: number, to: number, term: number
     term: 0,
     level: field.identity(t[4], 'level'),
     process,
-    version: field.text(t[6], 'version'),
+    ...readBuild(field.text(t[6], 'version')),
     name: field.text(t[7], 'name'),
     peerAddress: field.text(t[8], 'peerAddress'),
     clientAddress: field.text(t[9], 'clientAddress'),

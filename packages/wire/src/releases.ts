@@ -17,3 +17,22 @@ export function isTooOld(version: string): boolean {
 export function describeTooOld(member: string, version: string): string {
   return `${member} runs seedraft ${version}, which cannot work with this version. ${UPGRADE_REMEDY}`;
 }
+
+/** A release, and the identity of the machine that it runs. */
+interface Build {
+  readonly version: string;
+  readonly machineIdentity?: string;
+}
+
+/** The identity follows the version like SemVer's build metadata, since 0.10.0 refuses more fields. */
+export function buildText({ version, machineIdentity }: Build): string {
+  return machineIdentity === undefined ? version : `${version}${IDENTITY}${machineIdentity}`;
+}
+
+export function readBuild(text: string): Build {
+  const at = text.indexOf(IDENTITY);
+  if (at < 0) return { version: text };
+  return { version: text.slice(0, at), machineIdentity: text.slice(at + IDENTITY.length) };
+}
+
+const IDENTITY = '+machine=';

@@ -94,6 +94,8 @@ export interface MemberStatus {
    */
   readonly stateDigest: string;
   readonly stateBytes: number;
+  /** Its state machine, such as `store` or `class:Bank`. A member of 0.10.0 names none. */
+  readonly machineIdentity?: string;
   /** Present if the member runs a machine of `defineMachine`. */
   readonly machine?: MachineInfo;
   /** Present if that machine has tables. */

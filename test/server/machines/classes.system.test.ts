@@ -324,6 +324,7 @@ describe('a class that owns a directory', () => {
     const cwd = temporaryFolder();
     const source = `import fs from 'node:fs';
       export default () => ({
+        machineName: 'InFile',
         ownDirectory: { open: (directory) => fs.writeFileSync('opened', directory), close() {} },
         apply() {}, query() {}, *snapshot() {},
         *restore(chunks) { for (const total of chunks) yield fs.writeFileSync('total', String(total)); },

@@ -84,7 +84,9 @@ describe('a data directory', () => {
 
   test('of the store refuses a definition, and opens as before', async () => {
     const data = await writtenBy(undefined, ['put', 'default', 'k', 1]);
-    await expect(startMember({ data, machine: seats })).rejects.toThrow('of the key-value store');
+    await expect(startMember({ data, machine: seats })).rejects.toThrow(
+      'belongs to the key-value store',
+    );
     const node = await startMember({ data });
     expect(await node.query(['get', 'default', 'k'])).toMatchObject({ item: { value: 1 } });
   });
@@ -94,7 +96,7 @@ test('a member with another machine cannot join', async () => {
   const first = await startMember({ machine: seats });
   for (const machine of [undefined, counter({ name: 'a' })]) {
     const joining = startMember({ machine, join: [first.clientAddress] });
-    await expect(joining).rejects.toThrow('runs the machine seats');
+    await expect(joining).rejects.toThrow('belongs to the machine seats');
   }
   expect(first.clusterSize).toBe(1);
 });

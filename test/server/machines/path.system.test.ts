@@ -107,7 +107,7 @@ test('served, called, the leader killed, a backup restored', async () => {
     const { code, err } = await seedraft(...words);
     expect([code, err]).toEqual([
       64,
-      expect.stringContaining('backup was written by the machine seats'),
+      expect.stringContaining('backup belongs to the machine seats'),
     ]);
     expect(existsSync(path.join(cwd, 'new'))).toBe(false);
   }

@@ -70,6 +70,11 @@ export class DefinedMachine<State extends object = object> implements StateMachi
   }
 
   /** @internal */
+  get fieldNames(): readonly string[] {
+    return Object.keys(this.#state as object);
+  }
+
+  /** @internal */
   get definedMachine(): Definition {
     return {
       setLevel: (level) => {

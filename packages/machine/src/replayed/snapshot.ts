@@ -2,7 +2,7 @@
  * The snapshot of a replayed machine. The first chunk is `['seedraft-machine', format, name,
  * version, heapBytes]`, and the others are the bytes of the state (values/cbor.ts).
  */
-import { assertOwnSnapshot, MARK, SnapshotError, writerOf } from '../snapshot.ts';
+import { assertReadable, MARK, SnapshotError, writerOf } from '../snapshot.ts';
 import type { Spec } from '../spec.ts';
 import { decodeState, encodeStateWithFormat } from '../values/cbor.ts';
 import { unwrapReferences } from '../values/wrapped-references.ts';
@@ -73,7 +73,7 @@ function joined(parts: readonly Uint8Array[]): Uint8Array {
 
 /** Reads the version from a snapshot's first chunk. Throws if this definition cannot open it. */
 function versionIn(spec: Spec, head: unknown): number {
-  assertOwnSnapshot(spec, head);
+  assertReadable({}, head);
   const { version } = writerOf(head)!;
   const versions = `the snapshot has version ${version}, but the definition has version ${spec.version}`;
   if (version > spec.version)

@@ -62,6 +62,8 @@ export class TableMachine implements StateMachine {
   /** @internal */
   readonly machineInfo: MachineInfo;
   /** @internal */
+  readonly fieldNames: readonly string[];
+  /** @internal */
   readonly evaluation: Evaluation;
   /** @internal */
   readonly effects: EffectRunner;
@@ -82,6 +84,7 @@ export class TableMachine implements StateMachine {
   constructor(spec: Spec, initial: object, tuning = TUNING) {
     this.executor = new Executor(spec, initial, tuning);
     this.machineInfo = { ...infoOf(spec), hasTables: true };
+    this.fieldNames = [...Object.keys(initial), ...spec.renamed.keys(), ...spec.removed];
     this.#supervised = new Supervised(this.executor, () => this.#applied.clearCaches());
     const supervisor = (): Supervisor => this.#supervised.supervisor;
     this.effects = new EffectRunner(() => this.spec, supervisor);
@@ -323,7 +326,7 @@ export class TableMachine implements StateMachine {
 
   #restorer(storage: Storage): ReturnType<MachineOnDisk['restorer']> {
     this.#open(storage);
-    const { take, end } = snapshotRestorer(this.spec.name, this.#applied);
+    const { take, end } = snapshotRestorer(this.#applied);
     return {
       take: (chunk) => stopping(() => take(chunk)),
       end: () =>

@@ -346,7 +346,7 @@ export class ClientConnection implements SocketOwner, Asker {
   }
 
   #beginBackup(requestId: number, mode: ReadMode): void {
-    const { clusterId, id, limits, clock } = this.#context;
+    const { clusterId, id, machineIdentity, limits, clock } = this.#context;
     if (!this.#context.beginBackup()) {
       this.#reply(requestId, { ...this.#refused('OVERLOADED'), reason: OTHER_BACKUP });
       return;
@@ -354,7 +354,7 @@ export class ClientConnection implements SocketOwner, Asker {
 
     this.#open.set(requestId, { type: 'Backup', kind: 'other', query: null });
     this.#backup = new BackupStream({
-      from: { clusterId, member: id, version: VERSION },
+      from: { clusterId, member: id, version: VERSION, machineIdentity },
       requestId,
       clock,
       stall: limits.stall,

@@ -40,6 +40,8 @@ export interface ClientContext {
   readonly events: EventMemory;
   readonly replies: ReplyMemory;
   readonly isKeyValueStore: boolean;
+  /** What backups record of the state machine. */
+  readonly machineIdentity: string;
   leader(): MemberId;
   /** Whether the leader sent a message within the last two heartbeat intervals. */
   isLeaderAlive(): boolean;

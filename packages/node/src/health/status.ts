@@ -1,12 +1,13 @@
 /** The status and the metrics of a member. */
 
 import type { Entry } from '../../../core/src/index.ts';
-import type { Replica, StateMachine } from '../../../replica/src/index.ts';
+import { type Replica, recordOf, type StateMachine } from '../../../replica/src/index.ts';
 import type { MemberStatus, Problem } from '../../../wire/src/index.ts';
 import type { ClientMetrics } from '../clients/clients.ts';
 import { describeBootstrap } from '../driver/bootstrap-progress.ts';
 import type { ReplicaDriver } from '../driver/driver.ts';
 import type { SocketMetrics } from '../net/frame-socket.ts';
+import type { NodeEnvironment } from '../node-environment.ts';
 import type { Peers } from '../peers/peers.ts';
 import { VERSION } from '../runtime/version.ts';
 import type { Identity } from '../storage/storage.ts';
@@ -17,7 +18,7 @@ import { describeUpgrade } from './upgrade.ts';
 export function statusOf(
   identity: Identity,
   replica: Replica,
-  machine: StateMachine,
+  { machine, machineIdentity }: Pick<NodeEnvironment, 'machine' | 'machineIdentity'>,
   damaged: string | null,
   uptime: number,
   stateDigest: string,
@@ -53,6 +54,7 @@ export function statusOf(
     clusterTime: replica.clusterTime,
     stateDigest,
     stateBytes: replica.stateBytes,
+    machineIdentity: recordOf(machineIdentity),
     ...(machineInfo && { machine: machineInfo }),
     comparedIndex: replica.comparedIndex,
     host: hostFacts(),

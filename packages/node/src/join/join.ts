@@ -12,7 +12,14 @@ import {
   type MemberChange,
   type MemberId,
 } from '../../../core/src/index.ts';
-import { HIGHEST_LEVEL, type MachineInfo, refusalMessage } from '../../../replica/src/index.ts';
+import {
+  HIGHEST_LEVEL,
+  identityOfDefinition,
+  type MachineIdentity,
+  readIdentity,
+  refusalMessage,
+  whyNotContinue,
+} from '../../../replica/src/index.ts';
 import {
   isConfigurationCommitted,
   isTooOld,
@@ -21,12 +28,6 @@ import {
 } from '../../../wire/src/index.ts';
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
-import {
-  describeMachine,
-  GIVE_MACHINE,
-  mayContinue,
-  tablesMismatch,
-} from '../storage/machine-match.ts';
 import type { Identity, JoinFailure, Storage, StorageRefusal } from '../storage/storage.ts';
 import type { Answer, MemberConnection } from './ask-member.ts';
 
@@ -38,8 +39,7 @@ export interface Joining {
   readonly name: string;
   /** The id that was reserved for this member, or 0. */
   readonly ticket: MemberId;
-  /** This member's machine, if it is of `defineMachine`. */
-  readonly machine?: MachineInfo | null;
+  readonly machine: MachineIdentity;
   readonly peerAddress: string;
   readonly clientAddress: string;
   readonly clock: HostClock;
@@ -212,20 +212,14 @@ function refusalOfVersions({ address, status }: Leader): StorageRefusal | null {
 }
 
 function refusalIfOtherMachine(
-  { machine: own = null }: Joining,
+  { machine: own }: Joining,
   { address, status }: Leader,
 ): StorageRefusal | null {
-  const machine = status.machine ?? null;
-  if (mayContinue(machine, own)) return null;
-  const ofTables = tablesMismatch(machine, own);
-  return {
-    outcome: 'refused',
-    code: 'IDENTITY_MISMATCH',
-    sentence:
-      ofTables !== null
-        ? `The state of the cluster at ${address} ${ofTables}.`
-        : `The cluster at ${address} runs ${describeMachine(machine)}, but this member runs ${describeMachine(own)}. Start this member with the cluster's state machine (${GIVE_MACHINE}).`,
-  };
+  const owner = readIdentity(status.machineIdentity) ?? identityOfDefinition(status.machine);
+  const why = whyNotContinue(owner, own);
+  if (why === null) return null;
+  const sentence = `The state of the cluster at ${address} ${why}`;
+  return { outcome: 'refused', code: 'IDENTITY_MISMATCH', sentence };
 }
 
 /**

@@ -8,7 +8,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Configuration, MemberId } from '../../../core/src/index.ts';
-import type { About, MemberMessage } from '../../../replica/src/index.ts';
+import type { About, MachineIdentity, MemberMessage } from '../../../replica/src/index.ts';
 import {
   type AddressUpdate,
   describeTooOld,
@@ -24,6 +24,7 @@ import type { EventLog } from '../runtime/events.ts';
 import type { Problems } from '../runtime/problems.ts';
 import type { NodeLimits } from '../settings/options.ts';
 import { IncomingPeer } from './incoming-peer.ts';
+import { whyOtherMachine } from './other-machine.ts';
 import type { OwnIdentity, Prover } from './peer-handshake.ts';
 import { type LinkHealth, PeerLink } from './peer-link.ts';
 import { successorsAt } from './succession.ts';
@@ -109,6 +110,9 @@ export class Peers {
   /** The address at which others reached this member, and its logged address at that time. */
   #ownMove = { from: '', to: '' };
   readonly #limits: NodeLimits;
+  readonly #machine: MachineIdentity;
+  /** The peers whose last announcement named another state machine. */
+  readonly #otherMachines = new Set<MemberId>();
   readonly metrics: PeerMetrics = {
     messagesSent: 0,
     messagesReceived: 0,
@@ -133,11 +137,13 @@ export class Peers {
     > & {
       /** Current addresses of members, in case the log is outdated. */
       readonly addresses: ReadonlyMap<MemberId, string>;
+      readonly machine: MachineIdentity;
     },
     host: PeerHost,
   ) {
     this.#host = host;
     this.#limits = parts.limits;
+    this.#machine = parts.machine;
     this.#relayedAddresses = new Map(parts.addresses);
     this.#context = {
       ...parts,
@@ -235,7 +241,9 @@ export class Peers {
     incoming.process = about?.process ?? '';
     const before = this.#incoming.get(peer.id);
     if (about === null) {
-      if (!before?.process) this.#establish(incoming, peer, null);
+      // A connection makes this member dial back at once, so two that refuse each other would spin.
+      if (!before?.process && !this.#otherMachines.has(peer.id))
+        this.#establish(incoming, peer, null);
       return;
     }
 
@@ -247,6 +255,15 @@ export class Peers {
       return;
     }
     this.#context.problems.clear(...oldRelease(peer.id));
+
+    const why = whyOtherMachine(this.#machine, about);
+    if (why !== null) {
+      this.#otherMachines.add(peer.id);
+      if (this.#links.has(peer.id)) this.#context.problems.raise(...otherMachine(peer.id), why);
+      incoming.refuse({ code: 'WRONG_MACHINE', sentence: why });
+      return;
+    }
+    if (this.#otherMachines.delete(peer.id)) this.#context.problems.clear(...otherMachine(peer.id));
 
     const isOther = before !== undefined && before !== incoming && before.process !== about.process;
     if (isOther && before.process !== '') {
@@ -371,6 +388,7 @@ export class Peers {
     this.#links.get(id)?.stop();
     this.#links.delete(id);
     this.#context.problems.clear(...oldRelease(id));
+    this.#context.problems.clear(...otherMachine(id));
   }
 
   // --- whom to accept
@@ -464,6 +482,7 @@ export class Peers {
 
 /** The problem of a peer that is too old. Its link may work, and clears the subject that is its id. */
 const oldRelease = (id: MemberId) => ['PEER_REFUSED', `release of ${id}`] as const;
+const otherMachine = (id: MemberId) => ['PEER_REFUSED', `machine of ${id}`] as const;
 
 function find(configuration: Configuration, id: MemberId) {
   return configuration.members.find((member) => member.id === id);

@@ -5,6 +5,7 @@ import {
   type BackupProblem,
   type BackupScheduleStatus,
   type BackupSource,
+  MACHINE_LABEL,
   PRODUCTION,
   type ReplicaOptions,
   type StateMachine,
@@ -230,6 +231,8 @@ export interface NodeOptions {
    * it so. Every member needs the same list.
    */
   readonly skipEntries?: readonly string[];
+  /** The label of another machine, whose data this one is to continue. */
+  readonly previousMachine?: string;
   /** @internal `serve --archive` sets this. */
   readonly archive?: NodeArchive | undefined;
   /** @internal `serve --backup` sets this. */
@@ -355,6 +358,12 @@ function validate(options: NodeOptions, credentials: Credentials, limits: NodeLi
     );
   }
 
+  const { previousMachine } = options;
+  if (previousMachine !== undefined && !MACHINE_LABEL.test(previousMachine)) {
+    errors.push(
+      `--previous-machine (previousMachine of createNode): "${previousMachine}" names no state machine. Copy the value from the message that refused this one, such as class:Bank.`,
+    );
+  }
   const invalid = options.skipEntries?.find((one) => !ENTRY_ID.test(one));
   if (invalid !== undefined) {
     errors.push(

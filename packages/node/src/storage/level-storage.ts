@@ -1,19 +1,19 @@
 /** Adapts the store's LevelDB engine to `Storage`. */
-import type { MachineInfo } from '../../../replica/src/index.ts';
+import type { MachineIdentity } from '../../../replica/src/index.ts';
 import {
   beginJoin,
   createDirectory,
   openDirectory,
   type StoreThresholds,
 } from '../../../store/src/level/index.ts';
-import { openFor } from './machine-match.ts';
+import { openFor } from './directory-machine.ts';
 import type { Storage } from './storage.ts';
 
 export function levelStorage(
   directory: string,
   durability: 'default' | 'paranoid',
   state: 'memory' | 'disk',
-  machine: MachineInfo | null = null,
+  machine: MachineIdentity,
   thresholds?: StoreThresholds,
 ): Storage {
   return {

@@ -23,7 +23,7 @@ export type LocalBackup =
   | { readonly ok: false; readonly code: string; readonly sentence: string };
 
 export function localBackup(
-  from: Pick<BackupHeader, 'clusterId' | 'member' | 'version'>,
+  from: Pick<BackupHeader, 'clusterId' | 'member' | 'version' | 'machineIdentity'>,
   capture: Capture,
   onEnd: () => void,
 ): LocalBackup {

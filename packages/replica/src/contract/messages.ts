@@ -21,6 +21,8 @@ export interface ProcessFacts {
    */
   readonly process: string;
   readonly version: string;
+  /** See `announcementOf`. A member of 0.10.0 has none. */
+  readonly machineIdentity?: string;
   readonly name: string;
   readonly peerAddress: string;
   readonly clientAddress: string;

@@ -206,6 +206,11 @@ export interface StateMachine<
   Answer = unknown,
 > {
   /**
+   * The name under which a class's data is stored. Members, data directories and backups with
+   * another name are refused. Default: the name of the class, which a minifier may change.
+   */
+  readonly machineName?: string;
+  /**
    * Synchronous Standard Schemas, such as those of zod. The member that receives a request refuses
    * it with `BAD_REQUEST` unless its schema accepts it, and the method gets the schema's output.
    * Entries of the log are never validated again. The HTTP API needs this property.
@@ -303,6 +308,8 @@ export interface StateMachine<
   readonly machineInfo?: MachineInfo;
   /** @internal Present in the machines of `defineMachine`. */
   readonly definedMachine?: Definition;
+  /** @internal The names of a definition's fields and tables, with those that they once had. */
+  readonly fieldNames?: readonly string[];
   /** @internal Present if only the leader runs commands, as in a definition with tables. */
   readonly evaluation?: Evaluation;
   /**

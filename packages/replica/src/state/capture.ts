@@ -30,6 +30,8 @@ export interface BackupHeader extends CapturedState {
   readonly clusterId: string;
   readonly member: MemberId;
   readonly version: string;
+  /** Its state machine, such as `class:Bank`. A backup from a member of 0.10.0 names none. */
+  readonly machineIdentity?: string;
 }
 
 export class Capture {

@@ -282,7 +282,7 @@ export class Reloader {
       if (member.code !== 'IDENTITY_MISMATCH')
         throw new UsageError(`${member.code}: ${member.sentence}`);
       return misfit(
-        member.sentence.replace(/ Start it with .*/, ''),
+        member.sentence.replace(/ To run th.*/, ''),
         'To keep the rows, give the definition its earlier name.',
       );
     }

@@ -188,6 +188,11 @@ const TABLE = {
     PRODUCTION.raiseLevelAfter,
     'after an upgrade, raise the feature level beyond 6 once all members have supported the higher level for this long; after that, members can no longer be downgraded',
   ),
+  'previous-machine': setting(
+    text,
+    '',
+    'declare that this state machine continues the data of another one, such as class:Bank; IDENTITY_MISMATCH names the value',
+  ),
   'skip-entries': setting(
     entries,
     [],

@@ -8,10 +8,11 @@ export { type Forceable, type Forced, forceConfiguration } from './force.ts';
 export type { Identity } from './identity.ts';
 export { type Inspection, inspectDirectory } from './inspect.ts';
 export {
-  type MachineMark,
-  machineMarkFile,
+  machineRecordFile,
   readMachineMark,
+  readMachineRecord,
   writeMachineMark,
+  writeMachineRecord,
 } from './machine-mark.ts';
 export { latestConfiguration, type OpenDirectory, type Opening, openDirectory } from './open.ts';
 export { type OpenRecords, openRecords, type RecordChange } from './record-store.ts';

@@ -13,6 +13,7 @@ import { exclusively } from './exclusive.ts';
 import { DurableFiles } from './files.ts';
 import { makeGeneration, restoreMark } from './generation.ts';
 import type { Identity } from './identity.ts';
+import { writeMachineRecord } from './machine-mark.ts';
 import { isFree } from './own-files.ts';
 import { planJump } from './planned-jump.ts';
 import { type Refused, refused } from './refusal.ts';
@@ -49,6 +50,9 @@ export async function restoreDirectory(
     const records = chunkRecords(backup, snapshot.id);
     const fresh = layOutRestored(identity.incarnation, snapshot, backup.chunks, records);
     await makeGeneration(files, directory, 1, identity, fresh, planned);
+    const { machineIdentity } = backup.about;
+    const refusal = machineIdentity && writeMachineRecord(directory, machineIdentity, files);
+    if (refusal) return refusal;
     files.remove(restoreMark(directory));
     return { outcome: 'ok' };
   });

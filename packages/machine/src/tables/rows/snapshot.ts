@@ -4,7 +4,7 @@
  * replicated rows in their order. `hi` and `lo` are the sum of their hashes.
  */
 import type { Digester, MachineOnDisk, Row } from '../../../../replica/src/index.ts';
-import { assertOwnSnapshot, MARK, SnapshotError, TABLES_FORMAT } from '../../snapshot.ts';
+import { assertReadable, MARK, SnapshotError, TABLES_FORMAT } from '../../snapshot.ts';
 import {
   AppliedRows,
   decodeTotals,
@@ -163,10 +163,7 @@ export function* rowsInChunk(chunk: unknown): Generator<Write & readonly [string
 }
 
 /** Restores a snapshot into `rows`, which must be empty. Both methods throw SnapshotError. */
-export function snapshotRestorer(
-  name: string | null,
-  rows: AppliedRows,
-): ReturnType<MachineOnDisk['restorer']> {
+export function snapshotRestorer(rows: AppliedRows): ReturnType<MachineOnDisk['restorer']> {
   let head: HeadChunk | undefined;
   return {
     take(chunk) {
@@ -176,7 +173,7 @@ export function snapshotRestorer(
         rows.savePages();
         return;
       }
-      assertOwnSnapshot({ name, hasTables: true }, chunk);
+      assertReadable({ hasTables: true }, chunk);
       head = chunk as HeadChunk;
       rows.head = headIn(head);
     },

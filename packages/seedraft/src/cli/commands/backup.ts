@@ -5,7 +5,12 @@
 
 import { existsSync } from 'node:fs';
 import { type Backup, openBackup, SeedraftError } from '../../../../client/src/index.ts';
-import { describeMachine } from '../../../../node/src/index.ts';
+import {
+  describeMachine,
+  identityOfDefinition,
+  isUsersMachine,
+  readIdentity,
+} from '../../../../replica/src/index.ts';
 import {
   askStatus,
   checkDigest,
@@ -319,20 +324,17 @@ function archiveFacts(history: StoredHistory): (readonly [string, string])[] {
 
 function backupText(backup: VerifiedBackup, machine: ReturnType<typeof machineOfBackup>): string {
   const { file, fileBytes, about, chunks, digest } = backup;
+  const owner = readIdentity(about.machineIdentity) ?? identityOfDefinition(machine);
+  const definition = machine
+    ? `, version ${machine.version}${machine.hasTables ? ', with tables' : ''}`
+    : '';
   const table = facts([
     ['file', `${file}, ${fileBytes} bytes, verified`],
     ['taken', `${new Date(about.takenAt).toISOString()} from member ${about.member}`],
     ['cluster', `${about.clusterId}, version ${about.version}`],
     ['as of', `entry ${about.index}, term ${about.term}, cluster time ${about.clusterTime} ms`],
     ['state', `${about.stateDigest}, ${chunks.size} bytes`],
-    ...(machine === null
-      ? []
-      : [
-          [
-            'of',
-            `${describeMachine(machine)}, version ${machine.version}${machine.hasTables ? ', with tables' : ''}`,
-          ] as const,
-        ]),
+    ...(isUsersMachine(owner) ? [['of', describeMachine(owner) + definition] as const] : []),
     ['members', describeMembers(about.configuration)],
     [
       'digest',

@@ -11,7 +11,7 @@ import type { LoadedMachine } from '../../../../server/src/index.ts';
 import {
   API_NAMES,
   type ApiSetting,
-  assertOpens,
+  backupFor,
   CLUSTER_FILE,
   claimDirectory,
   type Exit,
@@ -50,7 +50,12 @@ import { STOP_SIGNALS } from '../interrupt.ts';
 import { note, out } from '../output.ts';
 import { describeJump } from '../shared/jump-flag.ts';
 import { type HeldBackup, holdBackup, refuseS3Flags } from '../shared/local-backup.ts';
-import { givenMachine, type MachineFlag } from '../shared/machine-flag.ts';
+import {
+  addPreviousMachineOption,
+  givenMachine,
+  type MachineFlag,
+  type PreviousMachineFlag,
+} from '../shared/machine-flag.ts';
 import {
   type ArchiveFlags,
   addIgnoreDigestsOption,
@@ -59,7 +64,7 @@ import {
 import { addEndpointOption, addLatestOption } from '../shared/s3-flags.ts';
 import { addPauseOption, describePausedIn, type PauseFlag } from '../shared/switches.ts';
 
-interface UpFlags extends PauseFlag, ArchiveFlags, MachineFlag {
+interface UpFlags extends PauseFlag, ArchiveFlags, MachineFlag, PreviousMachineFlag {
   readonly members?: string;
   readonly data?: string;
   readonly directory?: string;
@@ -95,6 +100,7 @@ export function addCluster(program: CliCommand): void {
       '--machine <file>',
       'your state machine, or a config with it (default: the key-value store)',
     )
+    .use(addPreviousMachineOption)
     .option('--data <dir>', 'keep the data in this directory (default: deleted on exit)')
     .option('--directory <dir>', `where to write ${CLUSTER_FILE} (default: the working directory)`)
     .option('--port <port>', 'first port; each member uses three (default: free ports)')
@@ -162,8 +168,8 @@ async function up(flags: UpFlags): Promise<number> {
       ? null
       : await holdBackup(flags.restore, { ...flags, isForRestore: true });
   try {
-    if (held !== null) assertOpens(held.backup, machine);
-    const paused = held && { ...held, backup: withPaused(held.backup, machine, flags.pause) };
+    const backup = held && backupFor(held.backup, machine, flags.previousMachine);
+    const paused = held && { ...held, backup: withPaused(backup!, machine, flags.pause) };
     return await start(flags, directory, machine, paused);
   } finally {
     held?.release();
@@ -239,6 +245,7 @@ function serveFlags(flags: UpFlags): string[] {
   const { backup, backupEvery, backupKeep, s3Endpoint } = flags;
   const valued = {
     '--machine': flags.machine && path.resolve(flags.machine),
+    '--previous-machine': flags.previousMachine,
     '--log-level': flags.logLevel,
     '--api-origin': flags.apiOrigin,
     '--state': flags.state,

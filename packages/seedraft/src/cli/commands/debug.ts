@@ -3,7 +3,8 @@
  * anything.
  */
 
-import { describeMachine } from '../../../../node/src/index.ts';
+import { machineOfDirectory } from '../../../../node/src/index.ts';
+import { describeMachine } from '../../../../replica/src/index.ts';
 import { latestConfiguration, readMachineMark } from '../../../../store/src/level/index.ts';
 import { EXIT, withLocalCommands } from '../../../../support/src/index.ts';
 import { facts } from '../../../../testbed/src/index.ts';
@@ -38,7 +39,9 @@ export function addDebug(program: CliCommand): void {
 function persisted(directory: string, json: boolean): number {
   const inspection = openDirectory(directory);
   const machine = readMachineMark(directory);
-  const owner: Facts = machine === null ? [] : [['belongs to', describeMachine(machine)]];
+  const identity = machineOfDirectory(directory);
+  const isKnown = identity !== null && identity.kind !== 'unknown';
+  const owner: Facts = isKnown ? [['belongs to', describeMachine(identity)]] : [];
   out(
     json
       ? JSON.stringify({ ...directoryJson(inspection), machine })

@@ -2,14 +2,16 @@
  * `seedraft debug force-configuration`: lets one survivor continue alone after a majority was lost.
  * Shows what may be lost, and asks for confirmation.
  */
+
 import { createInterface } from 'node:readline/promises';
+import { machineOfDirectory } from '../../../../node/src/index.ts';
+import { isUsersMachine } from '../../../../replica/src/index.ts';
 import { forcedClusterId } from '../../../../server/src/index.ts';
 import { describeRanges } from '../../../../store/src/index.ts';
 import {
   type Forceable,
   type Forced,
   forceConfiguration,
-  readMachineMark,
 } from '../../../../store/src/level/index.ts';
 import { commandLine, EXIT, shownPath, UsageError } from '../../../../support/src/index.ts';
 import type { CliCommand } from '../command.ts';
@@ -94,7 +96,8 @@ function printResult(
   // An address is empty if the record that held it is damaged.
   const at = (address: string): string => address || 'HOST:PORT';
   const listen = ['--peer-listen', at(peerAddress), '--client-listen', at(clientAddress)];
-  const kind = machineWords(null, readMachineMark(directory) !== null);
+  const owner = machineOfDirectory(directory);
+  const kind = machineWords(null, owner !== null && isUsersMachine(owner));
   if (state === 'disk') kind.push('--state', 'disk');
   const jump = parseJump(flags);
   const start = commandLine('serve', '--data', shownPath(directory), ...kind, ...listen);

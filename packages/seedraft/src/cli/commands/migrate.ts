@@ -11,12 +11,17 @@ import {
   type TableMachine,
   tryMigration,
 } from '../../../../machine/src/index.ts';
-import { describeMachine, mayContinue } from '../../../../node/src/index.ts';
-import { machineChunksIn } from '../../../../replica/src/index.ts';
+import {
+  describeMachine,
+  identityOf,
+  machineChunksIn,
+  mayContinue,
+} from '../../../../replica/src/index.ts';
 import {
   convertBackup,
   isS3,
   machineOfBackup,
+  ownerOfBackup,
   partsOf,
   whyUnrestorable,
 } from '../../../../server/src/index.ts';
@@ -100,16 +105,18 @@ async function migrate(file: string, flags: MigrateFlags): Promise<number> {
 /** Returns the machine that wrote the backup. Throws UsageError unless ours may follow it. */
 function ownerOf(
   backup: BackupFile,
-  { machineInfo: own }: TableMachine,
+  machine: TableMachine,
 ): NonNullable<ReturnType<typeof machineOfBackup>> {
-  const owner = machineOfBackup(backup);
-  if (owner === null || !mayContinue({ name: owner.name }, { name: own.name })) {
+  const [owner, own] = [machineOfBackup(backup), machine.machineInfo];
+  const [its, ours] = [ownerOfBackup(backup), identityOf(machine)];
+  // A migration may move the state to tables.
+  if (owner === null || !mayContinue({ ...its, kind: ours.kind }, ours)) {
     const remedy =
       owner === null
         ? 'Only the state of a machine that is written with defineMachine can be migrated'
-        : 'Give --machine FILE with a definition that has the same name as in the backup';
+        : 'Give --machine FILE with a definition that has the same name as in the backup, or without a name, one of its commands or fields';
     throw new UsageError(
-      `IDENTITY_MISMATCH: the backup is of ${describeMachine(owner)}, not of ${describeMachine(own)}. ${remedy}.`,
+      `IDENTITY_MISMATCH: the backup is of ${describeMachine(its)}, not of ${describeMachine(ours)}. ${remedy}.`,
     );
   }
   if (owner.version <= own.version) return owner;

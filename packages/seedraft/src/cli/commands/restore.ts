@@ -5,11 +5,12 @@
 
 import path from 'node:path';
 import { type FirstMember, parseAddress } from '../../../../node/src/index.ts';
+import { isUsersMachine } from '../../../../replica/src/index.ts';
 import type { LoadedMachine } from '../../../../server/src/index.ts';
 import {
-  assertOpens,
-  machineOfBackup,
+  backupFor,
   needsDisk,
+  ownerOfBackup,
   parseFirstMember,
   pausedIn,
   restoredClusterId,
@@ -22,7 +23,13 @@ import type { CliCommand } from '../command.ts';
 import { out } from '../output.ts';
 import { addJumpOption, describeJump, type JumpFlag, parseJump } from '../shared/jump-flag.ts';
 import { type HeldBackup, holdBackup } from '../shared/local-backup.ts';
-import { givenMachine, type MachineFlag, machineWords } from '../shared/machine-flag.ts';
+import {
+  addPreviousMachineOption,
+  givenMachine,
+  type MachineFlag,
+  machineWords,
+  type PreviousMachineFlag,
+} from '../shared/machine-flag.ts';
 import { metricsPortOf } from '../shared/metrics-port.ts';
 import {
   type ArchiveFlags,
@@ -32,7 +39,7 @@ import {
 import { addEndpointOption, addLatestOption } from '../shared/s3-flags.ts';
 import { addPauseOption, describePausedIn, type PauseFlag } from '../shared/switches.ts';
 
-interface RestoreFlags extends ArchiveFlags, JumpFlag, MachineFlag, PauseFlag {
+interface RestoreFlags extends ArchiveFlags, JumpFlag, MachineFlag, PauseFlag, PreviousMachineFlag {
   readonly data: string;
   readonly members: readonly string[];
   readonly id?: string;
@@ -71,6 +78,7 @@ export function addRestore(program: CliCommand): void {
       '--machine <file>',
       'your state machine, as for serve; it must be able to open the backup',
     )
+    .use(addPreviousMachineOption)
     .use(addJumpOption)
     .use(addPauseOption)
     .option('--json', 'print one JSON object on stdout')
@@ -105,8 +113,11 @@ async function restore(file: string, flags: RestoreFlags): Promise<number> {
   if (occupied) throw new UsageError(`${occupied.code}: ${occupied.sentence}.`);
   const held = await holdBackup(file, { ...flags, isForRestore: true });
   try {
-    if (machine !== null) assertOpens(held.backup, machine);
-    const paused = withPaused(held.backup, machine, flags.pause);
+    const { previousMachine } = flags;
+    // Without a machine, the directory records that of the backup, and `serve` compares them.
+    const isNamed = machine !== null || previousMachine !== undefined;
+    const backup = isNamed ? backupFor(held.backup, machine, previousMachine) : held.backup;
+    const paused = withPaused(backup, machine, flags.pause);
     return await restoreFrom({ ...held, backup: paused }, machine, members, member, jump, flags);
   } finally {
     held.release();
@@ -138,7 +149,7 @@ async function restoreFrom(
   const { index, term, stateDigest } = backup.about;
   const isLarge = needsDisk(backup, machine);
   const start = startLine(flags.data, member, members, [
-    ...machineWords(machine, machineOfBackup(backup) !== null),
+    ...machineWords(machine, isUsersMachine(ownerOfBackup(backup))),
     ...(isLarge ? ['--state', 'disk'] : []),
   ]);
 

@@ -2,9 +2,21 @@
 import type { TableMachine } from '../../../../machine/src/index.ts';
 import type { LoadedMachine } from '../../../../server/src/index.ts';
 import { UsageError } from '../../../../support/src/index.ts';
+import type { CliCommand } from '../command.ts';
 
 export interface MachineFlag {
   readonly machine?: string;
+}
+
+export interface PreviousMachineFlag {
+  readonly previousMachine?: string;
+}
+
+export function addPreviousMachineOption(command: CliCommand): CliCommand {
+  return command.option(
+    '--previous-machine <text>',
+    'declare that --machine continues the data of another state machine, as for serve',
+  );
 }
 
 /** Loads the machine of the flag or of SEEDRAFT_MACHINE. Null is the key-value store. */

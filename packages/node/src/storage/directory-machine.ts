@@ -1,0 +1,95 @@
+/** Keeps a machine away from the data directory of another one. */
+import {
+  declaringChange,
+  describeCommand,
+  describeMachine,
+  identityOfDefinition,
+  isDefinition,
+  labelOf,
+  type MachineIdentity,
+  type RecoveredMember,
+  readIdentity,
+  recordOf,
+  whyNotContinue,
+} from '../../../replica/src/index.ts';
+import {
+  inspectDirectory,
+  machineRecordFile,
+  readMachineMark,
+  readMachineRecord,
+  refusalOf,
+  writeMachineMark,
+  writeMachineRecord,
+} from '../../../store/src/level/index.ts';
+import type { Opening, StorageRefusal } from './storage.ts';
+
+/** The machine of a directory, or null if its record is damaged. Throws errors of the file system. */
+export function machineOfDirectory(directory: string): MachineIdentity | null {
+  const record = readMachineRecord(directory);
+  return record === null ? identityOfDefinition(readMachineMark(directory)) : readIdentity(record);
+}
+
+/**
+ * Opens a directory for a machine, and records that it belongs to it. The record is compared before
+ * `open`, which may repair files.
+ */
+export async function openFor(
+  own: MachineIdentity,
+  directory: string,
+  open: () => Promise<Opening>,
+): Promise<Opening> {
+  let owner: MachineIdentity | null;
+  try {
+    owner = machineOfDirectory(directory);
+  } catch (thrown) {
+    return refusalOf(thrown, directory);
+  }
+  if (owner === null) {
+    return mismatch(
+      `${machineRecordFile(directory)} is damaged, so it is unknown which state machine the data belongs to. Delete that file, and start the member with the state machine that wrote the data.`,
+    );
+  }
+  const why = owner.kind === 'unknown' ? null : whyNotContinue(owner, own);
+  if (why !== null && !isUnused(directory)) return mismatch(`The data in ${directory} ${why}`);
+
+  const opening = await open();
+  if (opening.outcome !== 'open') return opening;
+  const isUnmarked = owner.kind === 'unknown' && own.previous !== labelOf(owner);
+  const refusal =
+    isUnmarked && isDefinition(own) && hasState(opening.recovered)
+      ? mismatch(
+          `${directory} holds data of ${describeMachine(owner)}, not of ${describeMachine(own)}. Name another directory. ${declaringChange(owner)}`,
+        )
+      : recordMachine(directory, own);
+  if (refusal === null) return opening;
+  await opening.close();
+  return refusal;
+}
+
+/** Writes only what has changed. */
+export function recordMachine(directory: string, own: MachineIdentity): StorageRefusal | null {
+  const { name, kind } = own;
+  const mark = isDefinition(own)
+    ? { name, ...(kind === 'tables' && { hasTables: true as const }) }
+    : null;
+  return writeMachineMark(directory, mark) ?? writeMachineRecord(directory, recordOf(own));
+}
+
+/** An initial member whose peers have refused its machine has stored nothing, and may get another. */
+function isUnused(directory: string): boolean {
+  const inspection = inspectDirectory(directory);
+  if (inspection.outcome !== 'found') return inspection.outcome === 'empty';
+  const core = inspection.verdict === 'intact' ? inspection.member?.core : undefined;
+  return core?.snapshot === null && core.entries.length === 0;
+}
+
+function hasState({ core: { snapshot, entries } }: RecoveredMember): boolean {
+  const kinds = ['command', 'batch'];
+  return (
+    snapshot !== null || entries.some((entry) => kinds.includes(describeCommand(entry)?.kind ?? ''))
+  );
+}
+
+function mismatch(sentence: string): StorageRefusal {
+  return { outcome: 'refused', code: 'IDENTITY_MISMATCH', sentence };
+}

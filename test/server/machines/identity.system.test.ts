@@ -1,0 +1,140 @@
+/**
+ * Proves: another class is refused at a start, between initial members, at a join and in a restore,
+ * the right class then finds its data, and a deliberate change can be declared.
+ */
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { expect, test } from 'vitest';
+import { importReleased, releasedBuild } from '../../released/build.ts';
+import { runInProcess } from '../../tools/in-process.ts';
+import { planMembers } from '../../tools/members/cluster.ts';
+import { freeAddress, startMember, temporaryFolder } from '../../tools/members.ts';
+import { until } from '../../tools/until.ts';
+import { Counter } from './counter.ts';
+
+class Tally extends Counter {}
+const counter = () => new Counter();
+const tally = () => new Tally();
+const config = { electionTimeoutMin: 300, electionTimeoutMax: 600, heartbeatInterval: 50 };
+const MISMATCH = {
+  code: 'IDENTITY_MISMATCH',
+  message: expect.stringMatching(/class Counter, not to .*`--previous-machine class:Counter`/),
+};
+
+const seedraft = (...words) => runInProcess({}, ...words);
+
+const contentsOf = (data) =>
+  readdirSync(data, { recursive: true })
+    .map((name) => path.join(data, name))
+    .map((file) => [file, statSync(file).isFile() && readFileSync(file, 'hex')]);
+
+/** Starts a member, adds 1, and stops it. Resolves to the total. */
+async function add(options, create?) {
+  const node = await startMember({ config, ...options }, create);
+  const total = await node.propose(['add', 1]);
+  await node.stop();
+  return total;
+}
+
+test('a start with another machine changes nothing, unless the change is declared', async () => {
+  const data = temporaryFolder();
+  await add({ data, machine: counter });
+  const before = contentsOf(data);
+  for (const machine of [tally, undefined])
+    await expect(startMember({ data, machine })).rejects.toMatchObject(MISMATCH);
+  expect(contentsOf(data)).toEqual(before);
+  expect(await add({ data, machine: counter })).toBe(2);
+
+  const minified = () => Object.assign(tally(), { machineName: 'Counter' });
+  expect(await add({ data, machine: minified })).toBe(3);
+  expect(await add({ data, machine: tally, previousMachine: 'class:Counter' })).toBe(4);
+  expect(await add({ data, machine: tally })).toBe(5);
+  await expect(startMember({ data, machine: counter })).rejects.toThrow('the class Tally, not');
+
+  writeFileSync(path.join(data, 'machine-identity'), '\0');
+  await expect(startMember({ data, machine: tally })).rejects.toThrow('is damaged');
+});
+
+test('initial members refuse another machine, and are renamed one by one', async () => {
+  const folder = temporaryFolder();
+  const all = (await planMembers(2)).map(({ id, peerAddress, clientAddress }) => ({
+    id,
+    address: peerAddress,
+    clientAddress,
+  }));
+  const start = (at, options) =>
+    startMember({
+      ...all[at],
+      peers: [all[1 - at]],
+      data: path.join(folder, `${at}`),
+      config,
+      ...options,
+    });
+  const nodes = await Promise.all([start(0, { machine: counter }), start(1, {})]);
+  const refusalAt = (node) =>
+    node.status().problems.find(({ subject }) => /^machine/.test(subject));
+  await until('both refuse', () => nodes.every(refusalAt));
+  expect(refusalAt(nodes[0]).sentence).toMatch(/class Counter, and member 2 runs the key-value/);
+  for (const node of nodes) expect(node.status().lastIndex).toBe(0);
+
+  const restart = async (at, options) => {
+    await nodes[at].stop();
+    nodes[at] = await start(at, options);
+    return nodes[at].propose(['add', 1], { timeout: 60_000 });
+  };
+  expect(await restart(1, { machine: counter })).toBe(1);
+  expect(refusalAt(nodes[0])).toBeUndefined();
+  const join = [all[0].clientAddress];
+  await expect(startMember({ machine: tally, join })).rejects.toMatchObject(MISMATCH);
+
+  const renamed = { machine: tally, previousMachine: 'class:Counter' };
+  expect(await restart(0, renamed)).toBe(2);
+  expect(await restart(1, renamed)).toBe(3);
+  expect(await restart(0, { machine: tally })).toBe(4);
+});
+
+async function backupOfCounter() {
+  const folder = temporaryFolder();
+  const file = path.join(folder, 'backup');
+  const node = await startMember({ machine: counter, config });
+  await node.propose(['add', 7]);
+  expect((await seedraft('backup', file, '--endpoints', node.clientAddress)).code).toBe(0);
+  const [address, clientAddress] = [await freeAddress(), await freeAddress()];
+  const data = path.join(folder, 'data');
+  const restore = ['restore', file, '--data', data, '--members', `1=${address}/${clientAddress}`];
+  const member = { cluster: 'new', data, address, clientAddress };
+  return { folder, file, restore: [...restore, '--cluster', 'new'], member };
+}
+
+test('a backup names its class, for the restore and for the restored directory', async () => {
+  const { folder, restore, member } = await backupOfCounter();
+  const file = path.join(folder, 'tally.mjs');
+  writeFileSync(file, `${Counter}\nexport default class Tally extends Counter {}`);
+  expect(await seedraft(...restore, '--machine', file)).toMatchObject({
+    code: 64,
+    stderr: MISMATCH.message,
+  });
+  expect(existsSync(member.data)).toBe(false);
+
+  expect((await seedraft(...restore)).stdout).toContain('--machine FILE');
+  await expect(startMember(member)).rejects.toMatchObject(MISMATCH);
+
+  const data = path.join(folder, 'renamed');
+  await seedraft(...restore, '--data', data, '--machine', file, '--previous-machine=class:Counter');
+  expect(await add({ ...member, data, machine: tally })).toBe(8);
+});
+
+test('0.10.0 reads the backups and directories, and its own adopt an identity', async (context) => {
+  const released = await releasedBuild();
+  if (released === null) return context.skip('the released version is not here');
+  const { createNode } = await importReleased(released, 'packages/server/dist/index.js');
+  const { readBackup } = await importReleased(released, 'packages/store/dist/level/index.js');
+  expect(readBackup((await backupOfCounter()).file).outcome).toBe('ok');
+
+  const data = temporaryFolder();
+  await add({ data, machine: counter }, createNode);
+  expect(await add({ data, machine: tally })).toBe(2);
+  await expect(startMember({ data, machine: counter })).rejects.toThrow('class:Tally');
+  expect(await add({ data, machine: counter, previousMachine: 'class:Tally' })).toBe(3);
+  expect(await add({ data, machine: counter }, createNode)).toBe(4);
+});
