@@ -20,7 +20,7 @@ function runWith(tested, scenario, options) {
  * Returns a config whose counters can diverge: the first two machine instances add 1 to `total` per
  * command, and all later ones add `step`. `answer` computes a command's result from `total`.
  */
-function counters(step, answer) {
+function counters(step, answer, more = {}) {
   let made = 0;
   const machine = () => {
     made += 1;
@@ -38,6 +38,7 @@ function counters(step, answer) {
       restore([total]) {
         this.total = total;
       },
+      ...more,
     };
   };
   const operations = { add: { apply: (state) => ({ state, output: null }) } };
@@ -59,12 +60,20 @@ const CRASH = {
   faults: [{ at: '900ms', crash: 'n1', restart: '50ms' }],
 };
 
+const DIGEST = {
+  digest() {
+    return { hi: 0, lo: this.total };
+  },
+};
+const OUTVOTED = /n3 stopped .* differs from that of a majority/;
+
 test.each([
-  ['the comparison', CALM, () => null, /n3 stopped .* differs from that of a majority/],
-  ['the check of a replay', CRASH, (total) => total, /n1 stopped .* has another result/],
-])('%s stops the member that differs, and no other', (_, scenario, answer, sentence) => {
-  expect(runWith(counters(2, answer), scenario, { rules: [] }).sentence).toMatch(sentence);
-  expect(runWith(counters(1, answer), scenario, { rules: [] }).verdict).toBe('pass');
+  ['the comparison of digests', CALM, () => null, OUTVOTED, DIGEST],
+  ['the comparison of results', CALM, (total) => total, OUTVOTED, {}],
+  ['the check of a replay', CRASH, (total) => total, /n1 stopped .* has another result/, {}],
+])('%s stops the member that differs, and no other', (_, scenario, answer, sentence, more) => {
+  expect(runWith(counters(2, answer, more), scenario, { rules: [] }).sentence).toMatch(sentence);
+  expect(runWith(counters(1, answer, more), scenario, { rules: [] }).verdict).toBe('pass');
 });
 
 test.each([

@@ -61,6 +61,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('steady'),
     smoke: '--seeds 8 --root smoke',
   },
+  classes: {
+    title: 'classes without a digest: no sound member stops, and diverged ones do',
+    command: program('classes'),
+    smoke: '--seeds 10 --root smoke',
+  },
   scenarios: {
     title: 'every shipped scenario, including the regressions',
     command: FUZZ,

@@ -30,6 +30,10 @@ test('steady', async () => {
   const { judged, held } = (await smoke('steady', '--json')).json();
   expect(Math.min(judged, held['catch-up'])).toBeGreaterThan(4);
 });
+test('classes', async () => {
+  const { upgrades, restores, hashedSnapshots, found } = (await smoke('classes', '--json')).json();
+  expect(Math.min(upgrades, restores, hashedSnapshots, found)).toBeGreaterThan(0);
+});
 test('scenarios', () => expectPassedRuns(smoke('scenarios', '--json')));
 test('counter', async () => {
   const { passed, ops } = (await smoke('counter', '--json')).json();

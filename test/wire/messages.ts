@@ -214,6 +214,20 @@ const body = fc.oneof(
     check: fc.constantFrom('unchecked', 'passed', 'failed'),
   }),
   fc.record({
+    ...of('StateDigest'),
+    term: fc.constant(0 as const),
+    index: fc.nat(),
+    version: fc.nat(0xffff_ffff),
+    digest: fc.stringMatching(/^[0-9a-f]{16}$/),
+    results: fc.record({
+      since: fc.nat(),
+      hash: fc.option(fc.nat(0xffff_ffff)),
+      differedAt: fc.nat(),
+      isDoubted: fc.boolean(),
+      pause: fc.nat(),
+    }),
+  }),
+  fc.record({
     ...of('FetchSnapshot'),
     term: fc.constant(0 as const),
     index: fc.nat(),

@@ -69,7 +69,7 @@ export class Applier {
     const wasReplacing = this.#member.state.awaitsRepair;
     this.#components.replacement.end();
     this.#clients.onRestored();
-    this.#components.comparison.onRestored();
+    this.#components.comparison.onRestored(wasReplacing);
     this.onStateChanged();
     if (this.#isReady()) this.#apply(this.#backlog);
     if (wasReplacing) this.#snapshots.restored();
@@ -152,7 +152,8 @@ export class Applier {
 
       const traced = outcome.refused === null ? outcome.value : outcome;
       tracer?.onApply?.(entry, traced, state.digest());
-      replay?.checkResult(entry, outcome);
+      const hash = replay?.checkResult(entry, outcome) ?? 0;
+      comparison.results?.history.add(entry.index, outcome.isRepeated ? 0 : hash);
       if (entry.index === comparison.awaitedIndex) comparison.report();
       if (state.isSkipped(entry)) this.#snapshots.compaction.dropApplied();
       this.#snapshots.noteApplied(entry);

@@ -125,7 +125,7 @@ export {
   whyNotContinue,
 } from './contract/machine-identity.ts';
 export type { Received, Sent } from './contract/machine-types.ts';
-export type { About, Meet, ProcessFacts } from './contract/messages.ts';
+export type { About, Meet, ProcessFacts, ResultReport } from './contract/messages.ts';
 export type * from './contract/ports.ts';
 export {
   type AskedRequest,

@@ -16,7 +16,7 @@ import {
   type InstallSnapshot,
   InvariantError,
 } from '../../core/src/index.ts';
-import type { About, MemberMessage } from '../../replica/src/index.ts';
+import type { About, MemberMessage, ResultReport } from '../../replica/src/index.ts';
 import * as field from './field.ts';
 import {
   FRAME_KIND,
@@ -180,6 +180,10 @@ function peerTuple(m: Exclude<MemberMessage, Frequent>): unknown[] {
     case 'StateDigest': {
       const tuple = [n, from, to, term, m.index, m.version, m.digest];
       const check = m.check === undefined ? null : CHECKS.indexOf(m.check);
+      if (m.results !== undefined) {
+        const { since, hash, differedAt, isDoubted, pause } = m.results;
+        return [...tuple, null, m.isAccepted === true, [since, hash, differedAt, isDoubted, pause]];
+      }
       if (m.isAccepted) return [...tuple, check, true];
       return check === null ? tuple : [...tuple, check];
     }
@@ -239,8 +243,14 @@ function installTuple(m: InstallSnapshot): unknown[] {
 
 // --- reading
 
-/** Length of the tuple for each type, without `repairUntil`, `limit`, `machine` and `check`. */
+/** Length of the tuple for each type, without its optional fields. */
 const LENGTHS: readonly number[] = [7, 5, 6, 5, 9, 12, 9, 9, 4, 5, 5, 7, 8, 6, 6, 10, 7, 5, 7];
+const OPTIONAL_FIELDS: Partial<Record<MemberMessage['type'], number>> = {
+  AppendEntries: 1,
+  InstallSnapshot: 1,
+  About: 2,
+  StateDigest: 3,
+};
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 function readPeer(value: unknown): MemberMessage {
@@ -250,11 +260,7 @@ function readPeer(value: unknown): MemberMessage {
   const length = LENGTHS[number - 1]!;
 
   const extra = all.length - length;
-  const optional =
-    type === 'About' || type === 'StateDigest'
-      ? 2
-      : Number(type === 'AppendEntries' || type === 'InstallSnapshot');
-  const isLonger = extra > 0 && extra <= optional;
+  const isLonger = extra > 0 && extra <= (OPTIONAL_FIELDS[type] ?? 0);
   const t = isLonger ? all : field.tuple(value, length, type);
 
   const from = field.identity(t[1], 'from');
@@ -346,9 +352,25 @@ function readDigest(t: readonly unknown[], from: number, to: number, term: numbe
   const message = { type: 'StateDigest', from, to, term: 0, index, version, digest } as const;
   if (t.length === 7) return message;
   if (t.length === 8) return { ...message, check: field.choice(t[7], CHECKS, 'check') };
+  if (t.length === 10) {
+    if (t[7] !== null) field.refuse('a report of results has a check of rows');
+    const isAccepted = field.flag(t[8], 'isAccepted');
+    return { ...message, ...(isAccepted && { isAccepted }), results: readResults(t[9]) };
+  }
   if (t[8] !== true) field.refuse('isAccepted is not true');
   const accepted = { ...message, isAccepted: true } as const;
   return t[7] === null ? accepted : { ...accepted, check: field.choice(t[7], CHECKS, 'check') };
+}
+
+function readResults(value: unknown): ResultReport {
+  const [since, hash, differedAt, isDoubted, pause] = field.tuple(value, 5, 'results');
+  return {
+    since: field.natural(since, 'since'),
+    hash: hash === null ? null : field.uint32(hash, 'hash'),
+    differedAt: field.natural(differedAt, 'differedAt'),
+    isDoubted: field.flag(isDoubted, 'isDoubted'),
+    pause: field.natural(pause, 'pause'),
+  };
 }
 
 function readAbout(t: readonly unknown[], from: number, to: number, term: number): About {

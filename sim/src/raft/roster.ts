@@ -13,6 +13,9 @@ import {
   type Term,
 } from '../../../packages/core/src/index.ts';
 import {
+  announcementOf,
+  identityOf,
+  isUsersClass,
   knowsDeletions,
   MemberStopped,
   type RecoveredMember,
@@ -276,7 +279,7 @@ export class Roster {
       seed: this.#world.randomness.words('boot', member.id, member.boots),
       at: member.clock(),
       machine,
-      facts: this.#factsOf(member),
+      facts: this.#factsOf(member, machine),
       wallClock: this.wallClockOf(member),
       stopwatch: member.checks.readWork.stopwatch,
       archive: this.archive?.optionsOf(member),
@@ -299,13 +302,23 @@ export class Roster {
     return true;
   }
 
-  /** A simulated member has no addresses, and its name is in the log. */
-  #factsOf(member: SimMember): ReplicaOptions['facts'] {
+  /** A simulated member has no addresses, and its name is in the log. Only a class reads identities. */
+  #factsOf(member: SimMember, machine: StateMachine): ReplicaOptions['facts'] {
     const process = this.#world.randomness
       .words('process', member.id, member.boots)
       .map(hexOf)
       .join('');
-    return () => ({ process, version: '', name: '', peerAddress: '', clientAddress: '' });
+    const identity = isUsersClass(machine) && {
+      machineIdentity: announcementOf(identityOf(machine)),
+    };
+    return () => ({
+      ...identity,
+      process,
+      version: '',
+      name: '',
+      peerAddress: '',
+      clientAddress: '',
+    });
   }
 
   wallClockOf(member: SimMember): () => number {

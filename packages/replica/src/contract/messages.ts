@@ -83,6 +83,22 @@ export interface StateDigest {
   readonly check?: CheckStatus;
   /** Present if an operator has chosen this state. */
   readonly isAccepted?: true;
+  /** Present for a class without `digest`. `digest` is then of its snapshot, or sixteen zeros. */
+  readonly results?: ResultReport;
+}
+
+/** What a member tells one other member about the results of its entries. */
+export interface ResultReport {
+  /** Only the entries after this one count for the sender. */
+  readonly since: Index;
+  /** 32 bits for the results of the last of those up to the report's index. Null if unknown. */
+  readonly hash: number | null;
+  /** An index up to which the results of the two members have differed, or 0. */
+  readonly differedAt: Index;
+  /** Whether the sender's state is disputed, and needs snapshots whatever the results are. */
+  readonly isDoubted: boolean;
+  /** The ms that the leader is to wait before the next round. */
+  readonly pause: number;
 }
 
 /**

@@ -252,7 +252,7 @@ export interface StateMachine<
   onTime?(time: number, index: Index): void;
   /**
    * A digest of the whole state in two 32-bit lanes, updated incrementally. Equal states must have
-   * equal digests.
+   * equal digests. Without it, members compare their results, and then their snapshots.
    */
   digest?(): { readonly hi: number; readonly lo: number };
   /**

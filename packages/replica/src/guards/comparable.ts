@@ -30,6 +30,10 @@ export function hasCheckableRows({ disk, isKeyValueStore, evaluation }: StateMac
   return disk?.digester !== undefined && (isKeyValueStore === true || evaluation !== undefined);
 }
 
+/** The simulator's wrapper has a digest for its own rules, which a deployed class lacks. */
+export const lacksDigest = (machine: StateMachine): boolean =>
+  unwrapped(machine).digest === undefined;
+
 /** Whether digests of these versions should be equal, although the code may differ. */
 export const haveOneShape = (one: number, other: number): boolean => one >>> 16 === other >>> 16;
 

@@ -34,11 +34,17 @@ export class ReplayCheck {
     }
   }
 
-  /** Called after an entry was applied, before it is answered. Throws MemberStopped. */
-  checkResult({ index, checksum }: Entry, outcome: Outcome): void {
-    if (!this.#isOfPause(outcome)) this.#compare(index, checksum, this.#hashOf(outcome));
+  /**
+   * Called after an entry was applied, before it is answered. Returns the hash of its result, or 0 if
+   * it has none. Throws MemberStopped.
+   */
+  checkResult({ index, checksum }: Entry, outcome: Outcome): number {
+    const isOfPause = this.#isOfPause(outcome);
+    const hash = isOfPause ? null : this.#hashOf(outcome);
+    if (!isOfPause) this.#compare(index, checksum, hash);
     if (index >= this.#lastResult && this.#results.size > 0) this.#results.clear();
     if (index === this.#state?.index) this.#checkState(this.#state);
+    return hash ?? 0;
   }
 
   /** A pause answers with the names of switches, which a definition cannot hash. */

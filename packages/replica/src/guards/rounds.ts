@@ -2,10 +2,10 @@
 import { type Configuration, isVoterIn, type MemberId } from '../../../core/src/index.ts';
 import type { StateDigest } from '../contract/messages.ts';
 
-export type Report = Pick<StateDigest, 'version' | 'digest' | 'check' | 'isAccepted'>;
+export type Report = Pick<StateDigest, 'version' | 'digest' | 'check' | 'isAccepted' | 'results'>;
 export type Round = ReadonlyMap<MemberId, Report>;
 
-/** The digest of a member that applies no entries, and so has none at the index of the round. */
+/** The digest of a member that has none at the index of the round. */
 export const NO_DIGEST = '0000000000000000';
 
 export const votersIn = (configuration: Configuration): readonly MemberId[] =>

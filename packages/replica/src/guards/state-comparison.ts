@@ -5,7 +5,8 @@
  * majority, dispute.ts decides who may serve. Nothing is written to the log, so this needs no feature level.
  *
  * Corrupt rows can spoil the digests of a majority. So with keys and tables, a difference first
- * makes the members check their rows (row-repair.ts), and only those that pass have a say.
+ * makes the members check their rows (row-repair.ts), and only those that pass have a say. A class
+ * without a digest is compared by its results and snapshots (result-comparison.ts).
  */
 import { hexOf } from '../../../codec/src/index.ts';
 import { type Index, type MemberId, memberOf } from '../../../core/src/index.ts';
@@ -15,11 +16,18 @@ import { MemberStopped } from '../contract/stopped.ts';
 import type { Member } from '../member.ts';
 import type { KnownPeers } from '../membership/known-peers.ts';
 import type { Snapshots } from '../snapshots/snapshots.ts';
-import { comparableDigest, hasCheckableRows, haveOneShape, versionOf } from './comparable.ts';
+import {
+  comparableDigest,
+  hasCheckableRows,
+  haveOneShape,
+  lacksDigest,
+  versionOf,
+} from './comparable.ts';
 import { Dispute } from './dispute.ts';
 import type { Replacement } from './replacement.ts';
 import type { ReplayCheck } from './replay-check.ts';
-import { majorityIn, NO_DIGEST, type Report } from './rounds.ts';
+import { ResultComparison } from './result-comparison.ts';
+import { majorityIn, NO_DIGEST, type Report, type Round } from './rounds.ts';
 import type { RowRepair } from './row-repair.ts';
 
 /** Another member had another state at this index. */
@@ -44,6 +52,8 @@ const KEPT_ROUNDS = 64;
 
 export class StateComparison {
   readonly dispute: Dispute;
+  /** Present for a class without a digest. */
+  readonly results: ResultComparison | null;
   readonly #member: Member;
   readonly #machine: StateMachine;
   readonly #peers: KnownPeers;
@@ -52,7 +62,6 @@ export class StateComparison {
   readonly #repair: RowRepair | null;
   readonly #replacement: Replacement;
   readonly #hasRows: boolean;
-  readonly #hasDigest: boolean;
   readonly #version: number;
   /** The digests that should equal this member's, by index. */
   readonly #rounds = new Map<Index, Map<MemberId, Report>>();
@@ -87,8 +96,10 @@ export class StateComparison {
     this.#replacement = replacement;
     this.dispute = new Dispute(member, replacement, (report) => this.#counts(report));
     this.#hasRows = hasCheckableRows(machine);
-    this.#hasDigest = machine.digest !== undefined;
-    this.#version = this.#hasDigest ? versionOf(machine) : 0;
+    this.results = lacksDigest(machine)
+      ? new ResultComparison(member, peers, (index, digest) => this.#send(index, digest))
+      : null;
+    this.#version = versionOf(machine);
     this.#busyAt = member.now + MIN_INTERVAL;
     this.#idleAt = this.#busyAt;
   }
@@ -101,9 +112,14 @@ export class StateComparison {
 
   /** On the local clock; Infinity if nothing is due. */
   get dueAt(): number {
-    if (this.#stop !== null) return this.#stop.at;
-    if (!this.#hasDigest || !this.#member.isLeader) return Infinity;
-    return this.#member.raft.log.lastIndex === this.#askedIndex ? this.#idleAt : this.#busyAt;
+    return this.#stop?.at ?? Math.min(this.#requestAt(), this.results?.dueAt ?? Infinity);
+  }
+
+  #requestAt(): number {
+    const { isLeader, raft } = this.#member;
+    if (!isLeader) return Infinity;
+    const at = raft.log.lastIndex === this.#askedIndex ? this.#idleAt : this.#busyAt;
+    return Math.max(at, this.results?.pausedUntil ?? 0);
   }
 
   /** Starts a comparison if one is due. Throws MemberStopped if this member has diverged. */
@@ -116,28 +132,36 @@ export class StateComparison {
       );
     }
 
+    if (this.results !== null && at >= this.results.dueAt) this.results.step();
+    if (at < this.#requestAt()) return;
     const { lastIndex } = this.#member.raft.log;
     this.#broadcast(lastIndex, { version: this.#version, digest: '' });
     this.#onRequest(lastIndex);
   }
 
   receive(message: StateDigest): void {
-    if (!this.#hasDigest) return;
     const { from, index, version, digest } = message;
     if (message.isAccepted) this.dispute.onAccepted(from);
     if (digest === '') this.#onRequest(index);
-    else if (haveOneShape(version, this.#version)) this.#note(from, index, message);
+    else if (this.results !== null) {
+      const results = version === this.#version ? message.results : undefined;
+      this.results.receive(from, results);
+      if (results !== undefined) this.#note(from, index, message);
+    } else if (haveOneShape(version, this.#version) && message.results === undefined)
+      this.#note(from, index, message);
   }
 
   /** Followers keep the interval too, or a pause that costs the leader would repeat at once. */
   #onRequest(index: Index): void {
     const { state, now } = this.#member;
     const most = state.definition === undefined ? MAX_INCREMENTAL_INTERVAL : Infinity;
-    const interval = Math.min(Math.max(MIN_INTERVAL, Math.ceil(state.size / BYTES_PER_MS)), most);
+    const bytes = this.results === null ? state.size : 0;
+    const interval = Math.min(Math.max(MIN_INTERVAL, Math.ceil(bytes / BYTES_PER_MS)), most);
     this.#busyAt = now + interval;
     this.#idleAt = now + Math.max(interval, IDLE_INTERVAL);
     // An idle cluster asks for the same index again, and a member may have died since it answered.
-    if (this.#hasRows && index === this.#askedIndex) this.#rounds.delete(index);
+    const isRepeat = index === this.#askedIndex;
+    if (isRepeat && (this.#hasRows || this.results !== null)) this.#rounds.delete(index);
     this.#askedIndex = index;
     this.dispute.onRequest();
     // Code that is not deterministic cannot rebuild this state from the log, and the operator may
@@ -160,15 +184,16 @@ export class StateComparison {
   /** Lets a disputed state serve, and tells the others before any of them can have copied it. */
   accept(): void {
     if (!this.dispute.accept()) return;
-    if (this.#hasDigest) this.#await(this.#member.state.index);
+    this.#await(this.#member.state.index);
     // A replay of the entries so far might give yet another state.
     this.#snapshots.compaction.dropApplied();
     this.#snapshots.takeIfDue();
   }
 
-  /** Called when a snapshot has replaced the state. */
-  onRestored(): void {
+  /** Called when a snapshot has replaced the state. `isFetched`: the state was a wrong one. */
+  onRestored(isFetched: boolean): void {
     const { id, state } = this.#member;
+    this.results?.onRestored(isFetched);
     // The digests of a disputed state say nothing about the one that has replaced it.
     if (state.isDisputed) for (const round of this.#rounds.values()) round.delete(id);
     if (this.awaitedIndex > 0 && this.awaitedIndex === state.index) this.report();
@@ -180,7 +205,12 @@ export class StateComparison {
     const index = this.awaitedIndex;
     this.awaitedIndex = 0;
     // After a jump the state is at another index than its entry.
-    const own = index === state.index ? comparableDigest(this.#machine, state) : null;
+    if (index !== state.index) return;
+    if (this.results !== null) {
+      this.results.begin();
+      return;
+    }
+    const own = comparableDigest(this.#machine, state);
     if (own === null) return;
 
     this.#replay?.noteState(index, this.#version, own.lo);
@@ -200,7 +230,17 @@ export class StateComparison {
       if (to === from || !this.#peers.isConnected(to)) continue;
       const isAccepted =
         this.dispute.isAccepted && report.digest !== '' && report.check !== 'failed';
-      const message = { type: 'StateDigest', from, to, term: 0, index, ...report } as const;
+      const results = report.digest === '' ? null : this.results;
+      if (results?.reaches(to) === false) continue;
+      const message = {
+        type: 'StateDigest',
+        from,
+        to,
+        term: 0,
+        index,
+        ...report,
+        ...(results && { results: results.reportFor(to, index) }),
+      } as const;
       transport.send(isAccepted ? { ...message, isAccepted } : message);
     }
   }
@@ -219,10 +259,11 @@ export class StateComparison {
     this.#replacement.onDigest(id, report);
     if (own?.check === 'failed') this.#repair!.onRound(round);
     else if (own !== undefined && this.#repair?.status !== 'failed') {
-      this.dispute.onReport(isRepeat ? null : id, index, round);
-      this.#compare(index, round, own);
+      const counted = this.results?.review(index, round) ?? round;
+      this.dispute.onReport(isRepeat || !counted.has(id) ? null : id, index, counted);
+      this.#compare(index, counted, own);
     }
-    if (this.dispute.isOpen) this.#hurry();
+    if (this.dispute.isOpen || this.results?.needsSnapshot) this.#hurry();
     if (!this.#hasRows) return;
 
     const differs = this.differences.length > 0;
@@ -232,7 +273,7 @@ export class StateComparison {
     else this.#repair?.onAgreement();
   }
 
-  #compare(index: Index, round: ReadonlyMap<MemberId, Report>, report: Report): void {
+  #compare(index: Index, round: Round, report: Report): void {
     const { id: self, raft, now, config } = this.#member;
     const own = report.digest;
     const majority = majorityIn(round, raft.configuration, (one) => this.#counts(one));
@@ -271,7 +312,7 @@ export class StateComparison {
   /** Tells the others, so that they check their rows. */
   onCorruption(): void {
     this.#differences.clear();
-    if (this.#hasDigest) this.#send(this.#member.state.index, NO_DIGEST);
+    this.#send(this.#member.state.index, NO_DIGEST);
   }
 
   /** Only members with the same code count: other code of a class may mean another digest. */

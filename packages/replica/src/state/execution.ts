@@ -22,8 +22,17 @@ import { type MachineCalls, WAITS } from './machine-calls.ts';
 
 /** The outcome of an entry: a result for the client, or a refusal without any effect. */
 export type Outcome =
-  | { readonly refused: null; readonly value: unknown }
-  | { readonly refused: ClientRefusalCode; readonly value?: undefined };
+  | {
+      readonly refused: null;
+      readonly value: unknown;
+      /** Present if the session has remembered the value, perhaps from other code. */
+      readonly isRepeated?: true;
+    }
+  | {
+      readonly refused: ClientRefusalCode;
+      readonly value?: undefined;
+      readonly isRepeated?: undefined;
+    };
 
 export const NOTHING: Outcome = { refused: null, value: undefined };
 /** An entry that was evaluated on another state has no effect, so its client can send it again. */
@@ -155,6 +164,7 @@ export class Execution {
     return {
       refused: null,
       value: admission.length === 0 ? RESULT_LOST : decodeOrThrow(admission),
+      isRepeated: true,
     };
   }
 

@@ -364,8 +364,13 @@ export class ReplicatedState {
     if (this.disk?.isRefused) return this.disk.freezeUnsaved(this.sessions, this.#describe());
     if (this.disk !== null) return this.disk.freeze();
     const header = snapshotHeader(this.level, this.time.now, this.cluster);
+    return piecesOf(header, this.sessions, this.openSnapshot());
+  }
+
+  /** The chunks of a state machine in memory. Read the first at once, and end them with `return`. */
+  openSnapshot(): Iterator<unknown> {
     const chunks = this.#machine.snapshot();
-    return piecesOf(header, this.sessions, this.#openSnapshots?.track(chunks) ?? chunks);
+    return this.#openSnapshots?.track(chunks) ?? chunks;
   }
 
   /** Starts from the state that the rows hold. */

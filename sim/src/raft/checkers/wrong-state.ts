@@ -27,10 +27,21 @@ type StateDigest = Extract<MemberMessage, { type: 'StateDigest' }>;
 
 const FROM_STATE: readonly string[] = ['Query', 'Command', 'Batch'];
 
-/** Another digest, which is equal only for equal digests and salts. The salt is 1 to 255. */
-function salted(digest: string, salt: number): string {
+const hasHashedSnapshot = ({ results, digest }: StateDigest): boolean =>
+  results !== undefined && /[^0]/.test(digest);
+
+/** Other hashes, which are equal only for equal hashes and salts. The salt is 1 to 255. */
+function salted(message: StateDigest, salt: number): StateDigest {
+  const { digest, results } = message;
   const first = Number.parseInt(digest.slice(0, 2), 16) ^ salt;
-  return first.toString(16).padStart(2, '0') + digest.slice(2);
+  const other = first.toString(16).padStart(2, '0') + digest.slice(2);
+  if (results === undefined) return { ...message, digest: other };
+  const hash = results.hash === null ? null : (results.hash ^ salt) >>> 0;
+  return {
+    ...message,
+    digest: hasHashedSnapshot(message) ? other : digest,
+    results: { ...results, hash },
+  };
 }
 
 /** Members whose states descend from one another share this. A sound state has the salt 0. */
@@ -119,7 +130,7 @@ export class WrongState {
       const salt = this.#digestFault === 'disputed' ? 1 + (from % 255) : 1;
       // The others see no difference, so they would never check their rows.
       const check = message.check === 'unchecked' ? ({ check: 'passed' } as const) : {};
-      return { ...message, ...check, digest: salted(digest, salt) };
+      return { ...salted(message, salt), ...check };
     }
 
     const apart = this.salt ^ (this.#world.roster?.member(from).checks.wrongState.salt ?? 0);
@@ -127,18 +138,14 @@ export class WrongState {
       rows?.wanted();
       this.hasSeen.disputed = true;
       this.hasSeen.outvoted = true;
-      return { ...message, digest: salted(digest, apart) };
+      return salted(message, apart);
     }
 
     // In memory, builds with other levels stand for versions of a class with other digests.
     const otherLevel = this.#world.roster?.member(from).level ?? level;
     if (otherLevel === level || this.#world.plan.state !== undefined) return message;
     this.#world.note?.('digest:other-class');
-    return {
-      ...message,
-      version: (version ^ otherLevel) >>> 0,
-      digest: salted(digest, otherLevel),
-    };
+    return { ...salted(message, otherLevel), version: (version ^ otherLevel) >>> 0 };
   }
 
   onChunk({ from, snapshot }: InstallSnapshot): void {
@@ -156,6 +163,7 @@ export class WrongState {
 
   onSend(message: StateDigest): void {
     if (message.isAccepted) this.#onAcceptance();
+    if (hasHashedSnapshot(message)) this.#world.note?.('digest:snapshot');
     // The rows have passed a later check.
     if (message.check !== undefined && message.check !== 'failed') this.#isCorrupt = false;
     this.#noteDigest(message);
@@ -171,8 +179,9 @@ export class WrongState {
   }
 
   /** Counts the rounds in which the member and another voter have had different, checked digests. */
-  #noteDigest({ from, index, digest, check = 'passed' }: StateDigest): void {
-    if (this.#digestFault !== 'disputed') return;
+  #noteDigest({ from, index, digest, check = 'passed', results }: StateDigest): void {
+    // A class without a digest differs only in rounds that follow new results.
+    if (this.#digestFault !== 'disputed' || results !== undefined) return;
     const { id, raft } = this.#member;
     if (digest === '') {
       if (this.#ownIndex === this.#otherIndex) this.#differingRounds += 1;

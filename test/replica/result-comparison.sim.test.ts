@@ -1,0 +1,179 @@
+/** Members of a class without a digest: which differences stop one, and which never do. */
+import { expect, test } from 'vitest';
+import {
+  COMPARED_ENTRIES,
+  ResultHistory,
+} from '../../packages/replica/src/guards/result-history.ts';
+import { SnapshotHash } from '../../packages/replica/src/guards/snapshot-hash.ts';
+import { runClass } from '../soak/class-runs.ts';
+import { TestCluster } from './cluster.ts';
+import { NO_SESSION } from './table-cluster.ts';
+
+/** `own` is what differs between members. `noise` is in the snapshot, and is no part of the state. */
+class Sum {
+  total = 0;
+  snapshots = 0;
+  constructor(own) {
+    this.own = { drawn: 1, unit: '', noise: 0, chunks: 0, ...own };
+  }
+  apply(command) {
+    this.total += command === 'draw' ? this.own.drawn : command;
+    return `${this.total}${this.own.unit}`;
+  }
+  query() {
+    return this.total;
+  }
+  snapshot() {
+    this.snapshots += 1;
+    const { noise, chunks } = this.own;
+    return [{ total: this.total, noise }, ...Array(chunks).fill(0)].values();
+  }
+  restore([{ total }]) {
+    this.total = total;
+  }
+}
+
+class Edited extends Sum {}
+
+function clusterOf(owns) {
+  const machines = {};
+  const cluster = new TestCluster({
+    members: owns.length,
+    raiseLevelAfter: 0,
+    own: (id, { facts }) => {
+      const { Class = Sum, isOld = false, ...own } = owns[id - 1];
+      machines[id] = new Class(own);
+      const identity = isOld ? {} : { machineIdentity: 'class:Sum' };
+      return { machine: machines[id], facts: (logged) => ({ ...facts(logged), ...identity }) };
+    },
+  });
+  cluster.introduce();
+  cluster.settle();
+  return {
+    cluster,
+    machines,
+    send: (command, session = NO_SESSION) =>
+      cluster.call(cluster.leader(), { type: 'Command', ...session, command }),
+    restart(id) {
+      cluster.crash(id);
+      cluster.start(id);
+      cluster.introduce();
+    },
+    states: () =>
+      cluster.members.map(
+        ({ death, replica }) => death?.code ?? (replica.dispute ? 'disputed' : 'up'),
+      ),
+  };
+}
+
+const UP = ['up', 'up', 'up'];
+
+test.each([
+  ['all is equal', [{}, {}, {}], false],
+  ['only the snapshots differ', [{}, {}, { noise: 1 }], false],
+  ['only the results differ', [{}, {}, { unit: '€' }], true],
+  ['one has other results, and one other snapshots', [{ unit: '€' }, {}, { noise: 1 }], true],
+  ['one has other code', [{}, {}, { Class: Edited, drawn: 2 }], false],
+])('nobody stops if %s', (_, owns, needsSnapshots) => {
+  const { cluster, machines, send, states } = clusterOf(owns);
+  for (let n = 0; n < 8; n += 1) {
+    send('draw');
+    cluster.run(1000);
+  }
+  expect(states()).toEqual(UP);
+  expect(cluster.replica(2).comparedIndex).toBeGreaterThan(0);
+  expect(machines[1].snapshots > 0).toBe(needsSnapshots);
+});
+
+test.each([0, 5000])('one wrong result stops its member, with %i more chunks', (chunks) => {
+  const { cluster, send, states } = clusterOf([{ chunks }, { chunks }, { chunks, drawn: 2 }]);
+  send('draw');
+  cluster.run(5000);
+  expect(states()).toEqual(['up', 'up', 'STATE_DIVERGED']);
+});
+
+test('a member is compared from its first entry after a snapshot', () => {
+  const { cluster, send, restart, states } = clusterOf([{}, {}, { drawn: 2 }]);
+  send(1);
+  cluster.settle();
+  cluster.call(3, { type: 'Snapshot' });
+  restart(3);
+  send('draw');
+  cluster.run(5000);
+  expect(states()).toEqual(['up', 'up', 'STATE_DIVERGED']);
+});
+
+test('a result that a session remembers from earlier code is not compared', () => {
+  const owns = [{ noise: 1 }, { noise: 2 }, { noise: 3, Class: Edited, unit: '€' }];
+  const { cluster, send, restart, states } = clusterOf(owns);
+  const sessionId = cluster.call(cluster.leader(), { type: 'OpenSession', timeout: 60_000 }).value;
+  const session = { sessionId, sequence: 1, firstIncomplete: 1 };
+  send(1, session);
+  cluster.settle();
+  cluster.call(3, { type: 'Snapshot' });
+  owns[2] = { noise: 3 };
+  restart(3);
+  cluster.run(1000);
+  expect(send(1, session).type).toBe('Ok');
+  cluster.run(8000);
+  expect(states()).toEqual(UP);
+});
+
+test('a dispute outlasts restarts, and ends with an accepted state whose snapshots differ', () => {
+  const owns = [1, 2, 3].map((n) => ({ drawn: n, noise: n }));
+  const { cluster, machines, send, states } = clusterOf(owns);
+  send('draw');
+  cluster.run(8000);
+  expect(states()).toEqual(['disputed', 'disputed', 'disputed']);
+
+  const { own } = cluster.options;
+  const verdicts = (options) => ({ ...options.verdicts, kept: ['disputed'] });
+  cluster.options.own = (id, options) => ({ ...own(id, options), verdicts: verdicts(options) });
+  for (const id of [1, 2, 3]) cluster.crash(id);
+  for (const id of [1, 2, 3]) cluster.start(id);
+  cluster.introduce();
+  cluster.run(8000);
+  expect(states()).toEqual(['disputed', 'disputed', 'disputed']);
+
+  cluster.accept(2);
+  cluster.run(10_000);
+  expect(states()).toEqual(UP);
+  expect([1, 2, 3].map((id) => machines[id].total)).toEqual([2, 2, 2]);
+});
+
+test('a member of 0.10.0 gets no report of results', () => {
+  const { cluster, send } = clusterOf([{}, {}, { isOld: true }]);
+  const receivers = new Set();
+  cluster.watch(({ to, results }) => results && receivers.add(to));
+  send(1);
+  cluster.run(3000);
+  expect([...receivers].sort()).toEqual([1, 2]);
+});
+
+test('the hash of a snapshot ignores order and chunks, but not who owns what', () => {
+  const hashOf = (...chunks) => new SnapshotHash(chunks.values()).step();
+  const [a, b, c] = Object.entries({ a: 1, b: 2, c: 3 });
+  expect(hashOf([a, b], [c])).toBe(hashOf([c, b, a]));
+  expect(hashOf(['x', [a, b]], ['x', [c]])).toBe(hashOf(['x', [b]], ['x', [c, a]]));
+  expect(hashOf({ x: { a: 1 } }, { x: { b: 2 } })).toBe(hashOf({ x: { b: 2, a: 1 } }));
+  expect(hashOf([a, b])).not.toBe(hashOf(Object.entries({ a: 2, b: 1 })));
+  expect(hashOf({ a: 1, b: 2 })).not.toBe(hashOf({ a: 2, b: 1 }));
+});
+
+test('histories that began at different entries agree, also when they have wrapped', () => {
+  const [early, late] = [new ResultHistory(), new ResultHistory()];
+  const [first, last] = [2 ** 50, 2 ** 50 + 3 * COMPARED_ENTRIES];
+  for (let index = first; index <= last; index += 1) {
+    early.add(index, index % 1000);
+    if (index > first + 77) late.add(index, index % 1000);
+  }
+  const from = last - COMPARED_ENTRIES;
+  expect(early.hashOf(from, last)).toBe(late.hashOf(from, last));
+  expect([early.hashOf(from, last) > 0, early.hashOf(first, last)]).toEqual([true, null]);
+});
+
+test.each(['one', 'all'])('a seed finds that %s of the members diverged', (divergence) => {
+  const { alarm, secondsToFind } = runClass('1', divergence);
+  expect(alarm).not.toBeNull();
+  expect(secondsToFind).toBeLessThan(60);
+});
