@@ -81,7 +81,13 @@ describe.each(releases)('%s', (release) => {
 
       if (release === '0.6.0' && bucket === 'an empty') expect(status.history.id).toBe(history);
       else expect(status.history.parent).toBe(history);
-      expect(await expectRestored(store, '--latest', moments.at(-1).items)).toBe(status.history.id);
+      expect(
+        await expectRestored(
+          store,
+          `--latest --history ${status.history.id}`,
+          moments.at(-1).items,
+        ),
+      ).toBe(status.history.id);
     },
   );
 

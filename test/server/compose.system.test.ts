@@ -49,7 +49,7 @@ test('clients on the host reach any leader', async () => {
     expect(ports, name).toContain(`${reported}:${listened}`);
     published.push(here(reported));
     const settings = Object.entries(environment).map(([key, value]) => [key, here(value)]);
-    running.push(serve(['--data', name], folder, Object.fromEntries(settings)));
+    running.push(serve(['--data', path.join(folder, name)], folder, Object.fromEntries(settings)));
   }
   for (const id of [1, 2, 3]) await until(`${id} is ready`, () => isReady(at(id, 2)));
   for (const endpoint of published) {

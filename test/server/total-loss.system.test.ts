@@ -26,7 +26,8 @@ async function deployment(size) {
   const user = terminal({ env: { ...store.environment, SEEDRAFT_ENDPOINTS: endpoints } });
 
   function start(member, line) {
-    const args = `${line} --bootstrap --id ${member.id} --members ${list} --data n${member.id}
+    const args = `${line} --bootstrap --id ${member.id} --members ${list}
+      --data ${user.file(`n${member.id}`)}
       --peer-listen ${member.peerAddress} --client-listen ${member.clientAddress}
       --http-listen ${member.http} --backup ${PREFIX}`.split(/\s+/);
     const command = { file: process.execPath, args: [BIN, ...args], cwd: user.file('.') };
