@@ -78,9 +78,11 @@ export { errorOf, UNSUPERVISED } from './tables/evaluation/supervised.ts';
 export { deadlineTask } from './tables/evaluation/tasks.ts';
 export { DueTimers } from './tables/evaluation/timers/due-timers.ts';
 export {
+  isOfOperator,
   keyedCall,
   MAX_IDEMPOTENCY_KEY_LENGTH,
   MIN_VISITOR_KEY_LENGTH,
+  withRoles,
 } from './tables/keyed-calls.ts';
 export type { LiveProgress } from './tables/live/progress.ts';
 export { TableMachine } from './tables/machine.ts';

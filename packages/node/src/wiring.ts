@@ -63,7 +63,11 @@ export class Wiring {
     this.driver = this.#createDriver(context);
 
     const { environment } = context;
-    this.requests = withCallers(this.driver, environment.machine.evaluation);
+    this.requests = withCallers(
+      this.driver,
+      environment.machine.evaluation,
+      environment.settings.credentials,
+    );
     if (environment.supervisor !== null) this.#connect(environment.supervisor, environment);
     const { codeTracer, archive, scheduledBackups: backups } = environment.options;
     if (backups) {

@@ -81,6 +81,7 @@ export {
   type HiddenError,
   type HideError,
   type LiveQueries,
+  type OperatorToken,
   type QueryResult,
   type Refusal,
   type ReportedEffect,

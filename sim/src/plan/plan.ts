@@ -79,6 +79,8 @@ export interface WrittenCall {
   readonly key?: string | undefined;
   /** Whether a call that has a key and no caller is a visitor's. Default: it is the server's. */
   readonly visitor?: true | undefined;
+  /** The operator's token with which the server sends the key. Default: it has none. */
+  readonly operator?: string | undefined;
   /** The consistency mode, if the call is a query. Default: random, by the weights in `reads`. */
   readonly mode?: keyof WorkloadPlan['reads'] | undefined;
 }

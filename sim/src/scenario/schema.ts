@@ -254,6 +254,7 @@ const workloadSchema = z.strictObject({
         query: z.unknown().optional(),
         key: z.string().optional(),
         visitor: z.literal(true).optional(),
+        operator: z.string().optional(),
         mode: z.enum(['linearizable', 'lease', 'stale']).optional(),
       }),
     )

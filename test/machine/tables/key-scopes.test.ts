@@ -1,8 +1,11 @@
-/** Proves: the server keeps its idempotency keys when visitors are restricted, and from them. */
+/**
+ * Proves: the server keeps its idempotency keys when visitors are restricted, and from them, and
+ * when its token is rotated.
+ */
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { encodeRequest, keyedCall } from '../../../packages/machine/src/index.ts';
+import { encodeRequest, keyedCall, withRoles } from '../../../packages/machine/src/index.ts';
 import { keysIn } from '../../../packages/machine/src/tables/built-in/idempotency-keys.ts';
 import { Alone } from './alone.ts';
 
@@ -60,4 +63,25 @@ test('a key that 0.10.0 has stored counts for the server only with the same comm
   });
   machine.restart(RESTRICTED);
   expect([5, 6].map((amount) => machine.send(sentBy(RESTRICTED, SERVER, amount)))).toEqual([1, 2]);
+});
+
+const TOKENS = ['write', 'write', 'admin'].map((role, at) => ({ role, token: `token ${at}` }));
+const [OLD, NEW, ADMIN] = TOKENS;
+const byToken = ({ token }, amount = 5, tokens = TOKENS) =>
+  withRoles(sentBy(OPEN, { token }, amount), tokens);
+
+test("another token's key counts only for the same role, command and input", () => {
+  const machine = new Alone(OPEN);
+  expect(machine.send(byToken(OLD))).toBe(1);
+  const rotated = [NEW, ADMIN];
+  expect(rotated.map((one) => machine.send(byToken(one, 5, rotated)))).toEqual([1, 2]);
+  expect([byToken(NEW, 6), sentBy(OPEN, SERVER)].map((call) => machine.send(call))).toEqual([3, 4]);
+  expect(machine.send(byToken(OLD, 6))).toMatchObject(REUSED);
+});
+
+test('a key of 0.10.0 outlives its token, and has its role while the token is listed', () => {
+  const machine = new Alone(OPEN);
+  expect(machine.send(sentBy(OPEN, OLD))).toBe(1);
+  expect(machine.send(byToken(NEW, 5, [NEW]))).toBe(1);
+  expect([NEW, ADMIN].map((one) => machine.send(byToken(one)))).toEqual([1, 2]);
 });

@@ -159,8 +159,8 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
     id: 'REJECTION-NOT-KEPT',
     title: 'an idempotency key is not kept for a rejection (S31.once)',
     file: KEYS,
-    find: '  time: number,\n): void {\n  const row',
-    replace: '  time: number,\n): void {\n  if (answer[1] !== undefined) return;\n  const row',
+    find: '  time: number,\n): void {\n  const role',
+    replace: '  time: number,\n): void {\n  if (answer[1] !== undefined) return;\n  const role',
     test: CHANGING,
   },
   {
@@ -176,6 +176,14 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
         replace: "keysIn(transaction).set(['', call.key[1]], ",
       },
     ],
+    test: CHANGING,
+  },
+  {
+    id: 'KEY-LOST-WITH-TOKEN',
+    title: "an operator's keys are lost when its token is rotated (S31.once)",
+    file: KEYS,
+    find: 'isOfOperator(call) ? rowOfOtherToken',
+    replace: 'isOfOperator(call) && call.isVisitor ? rowOfOtherToken',
     test: CHANGING,
   },
   {

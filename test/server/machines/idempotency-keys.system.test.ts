@@ -59,15 +59,23 @@ test('a key pays once for each caller, for visitors and for the server, in any c
   });
 });
 
-test("the key of an operator's token is the same over HTTP", async () => {
+test("the key of an operator's token is the same over HTTP, and for another token of its role", async () => {
   const token = 'the-token-of-an-operator';
-  const { node, client, page } = await start({ tokens: [{ token, role: 'admin' }] });
+  const { node, client, page } = await start({
+    tokens: [
+      { token, role: 'admin' },
+      { token: `${token}-2`, role: 'admin' },
+      { token: `${token}-3`, role: 'write' },
+    ],
+  });
   const options = { idempotencyKey: 'order-17' };
   expect([
     await client.commands.pay(5, options),
     await page.commands.pay(5, { ...options, token }),
     await node.commands.pay(5, options),
-  ]).toEqual([1, 1, 2]);
+    await page.commands.pay(5, { ...options, token: `${token}-2` }),
+    await page.commands.pay(5, { ...options, token: `${token}-3` }),
+  ]).toEqual([1, 1, 2, 1, 3]);
 });
 
 test('a key does not get around the rules for callers and visitors', async () => {

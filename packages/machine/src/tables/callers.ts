@@ -1,14 +1,20 @@
 /** Authenticates tokens, outside any transaction. Only the caller is passed on, never the token. */
 
 import { parseInput } from '../../../codec/src/index.ts';
-import type { Refusal, Supervisor } from '../../../replica/src/index.ts';
+import type { OperatorToken, Refusal, Supervisor } from '../../../replica/src/index.ts';
 import { formatBytes } from '../format-limit.ts';
 import { Rejection } from '../rejection.ts';
 import type { Spec } from '../spec.ts';
 import { encodeRow } from '../values/cbor.ts';
 import { errorOf } from './evaluation/supervised.ts';
 import { Pacer } from './evaluation/time/pacer.ts';
-import { describeInvalidKey, keyedCall } from './keyed-calls.ts';
+import {
+  describeInvalidKey,
+  isOfOperator,
+  type KeyedCall,
+  keyedCall,
+  withRoles,
+} from './keyed-calls.ts';
 import { type Caller, fieldsOf, VISITOR } from './operations.ts';
 import { traced } from './traced.ts';
 import { isSameBytes } from './transactions/stored-row.ts';
@@ -65,9 +71,16 @@ export class Callers {
   }
 
   /** See `Evaluation.authenticate`. */
-  authenticate(operation: unknown, operatorToken = ''): Promise<Authenticated> | null {
-    const { token, call, after, keyedCall: request } = fieldsOf(operation);
-    if (request !== undefined) return this.#withScopedKey(operation, operatorToken);
+  authenticate(
+    operation: unknown,
+    operatorToken = '',
+    tokens: readonly OperatorToken[] = [],
+  ): Promise<Authenticated> | null {
+    const { token, call, after, key, keyedCall: request } = fieldsOf(operation);
+    if (request !== undefined) return this.#withScopedKey(operation, operatorToken, tokens);
+    // The HTTP port has given this key its scope.
+    if (Array.isArray(key) && isOfOperator(operation as KeyedCall))
+      return Promise.resolve({ operation: withRoles(operation as KeyedCall, tokens) });
     if (token === undefined) return null;
     return this.of(token).then((found) =>
       'code' in found
@@ -82,7 +95,11 @@ export class Callers {
     );
   }
 
-  async #withScopedKey(operation: unknown, operatorToken: string): Promise<Authenticated> {
+  async #withScopedKey(
+    operation: unknown,
+    operatorToken: string,
+    tokens: readonly OperatorToken[],
+  ): Promise<Authenticated> {
     const { keyedCall: call, idempotencyKey, token, isVisitor } = fieldsOf(operation);
     const visitor = token === undefined && isVisitor !== undefined ? VISITOR : undefined;
     const reason = describeInvalidKey(idempotencyKey, this.#spec(), visitor);
@@ -90,7 +107,7 @@ export class Callers {
     const caller = token === undefined ? null : await this.of(token);
     if (caller !== null && 'code' in caller) return caller;
     const owner = { caller, isVisitor: visitor !== undefined, token: operatorToken };
-    return { operation: keyedCall(this.#spec(), call!, idempotencyKey!, owner) };
+    return { operation: withRoles(keyedCall(this.#spec(), call!, idempotencyKey!, owner), tokens) };
   }
 
   /** Resolves to the token's caller or to a refusal. The promise never rejects. */

@@ -1,5 +1,6 @@
 /** Which idempotency keys a call may have, and the scope of each. */
 import { createHash } from 'node:crypto';
+import type { OperatorToken } from '../../../replica/src/index.ts';
 import type { Request } from '../protocol.ts';
 import type { Spec } from '../spec.ts';
 import type { Call, Caller, User } from './operations.ts';
@@ -45,8 +46,32 @@ export function keyedCall(spec: Spec, call: Request, key: string, owner: KeyOwne
   if (caller) return { call, caller: caller.bytes, key: [caller.id, key] };
   if (isVisitor) return { call, isVisitor, key: [SHARED_SCOPE, key] };
   if (token === '') return { call, key: [scopeOfServer(spec), key] };
-  // The log must not hold the token, and a part of its hash tells it from the few others.
-  return { call, key: [createHash('sha256').update(token).digest('hex').slice(0, 12), key] };
+  return { call, key: [scopeOfToken(token), key] };
+}
+
+/** The log must not hold the token, and a part of its hash tells it from the few others. */
+const scopeOfToken = (token: string): string =>
+  createHash('sha256').update(token).digest('hex').slice(0, 12);
+
+/** The scopes of tokens lie in these ranges, and no other scopes do. */
+export const SCOPES_OF_TOKENS = [
+  ['0', ':'],
+  ['a', 'g'],
+] as const;
+
+export const isOfOperator = ({ key: [scope] }: KeyedCall): boolean =>
+  SCOPES_OF_TOKENS.some(([from, before]) => scope >= from && scope < before);
+
+const rolesByTokens = new WeakMap<readonly OperatorToken[], NonNullable<Call['roles']>>();
+
+/** Tells the leader the roles of this member's tokens, if the call has an operator's key. */
+export function withRoles(call: KeyedCall, tokens: readonly OperatorToken[]): KeyedCall {
+  if (!isOfOperator(call)) return call;
+  if (!rolesByTokens.has(tokens)) {
+    const roles = tokens.map(({ token, role }) => [scopeOfToken(token), role] as const);
+    rolesByTokens.set(tokens, Object.fromEntries(roles));
+  }
+  return { ...call, roles: rolesByTokens.get(tokens)! };
 }
 
 /** Whether this is a call of the application's server that has no operator's token. */

@@ -197,7 +197,8 @@ export class TableMachine implements StateMachine {
       },
       builtIn: () => builtInStatus(this.#applied),
       senderOf,
-      authenticate: (operation, token) => this.callers.authenticate(operation, token),
+      authenticate: (operation, token, tokens) =>
+        this.callers.authenticate(operation, token, tokens),
       answerFilterFor: (operation) => this.#answerFilterFor(operation),
       tables: () => this.#tables(),
       supervise: (supervisor) => {

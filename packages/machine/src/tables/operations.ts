@@ -24,6 +24,8 @@ export interface Call {
   readonly isVisitor?: true;
   /** An idempotency key. Its scope identifies the caller or token that owns it. */
   readonly key?: readonly [scope: string, key: string];
+  /** With an operator's key: the roles of the tokens that the receiving member has, by scope. */
+  readonly roles?: Readonly<Record<string, string>>;
   /** The key of the effect whose result or abandonment this command delivers. */
   readonly effect?: string;
   /** The stored schema values that the effect ran with. */

@@ -4,6 +4,7 @@
  */
 import type { AskedRequest, Evaluation } from '../../../replica/src/index.ts';
 import type { RequestFrame } from '../../../wire/src/index.ts';
+import type { Credentials } from '../settings/credentials.ts';
 import type { ReplicaDriver } from './driver.ts';
 
 export type Requests = Pick<ReplicaDriver, 'request'>;
@@ -35,12 +36,18 @@ function filterOf(
   return (answers) => (answers as unknown[]).map((answer, at) => filters[at]?.(answer) ?? answer);
 }
 
-export function withCallers(driver: ReplicaDriver, evaluation: Evaluation | undefined): Requests {
+export function withCallers(
+  driver: ReplicaDriver,
+  evaluation: Evaluation | undefined,
+  credentials: Pick<Credentials, 'clients'>,
+): Requests {
   if (evaluation === undefined) return driver;
   return {
     request(request, asker, tag) {
       const operations = operationsOf(request);
-      const checks = operations.map((operation) => evaluation.authenticate(operation, asker.token));
+      const checks = operations.map((operation) =>
+        evaluation.authenticate(operation, asker.token, credentials.clients.tokens),
+      );
       if (checks.every((check) => check === null)) {
         driver.request(request, asker, tag, filterOf(request, operations, evaluation));
         return;

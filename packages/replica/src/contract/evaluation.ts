@@ -58,11 +58,13 @@ export interface Evaluation {
   senderOf(operation: unknown): Sender;
   /**
    * For a driver: replaces the token of a command or query with its caller, and gives its
-   * idempotency key a scope. Null if it has neither. `operatorToken` is that of the connection.
+   * idempotency key a scope. Null if it has neither. `operatorToken` is that of the connection,
+   * and `tokens` are all that the member accepts.
    */
   authenticate(
     operation: unknown,
     operatorToken?: string,
+    tokens?: readonly OperatorToken[],
   ): PromiseLike<{ readonly operation: unknown } | Refusal> | null;
   /**
    * For a driver: returns the function that an operation's answer must pass through before it is
@@ -194,6 +196,12 @@ export interface EvaluationContext {
   /** For each proposal, whether its client is only to be told to retry. */
   readonly overdue?: readonly boolean[];
   readonly paused?: readonly Switch[];
+}
+
+/** @internal */
+export interface OperatorToken {
+  readonly token: string;
+  readonly role: string;
 }
 
 /** @internal */

@@ -35,12 +35,14 @@ export interface Sent {
   readonly key?: string | undefined;
   /** The key is a visitor's. */
   readonly visitor?: true | undefined;
+  /** The operator's token with which the server has sent the key. */
+  readonly operator?: string | undefined;
 }
 
-export function sentToJson({ input, caller, key, visitor }: Sent): unknown {
+export function sentToJson({ input, caller, key, visitor, operator }: Sent): unknown {
   if (caller === undefined && key === undefined) return input;
   const sender = { ...(caller !== undefined && { caller }), ...(visitor && { visitor }) };
-  return { $call: { input, ...sender, ...(key && { key }) } };
+  return { $call: { input, ...sender, ...(key && { key }), ...(operator && { operator }) } };
 }
 
 export function sentFromJson(json: unknown): Sent {
@@ -108,10 +110,10 @@ export function showReturned(returned: unknown): string {
 export function viewOf(spec: Spec): MachineView {
   return {
     call(f, sent) {
-      const { caller, key, visitor } = sentFromJson(sent);
-      return (
-        showCall(f, inputFromJson(spec, f, sent)) + showSender(callerFromJson(caller), key, visitor)
-      );
+      const { caller, key, visitor, operator } = sentFromJson(sent);
+      const sender = showSender(callerFromJson(caller), key, visitor);
+      const token = operator ? ` and the token ${shown(operator)}` : '';
+      return showCall(f, inputFromJson(spec, f, sent)) + sender + token;
     },
     result: (output) => showReturned(outputFromJson(output)),
     request: showRequest,

@@ -16,6 +16,7 @@ import {
   publicNames,
   Rejection,
   type Spec,
+  withRoles,
 } from '../../../machine/src/index.ts';
 import type { ReadMode } from '../../../replica/src/index.ts';
 import {
@@ -28,7 +29,7 @@ import {
 import type { AnyClient } from './config.ts';
 import { DrawnCalls, type Menu } from './drawn-calls.ts';
 import { inputsFor } from './inputs/inputs.ts';
-import { KeyedCalls, requesterOfSending, type Sending } from './keyed-calls.ts';
+import { KeyedCalls, OPERATORS, requesterOfSending, type Sending } from './keyed-calls.ts';
 import type { Progress } from './progress.ts';
 import type { GuidedCalls } from './tables/guided-calls.ts';
 import { hadNoTime } from './tables/slow-handlers.ts';
@@ -254,14 +255,20 @@ const outputOf = (answer: unknown): unknown => outputToJson(decodeAnswer(answer)
 
 /** Callers and keys are sent as a member passes them on. */
 export function operationOf(spec: Spec, sending: Sending, mode?: ReadMode): UserOperation {
-  const { f, input: given, caller, key, isVisitor } = sending;
+  const { f, input: given, caller, key, isVisitor, operator } = sending;
   const request = encodeRequest(f, given);
   const json = inputToJson(spec, f, given);
-  const input = sentToJson({ input: json, caller: caller?.json, key, visitor: isVisitor });
+  const input = sentToJson({
+    input: json,
+    caller: caller?.json,
+    key,
+    visitor: isVisitor,
+    operator,
+  });
   const sent =
     key === undefined
       ? onBehalfOf(caller === null ? undefined : { caller: caller.bytes }, request)
-      : keyedCall(spec, request, key, sending);
+      : withRoles(keyedCall(spec, request, key, { ...sending, token: operator }), OPERATORS);
   if (spec.commands.has(f)) return { f, input, output: outputOf, command: sent, logged: request };
   const query = { f, input, output: outputOf, query: sent };
   return mode === undefined ? query : { ...query, mode };

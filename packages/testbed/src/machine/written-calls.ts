@@ -108,13 +108,20 @@ export function withWrittenCalls(
   return { ...run, workload, observed };
 }
 
-function sendingOf({ f, input, caller, key, visitor }: WrittenCall, place: string): Sending {
+function sendingOf(
+  { f, input, caller, key, visitor, operator }: WrittenCall,
+  place: string,
+): Sending {
   try {
     return {
       f,
       input: input === undefined ? undefined : fromJson(input, 'input'),
       caller: caller === undefined ? null : simulatedCaller(fromJson(caller, 'caller')),
-      ...(key !== undefined && { key, isVisitor: caller === undefined ? visitor : undefined }),
+      ...(key !== undefined && {
+        key,
+        isVisitor: caller === undefined ? visitor : undefined,
+        operator,
+      }),
     };
   } catch (thrown) {
     throw new UserMistake(`${place}: ${(thrown as Error).message}`);

@@ -37,7 +37,7 @@ export const inLogOrder = (operations: readonly ClientOperation[]): ClientOperat
     .toSorted((one, other) => (one.index || Infinity) - (other.index || Infinity) || 0);
 
 function callOf({ f, input: sent }: ClientOperation, own: UserSystem): Omit<WrittenCall, 'at'> {
-  const { input, caller, key, visitor } = sentFromJson(sent);
+  const { input, caller, key, visitor, operator } = sentFromJson(sent);
   // The history records null for "no input", so check whether the operation takes an input.
   const hasInput = input !== null || own.view!.call(f, input) !== `${f}()`;
   return {
@@ -46,6 +46,7 @@ function callOf({ f, input: sent }: ClientOperation, own: UserSystem): Omit<Writ
     ...(caller !== undefined && { caller }),
     ...(key && { key }),
     ...(visitor && { visitor }),
+    ...(operator && { operator }),
   };
 }
 

@@ -3,13 +3,20 @@ import { Hash64 } from '../../../../codec/src/index.ts';
 import { type Answer, encodeAnswer } from '../../protocol.ts';
 import { reject } from '../../rejection.ts';
 import type { Spec } from '../../spec.ts';
-import { isOfServer, type KeyedCall, SERVER_SCOPE, SHARED_SCOPE } from '../keyed-calls.ts';
+import {
+  isOfOperator,
+  isOfServer,
+  type KeyedCall,
+  SCOPES_OF_TOKENS,
+  SERVER_SCOPE,
+  SHARED_SCOPE,
+} from '../keyed-calls.ts';
 import type { Call } from '../operations.ts';
 import { encodeKey } from '../rows/keys.ts';
 import type { RowView } from '../rows/layout.ts';
 import { table } from '../table.ts';
 import type { Transaction } from '../transactions/transaction.ts';
-import { addToCount, builtIn, countOf, reading, setCount } from './tables.ts';
+import { addToCount, builtIn, countersIn, countOf, reading, setCount } from './tables.ts';
 
 const LIFETIME_HOURS = 24;
 const KEY_LIFETIME = LIFETIME_HOURS * 3_600_000;
@@ -24,6 +31,8 @@ interface KeyRow {
   readonly expiresAt: number;
   /** In the shared scope: whether a visitor or the server has used the key. 0.10.0 does not say. */
   readonly isVisitor?: boolean;
+  /** In the scope of an operator's token: its role. 0.10.0 does not say. */
+  readonly role?: string;
 }
 
 export const keysIn = builtIn(
@@ -57,6 +66,8 @@ export function answerForKey(
   const row = isOfServer(call) ? rowOfServer(transaction, call) : keysIn(transaction).get(call.key);
   if (call.isVisitor && spec.restrictsVisitors && row?.isVisitor === false) return KEY_REUSED;
   if (row !== undefined) return row.hash === hashOf(call) ? row.answer : KEY_REUSED;
+  const rotated = isOfOperator(call) ? rowOfOtherToken(transaction, call) : undefined;
+  if (rotated !== undefined) return rotated.answer;
 
   const limit = call.caller === undefined ? MAX_KEYS_OF_OTHERS : MAX_KEYS_OF_CALLER;
   if (countOf(transaction, ['keys', call.key[0]]) < limit) return undefined;
@@ -78,13 +89,34 @@ function rowOfServer(transaction: Transaction, call: KeyedCall): KeyRow | undefi
   return isVisitors ? undefined : shared;
 }
 
+/**
+ * A retry may come with the token that has replaced the first one. Services choose their keys
+ * independently, so another token's key counts only for the same role, command and input. A role
+ * that nobody knows matches, since the command could otherwise run twice.
+ */
+function rowOfOtherToken(transaction: Transaction, call: KeyedCall): KeyRow | undefined {
+  const { key, roles = {} } = call;
+  const role = roles[key[0]];
+  for (const [from, before] of SCOPES_OF_TOKENS) {
+    const range = { from: ['keys', from], before: ['keys', before] };
+    for (const counter of countersIn(transaction).keys(range)) {
+      const scope = (counter as readonly string[])[1]!;
+      const row = keysIn(transaction).get([scope, key[1]]);
+      if (row === undefined || row.hash !== hashOf(call)) continue;
+      if (role === undefined || (row.role ?? roles[scope] ?? role) === role) return row;
+    }
+  }
+  return undefined;
+}
+
 export function storeAnswer(
   transaction: Transaction,
   call: KeyedCall,
   answer: Answer,
   time: number,
 ): void {
-  const row = { hash: hashOf(call), answer, expiresAt: time + KEY_LIFETIME };
+  const role = call.roles?.[call.key[0]];
+  const row = { hash: hashOf(call), answer, expiresAt: time + KEY_LIFETIME, ...(role && { role }) };
   const isVisitor = call.isVisitor !== undefined;
   keysIn(transaction).set(call.key, call.key[0] === SHARED_SCOPE ? { ...row, isVisitor } : row);
   countKey(transaction, call.key, answer, 1);

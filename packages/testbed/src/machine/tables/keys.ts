@@ -6,6 +6,7 @@ import {
   answerOf,
   BuiltInAnswer,
   decodeAnswer,
+  isOfOperator,
   type Outcome,
   type Request,
   type Requester,
@@ -52,12 +53,15 @@ export class Keys {
     const [scope, key] = call.key;
     const requester = requesterOf(call);
     // The server's keys are its own in every version, whatever scope a member gives them.
-    const id = idOf(requester === 'caller' ? scope : requester, key);
-    const isShared = !spec.restrictsVisitors;
-    const own = this.#firsts.get(id);
-    const other = this.#ofOther(requester, key, isShared);
-    const first = own && (time < own.time + LIFETIME || !other) ? own : other;
+    const isOperator = isOfOperator({ ...call, key: call.key });
+    const id = idOf(requester === 'caller' || isOperator ? scope : requester, key);
+    const isShared = isOperator || !spec.restrictsVisitors;
     const request = requestKey(call.call as Request);
+    // Tokens of one role share a key, but only for the same command and input.
+    const ofRole = isOperator ? idOf(`${call.roles?.[scope]} ${request}`, key) : undefined;
+    const own = this.#firsts.get(id);
+    const other = ofRole ? this.#firsts.get(ofRole) : this.#ofOther(requester, key, isShared);
+    const first = own && (time < own.time + LIFETIME || !other) ? own : other;
     const at = (): ReturnType<typeof msg> => msg`${text()} at index ${ref.index(index)}`;
     if (first !== undefined) this.checks += 1;
 
@@ -66,7 +70,8 @@ export class Keys {
         const before = msg`its key was used at index ${ref.index(first.index)}`;
         throw new BrokenRule('S31.once', msg`${at()} runs, although ${before}`);
       }
-      this.#firsts.set(id, { request, answer, index, time, isShared });
+      for (const one of [id, ofRole ?? id])
+        this.#firsts.set(one, { request, answer, index, time, isShared });
       return;
     }
 
@@ -74,6 +79,8 @@ export class Keys {
     const isRight = isRepeat
       ? isSameAnswer(answer, first.answer)
       : first !== undefined && answer[1] === 'KEY_REUSED';
+    // A key that has expired still counts until the leader deletes it.
+    if (isOperator && own && own.request !== request && answer[1] === 'KEY_REUSED') return;
     const isFree = first === undefined || time >= first.time + LIFETIME;
     if (isRight || (isFree && BEFORE_HANDLER.includes(answer[1]))) return;
     const expected =
