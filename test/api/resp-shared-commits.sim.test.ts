@@ -157,6 +157,29 @@ test('a refused write fails no neighbour, and each script is run a few times at 
   expect(runs.mock.calls.length).toBeLessThanOrEqual(3 * commands.length);
 });
 
+test.each([[['SET', 'a', 1]], [counting('a')]])(
+  'after TRYAGAIN for %j, the rest of the batch has no effect',
+  async (first) => {
+    beforeEntry = (text) => (text.includes('"a"') ? 'STOPPING' : undefined);
+    const replies = await peer.pipeline([first, counting('b'), ['SET', 'c', 1]]);
+    expect(replies).toEqual(times(3, () => expect.stringMatching(/^-TRYAGAIN /)));
+    expect(await peer.ask('EXISTS', 'a', 'b', 'c')).toBe(':0\r\n');
+  },
+);
+
+test('a script reads a large value many times, or exceeds a limit and writes nothing', async () => {
+  await peer.ask('SET', 'large', 'x'.repeat(500_000));
+  const script = (body: string) => ['EVAL', `redis.call('incr', 'n') ${body} return 0`, 0];
+  const rereads = (count: number) =>
+    script(`for i = 1, ${count} do redis.call('get', 'large') end`);
+  expect(await peer.ask(...rereads(20))).toBe(':0\r\n');
+  for (const tooMuch of [rereads(1000), script(`redis.call('mget'${", 'large'".repeat(20)})`)])
+    expect(await peer.ask(...tooMuch)).toMatch(/^-ERR .* nothing was changed/);
+  const queued = [rereads(1), ...times(20, () => ['GET', 'large'])];
+  expect((await peer.pipeline([['MULTI'], ...queued, ['EXEC']])).at(-1)).toMatch(/^-EXECABORT /);
+  expect(await peer.ask('GET', 'n')).toBe(bulk('1'));
+});
+
 test('a script whose key keeps changing fails at its own time limit, and alone', async () => {
   beforeEntry = (text) => {
     if (!text.includes('"busy"')) return;

@@ -4,7 +4,15 @@
  */
 import { expect, test, vi } from 'vitest';
 import { EMPTY_CONFIGURATION } from '../../packages/core/src/index.ts';
-import { append, count, KvMachine, put, scan, transact } from '../../packages/kv/src/index.ts';
+import {
+  append,
+  atomic,
+  count,
+  KvMachine,
+  put,
+  scan,
+  transact,
+} from '../../packages/kv/src/index.ts';
 import { ClusterTime, ReplicatedState } from '../../packages/replica/src/index.ts';
 import { StateOnDisk } from '../../packages/replica/src/rows/state-on-disk.ts';
 import { MachineOnRows } from './rows.ts';
@@ -29,8 +37,14 @@ test.each([
   ['put', put('old', 'text', TEXT)],
   ['cas', ['cas', 'old', 'text', ['absent'], TEXT]],
 ])('appends count the value that an earlier %s of their request stores', (_, step) => {
-  const needed = new KvMachine().neededBytesOf([transact([], [step, ...APPENDS])], ROOM);
+  const needed = new KvMachine().neededBytesOf([atomic([], [step, ...APPENDS])], ROOM);
   expect(needed).toBeGreaterThan(APPENDS.length * TEXT.length);
+});
+
+test('appends need the memory of their value only once, unless they can be undone', () => {
+  const appends = Array(5000).fill(append('new', 'log', 'a line of a log\n'));
+  for (const state of [new KvMachine(), openedState().state])
+    expect(state.neededBytesOf([transact([], [...appends, ...APPENDS])], ROOM)).toBeLessThan(ROOM);
 });
 
 test('the bound is the same while the rows of a scan are being loaded', () => {

@@ -72,6 +72,11 @@ export class KvMachine implements StateMachine {
     this.#keys.isIsolated = isIsolated;
   }
 
+  /** @internal Lets the next command answer as if its entry had returned no items yet. */
+  beginAnswer(): void {
+    this.#answers.forQuery();
+  }
+
   /** Applies a KvCommand, and returns a KvResult for any input, also a malformed one. */
   apply(command: unknown, context: ApplyContext): KvResult {
     const refusal = validateCommand(command, this.#keys.isIsolated);

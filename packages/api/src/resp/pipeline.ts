@@ -26,7 +26,7 @@ import { asFailure, bytesOfReply, Failure, type Reply, type RespVersion } from '
 import type { Arguments } from './codec/request-parser.ts';
 import { bytesIn, dispatch } from './dispatch.ts';
 import { withCause } from './kv/ask.ts';
-import { ClusterFailure, failureOf, isAboutCluster, notTried } from './kv/gateway-failure.ts';
+import { ClusterFailure, failureOf, notTried } from './kv/gateway-failure.ts';
 import { expectResult } from './kv/results.ts';
 import { MAX_SHARED_WORKS, type Work } from './optimistic/work.ts';
 import {
@@ -256,7 +256,7 @@ export class Pipeline {
     const reply = await gateway.ask(request);
     if (reply.type === 'Ok') return reply;
     const failure = failureOf(reply, gateway.status());
-    if (isAboutCluster(reply)) this.#failure = reply.type === 'Unknown' ? notTried() : failure;
+    this.#noteFailure(failure);
     return failure;
   }
 }

@@ -3,7 +3,9 @@
  * it logs the entry. Most commands take about their own size, but a few bytes can fill a filter,
  * return a whole ring, or load a large value from disk.
  */
+import { isAtomic } from '../contract/atomic.ts';
 import {
+  type KvGuard,
   MAX_APPENDED_BYTES,
   MAX_KEY_LENGTH,
   MAX_RING_NODES,
@@ -60,6 +62,8 @@ interface KeyEstimate {
   size: number;
   elements: number;
   reserved: number;
+  /** What appends have reserved for the value. */
+  appended: number;
 }
 
 class Estimate {
@@ -73,11 +77,13 @@ class Estimate {
 
   add(command: readonly unknown[]): void {
     if (command[0] !== 'transact') {
-      this.#addStep(command, false);
+      this.#addStep(command, false, false);
       return;
     }
     this.bytes += COMMAND_BYTES;
-    for (const step of listOf(command[2])) if (Array.isArray(step)) this.#addStep(step, true);
+    const hasDraft = isAtomic(['transact', listOf(command[1]) as KvGuard[], []]);
+    for (const step of listOf(command[2]))
+      if (Array.isArray(step)) this.#addStep(step, true, hasDraft);
     if (this.#state.scanBytes === 0) return;
     for (const guard of listOf(command[1])) {
       const [kind, , , limit] = listOf(listOf(guard)[2]);
@@ -85,7 +91,8 @@ class Estimate {
     }
   }
 
-  #addStep(step: readonly unknown[], isInTransaction: boolean): void {
+  /** The draft of an atomic transaction keeps each step's value until the last has succeeded. */
+  #addStep(step: readonly unknown[], isInTransaction: boolean, hasDraft: boolean): void {
     const [name, namespace, key, operand] = step;
     this.bytes += COMMAND_BYTES + 2 * (lengthOf(namespace) + lengthOf(key));
     // A value that was loaded stays until the entry's rows are written.
@@ -102,7 +109,7 @@ class Estimate {
         break;
       }
       case 'bloomAdd':
-        this.#addElements(this.#keyOf(namespace, key), lengthOf(operand), isInTransaction);
+        this.#addElements(this.#keyOf(namespace, key), lengthOf(operand), hasDraft);
         break;
       case 'bloomMerge': {
         const union = this.#keyOf(namespace, key);
@@ -134,11 +141,13 @@ class Estimate {
         break;
       }
       case 'append': {
-        // The draft of a transaction keeps the value of each step until the last has succeeded.
-        if (!isInTransaction && !isOnDisk) break;
+        if (!hasDraft && !isOnDisk) break;
         const value = this.#keyOf(namespace, key);
         value.size += 3 * lengthOf(operand);
-        this.bytes += Math.min(value.size, MAX_APPENDED_BYTES);
+        // Without a draft, each version replaces the previous one.
+        const added = Math.min(value.size, MAX_APPENDED_BYTES) - (hasDraft ? 0 : value.appended);
+        if (!hasDraft) value.appended += added;
+        this.bytes += added;
         break;
       }
       case 'expire':
@@ -156,15 +165,15 @@ class Estimate {
     }
   }
 
-  #addElements(filter: KeyEstimate, count: number, isInTransaction: boolean): void {
+  #addElements(filter: KeyEstimate, count: number, hasDraft: boolean): void {
     filter.elements += count;
     const grown = LAYER_FACTOR * filter.before + BYTES_PER_ELEMENT * filter.elements;
     filter.size = Math.max(filter.size, grown);
     const touched = count * MOST_BLOOM_HASHES * LONE_PAGE_BYTES;
-    // Outside a transaction, a new version of a filter replaces the previous one at once.
-    const replaced = isInTransaction ? 0 : filter.reserved;
+    // Without a draft, a new version of a filter replaces the previous one at once.
+    const replaced = hasDraft ? 0 : filter.reserved;
     const added = Math.min(touched, fullBytesOf(filter.size) - replaced);
-    if (!isInTransaction) filter.reserved += added;
+    if (!hasDraft) filter.reserved += added;
     this.bytes += added;
   }
 
@@ -175,7 +184,7 @@ class Estimate {
     let estimate = this.#keys.get(name);
     if (estimate === undefined) {
       const size = isNamed ? this.#state.sizeOf(namespace, key) : 0;
-      estimate = { before: size, size, elements: 0, reserved: 0 };
+      estimate = { before: size, size, elements: 0, reserved: 0, appended: 0 };
       this.#keys.set(name, estimate);
     }
     return estimate;

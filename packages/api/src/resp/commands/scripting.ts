@@ -10,6 +10,7 @@ import type { Arguments } from '../codec/request-parser.ts';
 import type { TransactionState } from '../optimistic/state.ts';
 import type { Work } from '../optimistic/work.ts';
 import { answer, deferred, NOT_ALLOWED, type Plan, replyIn } from '../plan.ts';
+import { LimitExceeded, REPLY_TOO_LARGE } from '../scripts/limits.ts';
 import { type LuaValue, luaOf } from '../scripts/lua-values.ts';
 import type { Script } from '../scripts/scripts.ts';
 import { flagsOf } from '../scripts/shebang.ts';
@@ -106,6 +107,7 @@ function callFromScript(
 
   const reply = replyIn(state, planCommand(command!, args, session));
   if (reply === undefined) return undefined;
+  if (state.isReplyTooLarge) throw new LimitExceeded(REPLY_TOO_LARGE);
   return luaOf(name === 'time' ? state.repeatableTime(reply) : reply);
 }
 

@@ -169,6 +169,9 @@ function plansOf(queued: readonly (() => Plan)[], maxBytes: number): Plan[] | nu
   return plans;
 }
 
+const MAX_REPLY_BYTES = 8 * 1024 * 1024;
+const REPLY_TOO_LARGE =
+  'EXECABORT the replies of a transaction may take at most 8 MiB: nothing was changed. Split it into several transactions.';
 const CANNOT_COMBINE =
   'ERR a transaction cannot combine commands on sketches or whole databases (PF*, BF.*, FLUSHDB) with scripts, GETEX or EXPIRE XX LT: use separate transactions';
 
@@ -192,9 +195,12 @@ function withScripts(
     isStale: false,
     run: (state) => {
       const replies: Reply[] = [];
+      let bytes = 0;
       for (const plan of plans) {
         const reply = replyIn(state, plan, CANNOT_COMBINE);
         if (reply === undefined) return undefined;
+        bytes += bytesOfReply(reply);
+        if (bytes > MAX_REPLY_BYTES) throw failure(REPLY_TOO_LARGE);
         replies.push(reply);
       }
       return replies;

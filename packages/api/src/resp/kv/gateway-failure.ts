@@ -21,7 +21,7 @@ const COMMAND_ERRORS: ReadonlySet<ClientRefusalCode> = new Set<ClientRefusalCode
   'STATE_LIMIT',
 ]);
 
-/** There is no leader, or the outcome is unknown. Later commands of a pipeline must not run. */
+/** The cluster cannot serve now, or the outcome is unknown. Later commands of a pipeline must not run. */
 export class ClusterFailure extends Failure {
   readonly isOutcomeUnknown: boolean;
 
@@ -44,10 +44,6 @@ export function failureOf(
     return new ClusterFailure(`CLUSTERDOWN no leader: ${message}`, false);
   if (reply.code === 'COMMANDS_PAUSED') return new Failure(`PAUSED ${message}`);
   if (reply.code === 'STATE_LIMIT') return new Failure(`OOM ${message}`);
-  return new Failure(`${COMMAND_ERRORS.has(reply.code) ? 'ERR' : 'TRYAGAIN'} ${message}`);
-}
-
-/** Whether other commands would fail now too. */
-export function isAboutCluster(reply: NotOk): boolean {
-  return reply.type === 'Unknown' || !COMMAND_ERRORS.has(reply.code);
+  if (COMMAND_ERRORS.has(reply.code)) return new Failure(`ERR ${message}`);
+  return new ClusterFailure(`TRYAGAIN ${message}`, false);
 }

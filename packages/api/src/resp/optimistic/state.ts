@@ -95,6 +95,8 @@ const SINGLE_KEY_COMMANDS: ReadonlySet<string> = new Set([
 
 export class TransactionState {
   readonly namespaceReads = new NamespaceReads();
+  /** Whether the last commands have asked for more items than a reply may hold. */
+  isReplyTooLarge = false;
   readonly #machine = new KvMachine();
   /** The keys that the script has declared or used. */
   readonly #found = new Map<string, ReadKey>();
@@ -158,7 +160,14 @@ export class TransactionState {
       return undefined;
     }
 
+    this.#machine.beginAnswer();
     const results = commands.map((command) => this.#applyOne(command, keyPrefix));
+    this.isReplyTooLarge = results.some(
+      (result, at) =>
+        result.status === 'refused' &&
+        result.code === 'TOO_LARGE' &&
+        commands[at]![0].startsWith('get'),
+    );
     const isTimeAsked = results.some(
       (result, at) =>
         (result.status === 'described' && result.expires !== null) ||

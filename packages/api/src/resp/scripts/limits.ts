@@ -9,6 +9,7 @@ export const MAX_MEMORY = 16 * 1024 * 1024;
 const SPLIT = 'nothing was changed. Split the work over several calls.';
 export const TOO_LONG = `ERR the script exceeded its limit of ${MAX_STEPS} steps: ${SPLIT}`;
 export const TOO_LARGE = `ERR the script exceeded its limit of ${MAX_MEMORY} bytes of memory: ${SPLIT}`;
+export const REPLY_TOO_LARGE = `ERR a command of the script exceeded the limit of 8 MiB for a reply: ${SPLIT}`;
 export const SEARCH_TOO_LONG = `ERR the patterns of the script exceeded their limit of ${MAX_SEARCH_STEPS} steps: nothing was changed. Search or replace in less text per call. If a pattern has .* or .-, use a narrower class such as [^,]*.`;
 
 /** Ends a script, which cannot catch it. The message is the reply. */

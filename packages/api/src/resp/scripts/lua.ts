@@ -220,6 +220,7 @@ export class Lua {
       this.#result = { kind: 'abandoned' };
       return this.#stop(stack.state);
     }
+    this.#steps.spend(Math.floor(bytesOf(reply) / REPLY_BYTES_PER_STEP));
     push(stack, reply);
     return 1;
   }
@@ -289,6 +290,14 @@ export class Lua {
     }
     return table;
   }
+}
+
+/** A script can read 320 MB in all, which blocks the member about as long as its Lua steps. */
+const REPLY_BYTES_PER_STEP = 64;
+
+function bytesOf(value: LuaValue): number {
+  if (typeof value === 'string') return value.length;
+  return value instanceof Map ? value.values().reduce((sum, one) => sum + bytesOf(one), 0) : 0;
 }
 
 function callUpvalue(stack: Stack): number {
