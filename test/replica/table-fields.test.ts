@@ -109,7 +109,7 @@ test.each([
   [
     'a field is lost that was unused for a while',
     [define('other', { removed: ['lastIssue'] }), earlier, define('lastId')],
-    'stored field lastIssue,',
+    'stored fields lastIssue, other,',
   ],
 ])('no command runs if %s', (_, later, message) => {
   expect(deployed(earlier, ...later).results.at(-1).details).toContain(message);
@@ -130,9 +130,11 @@ test('the dry run blames the fields and not a row', () => {
   ]);
 });
 
-test('a field that an earlier deployment has removed does not hold up a new one', () => {
+test('a field that a rollback has left behind may be renamed, so a new one needs removed', () => {
   const [withFee, withRate] = [{ fee: 1 }, { rate: 1 }].map((one) => define('lastIssue', {}, one));
-  expect(deployed(withFee, earlier, withRate).results).toEqual([1, 2, 3]);
+  expect(deployed(withFee, earlier, withRate).results[2].details).toContain("removed: ['fee']");
+  const declared = define('lastIssue', { removed: ['fee'] }, { rate: 1 });
+  expect(deployed(withFee, earlier, declared).results).toEqual([1, 2, 3]);
 });
 
 test('a removed field keeps its value until it is dropped', () => {

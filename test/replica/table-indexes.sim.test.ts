@@ -1,6 +1,6 @@
 /**
- * Proves that index constraints hold across deployments. A unique index stays while a running voter
- * declares it, and an index whose function was edited is rebuilt. A new version first checks the
+ * Proves that index constraints hold across deployments. A unique index stays while a voter may
+ * declare it, and an index whose function was edited is rebuilt. A new version first checks the
  * existing rows in a dry run. If a duplicate key is written after that check, the cluster must not
  * switch to the new version.
  */
@@ -14,8 +14,9 @@ import { TableCluster } from './table-cluster.ts';
 const define = (declare, version = 1) =>
   defineMachine({
     version,
-    state: () => ({ users: declare(table()) }),
+    state: () => ({ users: declare(table()), notes: table() }),
     commands: handlers({
+      note: ({ notes }) => notes.set(1, 1).size,
       set({ users }, entries) {
         for (const [key, email] of entries) users.set(key, email);
         return 'set';
@@ -64,7 +65,7 @@ describe('a unique index', () => {
   test.each([
     ['has stopped', []],
     ['was never heard by the leader', [2, 3]],
-  ])('waits 3 s for a voter that %s', (_, restarted) => {
+  ])('stays for a voter that %s, and after 3 s holds up only its own table', (_, restarted) => {
     const cluster = start(unique);
     cluster.deploy(plain, 2, 3);
     cluster.run(100);
@@ -73,7 +74,39 @@ describe('a unique index', () => {
     cluster.run(1500);
     expect([set(cluster, 2, 'Ada'), hasUnique(cluster, 2)]).toEqual(['NOT_READY', true]);
     cluster.run(1700);
-    expect([set(cluster, 2, 'Ada'), hasUnique(cluster, 2)]).toEqual(['set', false]);
+    const results = [set(cluster, 2, 'Ada'), cluster.command('note'), hasUnique(cluster, 2)];
+    expect(results).toEqual(['TRY_AGAIN', 1, true]);
+
+    cluster.deploy(unique, 1);
+    cluster.run(1000);
+    expect(set(cluster, 2, 'Ada')).toBe('DUPLICATE_KEY');
+  });
+
+  test.each([
+    ['returns without it', (cluster) => cluster.deploy(plain, 1)],
+    [
+      'is removed',
+      (cluster) =>
+        cluster.call(cluster.leader(), {
+          type: 'ChangeMembership',
+          mode: 'single',
+          changes: [{ type: 'remove', id: 1 }],
+        }),
+    ],
+  ])('goes without a command once its stopped voter %s', (_, release) => {
+    const cluster = start(unique);
+    cluster.deploy(plain, 2, 3);
+    cluster.crash(1);
+    cluster.run(5000);
+    const { lastIndex } = cluster.replica(2).raft.log;
+    cluster.run(1000);
+    expect([hasUnique(cluster, 2), cluster.replica(2).raft.log.lastIndex]).toEqual([
+      true,
+      lastIndex,
+    ]);
+    release(cluster);
+    cluster.run(1500);
+    expect([hasUnique(cluster, 2), set(cluster, 2, 'Ada')]).toEqual([false, 'set']);
   });
 
   const UNABLE = [
@@ -100,8 +133,14 @@ describe('a unique index', () => {
     disable(cluster, 1);
     cluster.run(2900);
     expect([targets(cluster).at(-1), hasUnique(cluster, 2)]).toEqual([1, true]);
-    cluster.run(1000);
-    expect([set(cluster, 2, 'Bob'), hasUnique(cluster, 2)]).toEqual(['set', false]);
+    cluster.run(1500);
+    expect([cluster.command('note'), set(cluster, 2, 'Ada')]).toEqual([1, 'TRY_AGAIN']);
+
+    cluster.member(1).disk.full = false;
+    cluster.heal();
+    cluster.deploy(unique, 1);
+    cluster.until(() => cluster.leader() === 1);
+    expect(hasUnique(cluster, 1)).toBe(true);
   });
 
   test.each([
@@ -118,11 +157,11 @@ describe('a unique index', () => {
     for (const [key, email] of many(behind, 2)) set(cluster, key, email);
     cluster.deploy(plain, 1);
     for (let step = 0; step < Math.min(behind + 8, 64); step += 1) {
-      expect(hasUnique(cluster, 2) || step > 55).toBe(true);
       allowed += 1;
       cluster.run(500);
     }
-    expect([cluster.leader() === 3, hasUnique(cluster, 2)]).toEqual([isKept, isKept]);
+    expect([cluster.leader() === 3, cluster.command('note')]).toEqual([isKept, 1]);
+    expect(set(cluster, 0, 'Ada')).toBe(isKept ? 'DUPLICATE_KEY' : 'TRY_AGAIN');
   });
 
   test('is never given up while a majority declares it', () => {

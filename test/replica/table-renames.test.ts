@@ -91,6 +91,11 @@ test.each([
     'Take users out of renamed',
   ],
   [
+    'a table comes back under another name after a rollback',
+    [define(['a']), define(['users', 'a']), define(['a']), define(['accounts', 'a'])],
+    'lacks the stored table users,',
+  ],
+  [
     'a table is lost that was unused for a while',
     [define(['users', 'a']), define(['a']), define(['users', 'a']), define(['accounts', 'a'])],
     'lacks the stored table users,',
@@ -112,6 +117,6 @@ test('rows open in which 0.9.0 has left a table behind, and then take a new tabl
 
   alone.restart(define(['accounts']));
   expect(alone.command('register', 'ada')).toBe(2);
-  alone.restart(define(['accounts', 'drafts']));
+  alone.restart(define(['accounts', 'drafts'], { removed: ['users'] }));
   expect(alone.command('register', 'bob')).toBe(3);
 });

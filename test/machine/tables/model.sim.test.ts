@@ -17,7 +17,7 @@ const INDEXES = {
 
 /** Performs one command's actions on a table or on the model, and returns their results. */
 function perform(rows, actions) {
-  return actions.map(({ type, key, row, order, range }) => {
+  const act = ({ type, key, row, order, range }) => {
     if (type === 'set') return rows.set(key, structuredClone(row)).size;
     if (type === 'delete') return rows.delete(key);
     if (type === 'has') return rows.has(key);
@@ -39,6 +39,14 @@ function perform(rows, actions) {
     const found = [...(order === 'key' ? rows : rows.by[order]).entries(range)];
     if (type === 'take') for (const [one] of found) rows.delete(one);
     return structuredClone(found);
+  };
+  return actions.map((action) => {
+    try {
+      return act(action);
+    } catch (thrown) {
+      if (/ambiguous/.test(thrown.message)) return 'ambiguous';
+      throw thrown;
+    }
   });
 }
 
@@ -125,16 +133,26 @@ class Model {
     const cut = (key, bound) =>
       Array.isArray(key) && Array.isArray(bound) ? key.slice(0, bound.length) : key;
     const isIn = (key) =>
-      key !== undefined &&
       (from === undefined || compareKeys(key, from) >= 0) &&
       (after === undefined || compareKeys(cut(key, after), after) > 0) &&
       (to === undefined || compareKeys(cut(key, to), to) <= 0) &&
       (before === undefined || compareKeys(key, before) < 0) &&
       (prefix === undefined || begins(key));
-    const found = this.list
+    const all = this.list
       .flatMap(([key, row]) => distinct(keysOf(row, key)).map((one) => [one, key, row]))
-      .filter(([one]) => isIn(one))
+      .filter(([one]) => one !== undefined)
       .sort(([a], [b]) => compareKeys(a, b));
+    if (Array.isArray(after)) {
+      const isSkipped = ([one]) =>
+        Array.isArray(one) &&
+        one.length > after.length &&
+        compareKeys(cut(one, after), after) === 0;
+      const [first, last] = [all.findIndex(isSkipped), all.findLastIndex(isSkipped)];
+      const neighbours = first < 0 ? [] : [all[first - 1]?.[0], all[last + 1]?.[0]];
+      if (neighbours.some((one) => Array.isArray(one) && one.length === after.length))
+        throw new TypeError('ambiguous');
+    }
+    const found = all.filter(([one]) => isIn(one));
     return (reverse ? found.reverse() : found).slice(0, limit);
   }
 
@@ -265,4 +283,20 @@ test.each(['memory', 'disk'])('tables in %s agree with a sorted list', async (pl
   });
   await fc.assert(property, { numRuns: 60 });
   expect(seen).toEqual(new Set([undefined, 'NO', 'MACHINE_ERROR', 'DUPLICATE_KEY']));
+});
+
+test('paging by after skips no longer key, also if the last row of the page is gone', () => {
+  const alone = new Alone(machine);
+  const act = (...list) => alone.command('run', { actions: list })[0];
+  const page = (given) => act({ type: 'scan', order: 'key', range: given })[0];
+  const keys = [['docs'], ['docs', 'a'], ['pictures']];
+  act(...keys.map((one) => ({ type: 'set', key: one, row: { tag: '' } })));
+  expect(page({ after: ['docs'] })).toBe('ambiguous');
+  expect(
+    [{ from: ['docs', -Infinity] }, { from: ['docs\0'] }].map((one) => page(one).length),
+  ).toEqual([2, 1]);
+  act({ type: 'delete', key: ['docs'] });
+  expect(page({ after: ['docs'] })).toBe('ambiguous');
+  act({ type: 'delete', key: ['pictures'] });
+  expect(page({ after: ['docs'] })).toEqual([]);
 });

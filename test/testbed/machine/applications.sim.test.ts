@@ -86,7 +86,7 @@ test('the reference agrees with drawn defaults of effects, and with keys and tim
   const refusals = vi.spyOn(Quota.prototype, 'refusalFor');
   onTestFinished(() => refusals.mockRestore());
   const scenario = { ...BRIEF, cluster: { voters: 1, limits: { maxStateBytes: 80_000 } } };
-  withSomeSeed('both limits of the state', 1, (seed) => {
+  withSomeSeed('both limits of the state', 6, (seed) => {
     expect(simulate({ machine }, scenario, seed)).toMatchObject(PASS);
     const { calls, results } = refusals.mock;
     const struck = new Set(calls.map(([{ kind }], at) => `${kind} ${results[at].value?.code}`));
@@ -207,7 +207,7 @@ test('a payment without its key is found, with the story of its two runs', () =>
 });
 
 test('a seat that is sold twice after a late result is found, and its correction passes', () => {
-  const [result, steps, seed] = failingRun(tickets({ checksHold: false }), QUICK, 6);
+  const [result, steps, seed] = failingRun(tickets({ checksHold: false }), QUICK, 5);
   expect(result).toMatchObject({
     check: 'MACHINE.invariant',
     sentence: expect.stringMatching(/^charged\(/),

@@ -159,6 +159,13 @@ export class TableMachine implements StateMachine {
     this.#dryRun = null;
   }
 
+  /** The findings about a table whose unique index is kept cannot be recorded before it goes. */
+  #dueAt(keepsUnique = false): number {
+    const leader = this.#leader;
+    const hasNews = !keepsUnique && (leader.keepsUnique || this.#indexes.check()?.hasFindings);
+    return hasNews ? leader.catalogDueAt : leader.dueAt;
+  }
+
   #evaluation(): Evaluation {
     return {
       head: () => this.#applied.head,
@@ -178,8 +185,7 @@ export class TableMachine implements StateMachine {
       settle: () => this.#leader.settle(),
       discard: (kept) => this.#leader.discard(kept),
       resign: () => this.#leader.resign(),
-      dueAt: () =>
-        this.#indexes.check()?.hasFindings ? this.#leader.catalogDueAt : this.#leader.dueAt,
+      dueAt: (keepsUnique) => this.#dueAt(keepsUnique),
       migrationAt: () => this.#leader.migrationAt,
       indexes: this.#indexes,
       conflict: () => this.#indexes.conflict(),

@@ -33,7 +33,7 @@ export interface Evaluation {
   /** Forgets all evaluations, because this member no longer leads. */
   resign(): void;
   /** The date from which a proposal without commands has something to do. */
-  dueAt(): number;
+  dueAt(keepsUnique?: boolean): number;
   /** The date from which a migration, if there is one, may go on. */
   migrationAt(): number;
 
@@ -196,6 +196,8 @@ export interface EvaluationContext {
   /** For each proposal, whether its client is only to be told to retry. */
   readonly overdue?: readonly boolean[];
   readonly paused?: readonly Switch[];
+  /** Whether the unique indexes that this code lacks stay, so that writes to their tables wait. */
+  readonly keepsUnique?: boolean;
 }
 
 /** @internal */

@@ -90,13 +90,23 @@ export class Announcements {
     const { now } = this.#member;
     const voters: Voter[] = [];
     for (const id of this.#voterIds) {
-      const machine = this.#peers.get(id)?.machine;
       const isRecent = now - (this.#heard.get(id)?.at ?? -Infinity) <= MAX_SILENCE;
-      if (!machine?.tables || !isRecent) continue;
-      const { isReady, declared, hasConflict = false } = machine.tables;
-      voters.push({ id, version: machine.version, isReady, declared, hasConflict });
+      const voter = isRecent ? this.#lastKnown(id) : null;
+      if (voter !== null) voters.push(voter);
     }
     return voters;
+  }
+
+  /** What each other voter has announced last, or null for one that has not been heard. */
+  get lastKnownVoters(): (Voter | null)[] {
+    return this.#voterIds.filter((id) => id !== this.#member.id).map((id) => this.#lastKnown(id));
+  }
+
+  #lastKnown(id: MemberId): Voter | null {
+    const machine = this.#peers.get(id)?.machine;
+    if (!machine?.tables) return null;
+    const { isReady, declared, hasConflict = false } = machine.tables;
+    return { id, version: machine.version, isReady, declared, hasConflict };
   }
 
   /**

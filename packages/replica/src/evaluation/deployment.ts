@@ -21,6 +21,8 @@ const INDEX_CHECK_INTERVAL = 50;
  */
 const FIRST_RECHECK = 10_000;
 const LAST_RECHECK = 3_600_000;
+/** A voter with a unique index that has failed to take over is tried again after this many ms. */
+const KEEPER_RETRY = 10_000;
 
 export class Deployment {
   readonly #member: Member;
@@ -88,6 +90,11 @@ export class Deployment {
     return !this.#uniqueIndexes.areKeptElsewhere && !this.isChecking;
   }
 
+  /** See `EvaluationContext.keepsUnique`. */
+  get keepsUnique(): boolean {
+    return this.#uniqueIndexes.mayBeDeclared;
+  }
+
   /**
    * Whether the member will evaluate commands as soon as it has checked a few more rows against its
    * indexes.
@@ -136,7 +143,7 @@ export class Deployment {
     const { version } = this.#machine.head();
     if (!this.#fits) return voters.filter((one) => one.version === version && !one.hasConflict);
     const unique = this.#uniqueIndexes;
-    return unique.areKeptElsewhere ? voters.filter((one) => unique.keepsMore(one)) : [];
+    return unique.mayBeDeclared ? voters.filter((one) => unique.keepsMore(one)) : [];
   }
 
   isSuccessor(id: MemberId): boolean {
@@ -164,8 +171,10 @@ export class Deployment {
     this.#transferId = 0;
     this.#hasTransferFailed = isRefused;
     // Clients are refused during a transfer, so one that fails must leave time for them.
-    if (this.#fits && !this.#uniqueIndexes.areKeptElsewhere)
-      this.#transferAt = this.#member.now + 2 * this.#member.config.electionTimeoutMax;
+    if (this.#fits && !this.#uniqueIndexes.areKeptElsewhere) {
+      const { now, config } = this.#member;
+      this.#transferAt = now + (this.keepsUnique ? KEEPER_RETRY : 2 * config.electionTimeoutMax);
+    }
     return true;
   }
 

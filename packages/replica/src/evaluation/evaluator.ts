@@ -63,6 +63,7 @@ export interface Conditions {
   isFull(): boolean;
   freeBytes(): number;
   isRestored(): boolean;
+  keepsUnique(): boolean;
 }
 
 export class Evaluator {
@@ -275,6 +276,7 @@ export class Evaluator {
       isFull: isFull(),
       freeBytes: this.#conditions.freeBytes(),
       isRestored: isRestored(),
+      keepsUnique: this.#conditions.keepsUnique(),
       budget: this.#budget.left,
       overdue,
       paused: this.#member.state.paused,

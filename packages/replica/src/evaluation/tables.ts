@@ -81,6 +81,7 @@ export class Tables {
       isFull,
       freeBytes: options.freeBytes,
       isRestored: () => this.#isRestored,
+      keepsUnique: () => this.#deployment.keepsUnique,
     });
     this.#live = new LiveSchedule(member, machine.live, {
       mayRun: () => this.#hasRows && !this.#budget.isSpent,
@@ -268,7 +269,7 @@ export class Tables {
     this.#deployment.transferIfDue();
     this.#scheduleEffects();
 
-    const dueAt = this.machine.dueAt();
+    const dueAt = this.machine.dueAt(this.#deployment.keepsUnique);
     const date = dueAt === Infinity || this.#tickId !== 0 ? null : this.#dateToEvaluate();
     if (date === null) return;
     // The time of the state may be ahead of this leader's clock.

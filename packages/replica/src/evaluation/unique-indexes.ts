@@ -1,7 +1,8 @@
 /**
  * A leader removes the indexes that its code lacks. Without a unique one it would accept
  * duplicates, so it leaves the leadership to a voter that declares the index, while there is one.
- * A voter that does not take over in time, as with a full disk, counts as stopped.
+ * If that voter is down, or does not take over in time, the leader runs commands again. But it
+ * keeps the index, and writes to its table wait, until every voter is known to lack it.
  */
 import type { FollowerStatus } from '../../../core/src/index.ts';
 import type { Evaluation } from '../contract/evaluation.ts';
@@ -22,6 +23,8 @@ export class UniqueIndexes {
   #wait = { index: 0, total: 0, notedAt: 0 };
   /** The value of that sum when a voter with the index was last seen catching up. */
   #progressAt = 0;
+  /** In this term the member has stopped waiting, so its own changes begin no new wait. */
+  #impatientTerm = 0;
   #followers: readonly FollowerStatus[] = [];
 
   constructor(member: Member, machine: Evaluation, announcements: Announcements) {
@@ -41,7 +44,15 @@ export class UniqueIndexes {
     const others = 1 + recentVoters.length - keepers;
     const patience = MAX_SILENCE + keepers * this.#member.config.transferTimeout;
     const limit = Math.max(patience, Math.min(this.#progressAt + patience, MAX_CATCH_UP));
-    return others < majority || this.#waited() < limit;
+    const { currentTerm } = this.#member.raft;
+    if (others >= majority && this.#waited() >= limit) this.#impatientTerm = currentTerm;
+    return others < majority || this.#impatientTerm !== currentTerm;
+  }
+
+  /** Whether any voter, running or not, may declare a unique index that this member lacks. */
+  get mayBeDeclared(): boolean {
+    if (this.#lacking.length === 0) return false;
+    return this.#announcements.lastKnownVoters.some((one) => one === null || this.keepsMore(one));
   }
 
   #waited(): number {

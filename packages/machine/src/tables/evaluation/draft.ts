@@ -61,6 +61,8 @@ export interface DraftContext extends TaskContext {
   /** If true, timers run only in entries without commands, so that they do not delay commands. */
   readonly areTimersSlow: boolean;
   readonly paused: readonly Switch[];
+  /** See `EvaluationContext.keepsUnique`. */
+  readonly keepsUnique?: boolean;
 }
 
 /** If the catalog cannot be updated, the result of an effect is retried after this many ms. */
@@ -124,15 +126,16 @@ export class Draft {
   /** Runs the steps of the entry. If the proposal has waited too long, its commands are skipped. */
   fill(job: Job, isOverdue: boolean): void {
     this.#job = job;
-    const { executor, time, keysAt, uncheckedIndexes } = this.#context;
+    const { executor, time, keysAt, uncheckedIndexes, keepsUnique = false } = this.#context;
     const { entryWrites, entryReads } = executor.tuning;
     this.#pauseEffects();
     if (this.#commands.length === 0 && keysAt <= time) this.#runStep(expiryTask(time, this.#room));
     const rebuilds =
       this.#commands.length === 0 &&
       tasks.needsRebuild(this.#catalog, this.#context.changedIndexes);
-    if (rebuilds || !tasks.isRecorded(executor.declarations, this.#catalog, uncheckedIndexes)) {
-      if (this.#runStep(tasks.catalogTask(time)).failure !== null) return;
+    const { declarations } = executor;
+    if (rebuilds || !tasks.isRecorded(declarations, this.#catalog, uncheckedIndexes, keepsUnique)) {
+      if (this.#runStep(tasks.catalogTask(time, keepsUnique)).failure !== null) return;
       this.#catalog = executor.catalogOf(this.#context.view);
     }
     if (!this.#runTimers(job) || isOverdue) return;

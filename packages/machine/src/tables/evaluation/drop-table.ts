@@ -6,7 +6,7 @@ import { decodeOrThrow, encode } from '../../../../codec/src/index.ts';
 import { type Rejection, reject } from '../../rejection.ts';
 import { AFTER } from '../rows/keys.ts';
 import { CATALOG, layoutOf } from '../rows/layout.ts';
-import { type Catalog, decodeCatalog, recordOf, withFields } from '../transactions/catalog.ts';
+import { type Catalog, decodeCatalog, recordOf } from '../transactions/catalog.ts';
 import { lackedFields } from '../transactions/fields.ts';
 import { decodeStored } from '../transactions/stored-row.ts';
 import type { Transaction } from '../transactions/transaction.ts';
@@ -73,11 +73,8 @@ function dropField(
 ): DroppedRows | Rejection {
   const lacked = lackedFields(transaction.context.declarations, catalog);
   if (!lacked.includes(field)) return stillDeclared(`field ${field}`);
-  const isOther = (name: string): boolean => name !== field;
   delete transaction.fields()[field];
-  transaction.writeCatalog(
-    withFields(catalog, catalog.fields.filter(isOther), lacked.filter(isOther)),
-  );
+  transaction.writeCatalog({ ...catalog, fields: catalog.fields.filter((name) => name !== field) });
   return { deleted: 0, left: 0 };
 }
 

@@ -16,6 +16,8 @@ import type { Supervised } from './supervised.ts';
 import { FairShare } from './time/fair-share.ts';
 
 export class Leader {
+  /** Whether the last evaluation had to keep unique indexes that the code lacks. */
+  keepsUnique = false;
   readonly #supervised: Supervised;
   readonly #applied: AppliedRows;
   #overlay: Overlay;
@@ -61,11 +63,13 @@ export class Leader {
       budget = Infinity,
       overdue = [],
       paused = [],
+      keepsUnique = false,
     }: EvaluationContext,
     changedIndexes: ReadonlySet<string>,
     uncheckedIndexes: ReadonlySet<string> | undefined,
   ): { entries: EvaluatedEntry[] } {
     const { executor } = this.#supervised;
+    this.keepsUnique = keepsUnique;
     this.#time = Math.max(this.#time, this.#applied.head.date, date);
     const context = {
       view: this.#overlay,
@@ -73,6 +77,7 @@ export class Leader {
       changedIndexes,
       uncheckedIndexes,
       paused,
+      keepsUnique,
       executor,
       time: this.#time,
       quota: new Quota(this.#applied, isFull, freeBytes),

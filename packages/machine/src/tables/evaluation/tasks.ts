@@ -17,10 +17,11 @@ import {
   hasOtherSource,
   type IndexDeclaration,
   lackedTables,
+  lackedUniqueIndex,
   nameOfIndex,
   type TableDeclaration,
 } from '../transactions/declarations.ts';
-import { areFieldsRecorded, withDeclaredFields } from '../transactions/fields.ts';
+import { addedFields, withDeclaredFields } from '../transactions/fields.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import { withTimerContext } from './emitter.ts';
 import type { Task } from './executor.ts';
@@ -74,16 +75,18 @@ export function migrationTask(table: TableDeclaration, id: string, time: number)
 type Unchecked = ReadonlySet<string> | undefined;
 
 /**
- * Whether the catalog has this version, all its fields and tables, and exactly their indexes, and
- * marks all others as unused.
+ * Whether the catalog has this version, all its fields and tables, and exactly their indexes. With
+ * `keepsUnique`, a table counts as recorded if the code lacks one of its unique indexes.
  */
 export function isRecorded(
   declarations: Declarations,
   catalog: Catalog,
   unchecked: Unchecked,
+  keepsUnique: boolean,
 ): boolean {
   const { version, tables } = declarations;
   const hasTable = (table: TableDeclaration): boolean => {
+    if (keepsUnique && lackedUniqueIndex(declarations, catalog, table)) return true;
     const record = recordOf(catalog, table.name);
     const hasIndex = (index: IndexDeclaration): boolean =>
       record!.indexes.some(
@@ -92,18 +95,12 @@ export function isRecorded(
           one.isUnique === index.isUnique &&
           one.sourceHash === hashToRecord(table, index, one, unchecked),
       );
-    return (
-      record?.indexes.length === table.indexes.length &&
-      !record.isUnused &&
-      table.indexes.every(hasIndex)
-    );
+    return record?.indexes.length === table.indexes.length && table.indexes.every(hasIndex);
   };
   return (
     version === catalog.version &&
-    areFieldsRecorded(declarations, catalog) &&
-    tables.every(hasTable) &&
-    (tables.length === catalog.tables.length ||
-      lackedTables(declarations, catalog).every(({ isUnused }) => isUnused))
+    addedFields(declarations, catalog).length === 0 &&
+    tables.every(hasTable)
   );
 }
 
@@ -126,7 +123,7 @@ export function needsRebuild({ tables }: Catalog, changedIndexes: ReadonlySet<st
 }
 
 /** Writes the leader's declarations to the catalog, which switches the rows to its version. */
-export function catalogTask(time: number): Task {
+export function catalogTask(time: number, keepsUnique = false): Task {
   const run: Task['run'] = (_, transaction) => {
     const { declarations, catalog } = transaction.context;
     const { version, tables } = declarations;
@@ -135,9 +132,12 @@ export function catalogTask(time: number): Task {
     for (const record of lackedTables(declarations, catalog)) {
       // A table that the code no longer declares takes the new version without being migrated.
       const own = record.version === catalog.version ? version : record.version;
-      next = withRecord(next, { ...record, version: own, isUnused: true });
+      next = withRecord(next, { ...record, version: own });
     }
-    for (const table of tables) next = withRecord(next, recordFor(table, transaction));
+    for (const table of tables) {
+      if (keepsUnique && lackedUniqueIndex(declarations, catalog, table)) continue;
+      next = withRecord(next, recordFor(table, transaction));
+    }
     transaction.writeCatalog(next);
   };
   return { kind: 'catalog', name: '', time, mode: 'write', run };

@@ -26,8 +26,6 @@ export interface TableRecord {
    * the encoded key at which it resumes, and `done` counts the finished rows.
    */
   readonly migration: { readonly from: string; readonly done: number } | null;
-  /** The last leader did not declare the table. A leader of 0.9.0 does not record this. */
-  readonly isUnused?: true;
 }
 
 export interface Catalog {
@@ -35,8 +33,6 @@ export interface Catalog {
   readonly version: number;
   /** Fields and tables stay when a deployment drops them, so that a rollback finds them. */
   readonly fields: readonly string[];
-  /** Those of the fields that the last leader did not declare. It is absent if there are none. */
-  readonly unusedFields?: readonly string[];
   readonly tables: readonly TableRecord[];
 }
 
@@ -56,14 +52,6 @@ export function withRecord(catalog: Catalog, record: TableRecord): Catalog {
   const at = catalog.tables.findIndex(({ name }) => name === record.name);
   const tables = at === -1 ? [...catalog.tables, record] : catalog.tables.with(at, record);
   return { ...catalog, tables };
-}
-
-export function withFields(
-  { unusedFields: _, ...catalog }: Catalog,
-  fields: readonly string[],
-  unusedFields: readonly string[],
-): Catalog {
-  return { ...catalog, fields, ...(unusedFields.length > 0 && { unusedFields }) };
 }
 
 export function recordOfIndex(

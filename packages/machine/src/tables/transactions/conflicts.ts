@@ -41,8 +41,9 @@ function describeBadRename(declarations: Declarations, catalog: Catalog): string
 }
 
 /**
- * A stored name that is gone while another is new may be a rename. One that is only gone is no
- * conflict: its data stays, and the earlier code looks the same during a deployment or a rollback.
+ * A stored name that is gone while another is new may be a rename, however long it has been gone:
+ * a rollback may have come between. One that is only gone is no conflict: its data stays, and the
+ * earlier code looks the same during a deployment or a rollback.
  */
 function describeReplacement(declarations: Declarations, catalog: Catalog): string | null {
   const isUnexplained = (name: string): boolean => !declarations.removed.includes(name);
@@ -50,15 +51,13 @@ function describeReplacement(declarations: Declarations, catalog: Catalog): stri
     .filter(({ name }) => recordOf(catalog, name) === undefined)
     .map(({ property }) => property);
   const lostTables = lackedTables(declarations, catalog)
-    .filter(({ name, isUnused }) => !isUnused && isUnexplained(name))
-    .map(({ name }) => name);
+    .map(({ name }) => name)
+    .filter(isUnexplained);
   if (lostTables.length > 0 && newTables.length > 0)
     return `${describeLoss('table', lostTables, 'table', newTables)} If you renamed the table instead, add ${renaming(lostTables, newTables)}`;
 
   const newFields = addedFields(declarations, catalog);
-  const lostFields = lackedFields(declarations, catalog).filter(
-    (name) => !catalog.unusedFields?.includes(name) && isUnexplained(name),
-  );
+  const lostFields = lackedFields(declarations, catalog).filter(isUnexplained);
   if (lostFields.length === 0) {
     if (lostTables.length === 0 || newFields.length === 0) return null;
     return `${describeLoss('table', lostTables, 'field', newFields)} If the new field should take over the stored rows, keep ${lostTables[0]} in state(), and move the rows with a command`;

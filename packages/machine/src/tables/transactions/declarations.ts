@@ -2,7 +2,7 @@
 import type { Migration } from '../../types.ts';
 import type { Key } from '../rows/keys.ts';
 import type { TableLayout } from '../rows/layout.ts';
-import type { Catalog, IndexRecord, TableRecord } from './catalog.ts';
+import { type Catalog, type IndexRecord, recordOf, type TableRecord } from './catalog.ts';
 
 export interface IndexDeclaration {
   /** Handlers read the index as `by[property]`. */
@@ -56,6 +56,23 @@ export interface Declarations {
 /** Returns the stored tables that the code does not declare. */
 export const lackedTables = ({ tables }: Declarations, catalog: Catalog): TableRecord[] =>
   catalog.tables.filter(({ name }) => !tables.some((table) => table.name === name));
+
+/**
+ * Returns a unique index that the stored table enforces, and that this code cannot keep up. Code of
+ * another version is not meant, since it runs commands only once a majority has switched to it.
+ */
+export function lackedUniqueIndex(
+  { version }: Declarations,
+  catalog: Catalog,
+  table: TableDeclaration,
+): IndexRecord | undefined {
+  if (version !== catalog.version) return undefined;
+  const isDeclared = (name: string): boolean =>
+    table.indexes.some((index) => index.isUnique && index.name === name);
+  return recordOf(catalog, table.name)?.indexes.find(
+    ({ name, isUnique, isBuilt }) => isUnique && isBuilt && !isDeclared(name),
+  );
+}
 
 /** Whether another function may have computed the stored entries of an index. */
 export const hasOtherSource = (index: IndexDeclaration, { sourceHash }: IndexRecord): boolean =>

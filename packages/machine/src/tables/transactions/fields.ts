@@ -3,7 +3,7 @@
  * under its earlier name until the next switch of versions, since until then members with the
  * earlier code may use it.
  */
-import { type Catalog, withFields } from './catalog.ts';
+import type { Catalog } from './catalog.ts';
 import type { Declarations } from './declarations.ts';
 
 export type Fields = Record<string, unknown>;
@@ -29,16 +29,6 @@ export function addedFields(declarations: Declarations, catalog: Catalog): strin
   );
 }
 
-export function areFieldsRecorded(declarations: Declarations, catalog: Catalog): boolean {
-  const { unusedFields = [] } = catalog;
-  const lacked = lackedFields(declarations, catalog);
-  return (
-    addedFields(declarations, catalog).length === 0 &&
-    lacked.length === unusedFields.length &&
-    lacked.every((name) => unusedFields.includes(name))
-  );
-}
-
 export function withDeclaredFields(declarations: Declarations, catalog: Catalog): Catalog {
   const { version, renamed } = declarations;
   const stored =
@@ -46,7 +36,7 @@ export function withDeclaredFields(declarations: Declarations, catalog: Catalog)
       ? catalog.fields.map((name) => renamed.get(name) ?? name)
       : catalog.fields;
   const fields = [...stored, ...addedFields(declarations, catalog)];
-  return withFields(catalog, fields, lackedFields(declarations, catalog));
+  return { ...catalog, fields };
 }
 
 /** This keeps the order of the fields, so that unchanged values encode to the same bytes. */

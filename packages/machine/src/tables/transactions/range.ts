@@ -1,6 +1,14 @@
 /** Translates a user's range of keys into a range of row names. */
 import { isDate } from '../../../../codec/src/index.ts';
-import { AFTER, encodeKey, encodePrefix, isKey, type Key, type KeyPart } from '../rows/keys.ts';
+import {
+  AFTER,
+  decodeKey,
+  encodeKey,
+  encodePrefix,
+  isKey,
+  type Key,
+  type KeyPart,
+} from '../rows/keys.ts';
 
 /** A key, or the first parts of a tuple, which stand for all tuples that begin with them. */
 type Bound<K> = K extends readonly KeyPart[] ? Readonly<Partial<K>> : K;
@@ -9,7 +17,10 @@ type Bound<K> = K extends readonly KeyPart[] ? Readonly<Partial<K>> : K;
 export interface Range<K extends Key = Key> {
   /** Keys from this one on. */
   readonly from?: Bound<K> | undefined;
-  /** Keys after this one, and after all tuples that begin with its parts. */
+  /**
+   * Keys after this one, and after all tuples that begin with its parts. It throws if that would
+   * skip rows between two pages.
+   */
   readonly after?: Bound<K> | undefined;
   /** Keys up to and including this one. */
   readonly to?: Bound<K> | undefined;
@@ -63,6 +74,32 @@ export function scanOf(space: string, range: Range = {}): Scan {
   return { from: space + from, before: space + before, isReverse: Boolean(range.reverse), limit };
 }
 
+/**
+ * A tuple in `after` skips the longer keys that begin with it. That is meant if it is only the first
+ * parts of a key, and loses rows if it is the last key of a page. So this throws TypeError if there
+ * are such keys, and the key next to them is as long as the tuple. That neighbour is the tuple
+ * itself, unless its row was deleted since the last page.
+ */
+export function assertNoCursor(
+  space: string,
+  after: readonly (KeyPart | undefined)[],
+  rows: { seek(from: string, before: string, isReverse: boolean): string | undefined },
+): void {
+  const parts = after as readonly KeyPart[];
+  const from = space + encodeKey([...parts, -Infinity]);
+  const before = space + boundAfter(parts);
+  if (rows.seek(from, before, false) === undefined) return;
+  const isAsLong = (name: string | undefined): boolean => {
+    const key = name === undefined ? undefined : decodeKey(name, space.length);
+    return typeof key === 'object' && key.length === parts.length;
+  };
+  if (!isAsLong(rows.seek(space, from, true)) && !isAsLong(rows.seek(before, space + AFTER, false)))
+    return;
+  throw new TypeError(
+    `\`after\` of a range is ambiguous: ${describeKey(parts)} may be a whole key, and longer keys begin with it. To go on with those keys, as for the next page, write from: [...key, -Infinity]. To skip them, write from with the next possible key, such as ['docs\\0'] for ['docs'], or [8] for [7]`,
+  );
+}
+
 /** Returns a bound that sorts after the key, and after all tuples that begin with its parts. */
 function boundAfter(key: Key): string {
   return (typeof key === 'object' ? encodePrefix(key) : encodeKey(key)) + AFTER;
@@ -76,11 +113,13 @@ export function assertKey(key: unknown, what: string): Key {
   if (isKey(key)) return key;
   const parts: unknown[] = Array.isArray(key) ? Array.from(key.slice(0, MAX_SHOWN_PARTS)) : [key];
   const hint = parts.some((part) => isDate(part)) ? '. Use getTime() of a Date' : '';
-  const more = Array.isArray(key) && key.length > parts.length ? ', ...' : '';
-  const kind = Array.isArray(key)
-    ? `[${parts.map(describePart).join(', ')}${more}]`
-    : describeType(key);
+  const kind = Array.isArray(key) ? describeKey(key) : describeType(key);
   throw new TypeError(`${what} must be a string, a number or a list of them, not ${kind}${hint}`);
+}
+
+function describeKey(key: readonly unknown[]): string {
+  const parts = Array.from(key.slice(0, MAX_SHOWN_PARTS), describePart);
+  return `[${parts.join(', ')}${key.length > parts.length ? ', ...' : ''}]`;
 }
 
 const describePart = (part: unknown): string =>

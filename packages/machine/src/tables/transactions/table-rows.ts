@@ -18,6 +18,7 @@ import { EMPTY } from '../rows/layout.ts';
 import { recordOf, type TableRecord } from './catalog.ts';
 import {
   type IndexDeclaration,
+  lackedUniqueIndex,
   migrated,
   nameOfIndex,
   type TableDeclaration,
@@ -30,7 +31,7 @@ import {
   MAX_KEYS_OF_ROW,
   tooManyKeys,
 } from './limits.ts';
-import { assertKey, type Range, type Scan, scanOf } from './range.ts';
+import { assertKey, assertNoCursor, type Range, type Scan, scanOf } from './range.ts';
 import { decodeStored, encodeStored, isSameBytes, type StoredRow } from './stored-row.ts';
 import type { Transaction } from './transaction.ts';
 
@@ -204,7 +205,9 @@ export class TableRows {
   /** Like the iterator of a Map, a scan sees rows that are set or deleted while it runs. */
   scan(range?: Range): Generator<Cell, undefined> {
     const { rows } = this.#table.layout;
-    return this.#cellsIn(scanOf(rows, range), (name) => this.cellAt(name.slice(rows.length), name));
+    return this.#cellsIn(this.#scanOf(rows, range), (name) =>
+      this.cellAt(name.slice(rows.length), name),
+    );
   }
 
   /**
@@ -233,7 +236,9 @@ export class TableRows {
   /** Counts the entries of an index, or the rows if `index` is null, without reading any row. */
   count(index: IndexDeclaration | null, range?: Range): number {
     if (index === null && range === undefined) return this.size;
-    const scan = index ? this.#openIndex(index, range) : scanOf(this.#table.layout.rows, range);
+    const scan = index
+      ? this.#openIndex(index, range)
+      : this.#scanOf(this.#table.layout.rows, range);
     return this.#transaction.count(scan);
   }
 
@@ -258,9 +263,14 @@ export class TableRows {
   }
 
   #openIndex(index: IndexDeclaration, range?: Range): Scan {
-    const scan = scanOf(this.#table.layout.entries + index.prefix, range);
     if (!this.#isBuilt(index)) this.#waitFor(index);
     this.#moveEntries();
+    return this.#scanOf(this.#table.layout.entries + index.prefix, range);
+  }
+
+  #scanOf(space: string, range: Range | undefined): Scan {
+    const scan = scanOf(space, range);
+    if (typeof range?.after === 'object') assertNoCursor(space, range.after, this.#transaction);
     return scan;
   }
 
@@ -419,6 +429,7 @@ export class TableRows {
     const value = isThere ? this.encodeValue(cell) : undefined;
     const isRewritten = cell === this.#rewritten;
     if (isThere ? !isRewritten && isSameBytes(value, cell.original) : stored === undefined) return;
+    if (isThere) this.#assertIndexesKnown();
 
     const [before, entries] = [stored?.entries ?? [], this.entriesOf(cell)];
     for (const entry of entries) this.#assertUnique(cell, entry, claimed);
@@ -435,6 +446,15 @@ export class TableRows {
     transaction.write(layout.rows + id, row, cell.storedBytes);
     for (const entry of removed) transaction.write(layout.entries + entry + id, null, 0);
     for (const entry of added) transaction.write(layout.entries + entry + id, EMPTY);
+  }
+
+  /** A leader leaves such an index in the catalog while a voter may still declare it. */
+  #assertIndexesKnown(): void {
+    const { declarations, catalog } = this.#transaction.context;
+    const lacked = lackedUniqueIndex(declarations, catalog, this.#table);
+    if (lacked === undefined) return;
+    const message = `the leader's code lacks the unique index ${nameOfIndex(this.#table, lacked)}, and a voter that may declare it is down or cannot lead. Restart that member, with or without the index, or remove it from the cluster`;
+    this.#transaction.fail(new IndexNotBuilt(message));
   }
 
   /** Uniqueness is checked only at the commit, so that a command can swap the keys of two rows. */
