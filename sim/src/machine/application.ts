@@ -44,10 +44,8 @@ export interface MachineHost {
   propose(command: unknown, done: (answer: unknown) => void): void;
   /** The replica's deadline may have moved. */
   wake(): void;
-  /** The announcements of the voters from which one has reached this member within these ms. */
-  votersHeard(within: number): readonly About[];
-  /** An upper bound on the ms for which the member has led since its boot. */
-  ledFor?(): number;
+  /** The last announcement of each voter from which one has reached this member. */
+  votersHeard(): readonly About[];
   /** Tells a recording what has happened to an effect. `line` is called only if there is one. */
   note(effect: string, line: () => string): void;
 }

@@ -21,9 +21,8 @@ export class MemberHost implements MachineHost {
   readonly #bootedAt: number;
   /** In the order in which they are due. */
   readonly #timers: Timer[] = [];
-  /** When an announcement of each member has last arrived, on this member's clock. */
-  readonly #heardAt = new Map<MemberId, number>();
-  #led = { total: 0, at: Infinity, term: 0, isLeader: false };
+  /** The members from which an announcement has arrived. */
+  readonly #heard = new Set<MemberId>();
 
   constructor(member: SimMember, world: MemberWorld) {
     this.name = member.name;
@@ -52,20 +51,7 @@ export class MemberHost implements MachineHost {
     return { date, uptime: this.#member.clock() - this.#bootedAt };
   }
 
-  /** The role is sampled at each tick, and a whole term may lie between two samples. */
-  ledFor(): number {
-    const raft = this.#member.replica?.raft;
-    const last = this.#led;
-    if (raft === undefined) return last.total;
-    const [at, term, isLeader] = [this.#member.clock(), raft.currentTerm, raft.role === 'leader'];
-    const mayHaveLed = isLeader || last.isLeader || term !== last.term;
-    const total = last.total + (mayHaveLed ? Math.max(0, at - last.at) : 0);
-    this.#led = { total, at, term, isLeader };
-    return total;
-  }
-
   runDue(at: number): void {
-    this.ledFor();
     while (this.deadline <= at) this.#timers.shift()!.action();
     this.time.onTick();
   }
@@ -86,24 +72,23 @@ export class MemberHost implements MachineHost {
     if (this.#world.acting !== this.#member) this.#member.arm();
   }
 
-  noteAnnouncement({ from, machine }: About, at: number): void {
+  noteAnnouncement({ from, machine }: About): void {
     // The replica ignores a sender with another data directory than the configuration names.
-    if (this.#member.replica?.peers.get(from)?.machine === machine) this.#heardAt.set(from, at);
+    if (this.#member.replica?.peers.get(from)?.machine === machine) this.#heard.add(from);
   }
 
-  votersHeard(within: number): About[] {
+  votersHeard(): About[] {
     const { raft, peers } = this.#member.replica!;
-    const since = this.#member.clock() - within;
-    return [...this.#heardAt]
-      .filter(([id, at]) => at >= since && isVoterIn(raft.configuration, id))
-      .flatMap(([id]) => peers.get(id) ?? []);
+    return [...this.#heard]
+      .filter((id) => isVoterIn(raft.configuration, id))
+      .flatMap((id) => peers.get(id) ?? []);
   }
 
   /** Whether a majority of the voters, with this member, have announced themselves in this boot. */
   hasHeardMajority(): boolean {
     const { id: self, configuration } = this.#member.raft!;
     const others = allVoters(configuration).filter((id) => id !== self);
-    return 2 * (1 + others.filter((id) => this.#heardAt.has(id)).length) > 1 + others.length;
+    return 2 * (1 + others.filter((id) => this.#heard.has(id)).length) > 1 + others.length;
   }
 
   note(effect: string, line: () => string): void {

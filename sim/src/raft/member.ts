@@ -265,7 +265,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
     this.#noteConnection(replica, at, message.from);
     const isDigest = message.type === 'StateDigest';
     replica.receive(at, incarnation, isDigest ? this.checks.wrongState.hear(message) : message);
-    if (message.type === 'About') this.#host?.noteAnnouncement(message, at);
+    if (message.type === 'About') this.#host?.noteAnnouncement(message);
   }
 
   /** Simulated members have no connections, so the first message of a boot stands for one. */

@@ -111,7 +111,7 @@ const DEFINITIONS = {
     'The writes that a leader has logged and not applied need at most the limit of the state plus 48 MiB together, whichever members have taken them.',
   ),
   'S22.unique': safety(
-    'A leader removes no unique index while it hears from a voter of the same version that declares it, unless such voters are a minority and it has led for 3 s without running a command.',
+    'A leader removes no unique index that a voter of the same version has declared in its last announcement, even if that voter is down.',
   ),
   'S22.answer-size': safety("An answer with several items stays within the store's size limit."),
   'S22.client-limit': safety(

@@ -103,22 +103,11 @@ export const TABLES: readonly ProgramMutant[] = [
     id: 'UNIQUE-DROPPED',
     title: 'a leader drops a unique index that another voter declares (S22.unique)',
     file: 'packages/replica/src/evaluation/unique-indexes.ts',
-    find: '    if (this.#lacking.length === 0) return false;',
-    replace: '    if (this.#lacking.length >= 0) return false;',
+    find: 'return droppedBy(declared);',
+    replace: 'return droppedBy(declared).slice(1);',
     test: {
       file: 'test/testbed/machine/indexes.sim.test.ts',
       name: 'a unique index outlasts the leaders of a deployment and a rollback',
-    },
-  },
-  {
-    id: 'UNIQUE-IDLE',
-    title: 'a leader counts its time as a follower as waiting for a voter (S22.unique)',
-    file: 'packages/replica/src/evaluation/unique-indexes.ts',
-    find: 'Math.min(now - this.#wait.notedAt, config.heartbeatInterval)',
-    replace: 'Math.max(now - this.#wait.notedAt, config.heartbeatInterval)',
-    test: {
-      file: 'test/testbed/machine/indexes.sim.test.ts',
-      name: 'a unique index outlasts a leader that takes over an idle cluster',
     },
   },
   {

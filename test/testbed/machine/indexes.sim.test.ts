@@ -31,21 +31,6 @@ test('a unique index outlasts the leaders of a deployment and a rollback', () =>
   }
 });
 
-test('a unique index outlasts a leader that takes over an idle cluster', () => {
-  const idle = {
-    ...ROLLING,
-    workload: { clients: 0, for: '60s' },
-    waive: Object.fromEntries(
-      [...removed.machine.spec.commands.keys()].map((name) => [`command ${name}`, 'no clients']),
-    ),
-    faults: Array.from({ length: 14 }, (_, n) => ({
-      at: `${4 + 4 * n}s`,
-      transfer: `n${1 + (n % 3)}`,
-    })),
-  };
-  for (const seed of [1, 2, 3]) expect(simulate(removed, idle, seed)).toMatchObject(PASS);
-});
-
 test('the same passes under the faults of the swarm', () => {
   expect(simulate(added, 'swarm', 1)).toMatchObject(PASS);
   expect(simulate(removed, 'swarm', 2)).toMatchObject(PASS);

@@ -72,7 +72,7 @@ test('a leader stops at an old row from its disk', () => {
 test('a leader whose rows fail their check hands over, and fetches those of another member', () => {
   const fetches = vi.spyOn(FetchedSnapshot.prototype, 'ask');
   onTestFinished(() => fetches.mockRestore());
-  withSomeSeed('a fetch', 6, (seed) => {
+  withSomeSeed('a fetch', 1, (seed) => {
     expect(simulate(shop, ROTTEN_AND_READ, seed)).toMatchObject(PASS);
     return fetches.mock.calls.length > 0;
   });

@@ -58,7 +58,7 @@ export const lackedTables = ({ tables }: Declarations, catalog: Catalog): TableR
   catalog.tables.filter(({ name }) => !tables.some((table) => table.name === name));
 
 /**
- * Returns a unique index that the stored table enforces, and that this code cannot keep up. Code of
+ * Returns a unique index that the stored table has, and that this code cannot keep up. Code of
  * another version is not meant, since it runs commands only once a majority has switched to it.
  */
 export function lackedUniqueIndex(
@@ -70,7 +70,7 @@ export function lackedUniqueIndex(
   const isDeclared = (name: string): boolean =>
     table.indexes.some((index) => index.isUnique && index.name === name);
   return recordOf(catalog, table.name)?.indexes.find(
-    ({ name, isUnique, isBuilt }) => isUnique && isBuilt && !isDeclared(name),
+    ({ name, isUnique }) => isUnique && !isDeclared(name),
   );
 }
 

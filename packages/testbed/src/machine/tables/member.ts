@@ -86,8 +86,6 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   #maxBytes = Infinity;
   /** Until this date, due timers may be waiting for a retry. */
   #retriesUntil = -Infinity;
-  /** For how many ms the member had led at the last change. */
-  #ledAtChange = 0;
 
   constructor(
     { reference, effects, results, readings, isWithoutSkew, slowTasks }: Parts,
@@ -157,7 +155,6 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
         reference.follow(number, change, index, this.#host);
         write(change, index);
         effects.checkAborts(this.#place);
-        this.#ledAtChange = this.#ledFor();
         if (live.size === 0) return;
         this.#subscribers.written(change as unknown[]);
         if (!live.isDue(index)) this.#subscribers.settle(index);
@@ -240,10 +237,6 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
 
   auditCaches(onDisk?: ReadonlyMap<string, Row>): string | null {
     return wrongRow(this.auditRows(onDisk), this.#reference.headAt(this.rows.head.index).rows);
-  }
-
-  #ledFor(): number {
-    return this.#host.ledFor?.() ?? 0;
   }
 
   get #place(): Place {
@@ -351,7 +344,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
       return outcome;
     }
     if (task.kind === 'catalog' && task.name === '')
-      checkUniqueIndexes(this.#host, this.rows, outcome.writes, this.#ledFor() - this.#ledAtChange);
+      checkUniqueIndexes(this.#host, this.rows, outcome.writes);
 
     if (reading && task.kind === 'query')
       this.#readings.add(task, this.rows.head.index, outcome, reading);

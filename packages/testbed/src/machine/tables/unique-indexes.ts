@@ -3,20 +3,11 @@
 import { BrokenRule, type MachineHost, msg, ref } from '../../../../../sim/src/index.ts';
 import { CATALOG, decodeCatalog, type RowView, type Write } from '../../../../machine/src/index.ts';
 
-/** The leader knows a voter to be running if it has heard from it within this many ms. */
-const HEARD_WITHIN = 2500;
-/** A voter gets at least these ms to take over. */
-const TAKEOVER_WITHIN = 3000;
-
-/**
- * `writes` come from the task that updates the catalog, and `rows` are the leader's applied rows.
- * It has led for `waited` ms since they last changed.
- */
+/** `writes` come from the task that updates the catalog, and `rows` are the leader's applied rows. */
 export function checkUniqueIndexes(
   host: MachineHost,
   rows: RowView,
   writes: readonly Write[],
-  waited: number,
 ): void {
   const written = writes.find(([name]) => name === CATALOG)?.[1];
   if (!written) return;
@@ -27,13 +18,12 @@ export function checkUniqueIndexes(
 
   for (const index of dropped) {
     const declaring = host
-      .votersHeard(HEARD_WITHIN)
+      .votersHeard()
       .filter(
         ({ machine }) =>
           machine?.version === before.version && machine.tables?.declared?.includes(index),
       );
-    const isMinority = 2 * declaring.length <= host.votersHeard(Infinity).length;
-    if (declaring.length === 0 || (isMinority && waited >= TAKEOVER_WITHIN)) continue;
+    if (declaring.length === 0) continue;
     throw new BrokenRule(
       'S22.unique',
       msg`${host.name} removes the unique index ${index}, which ${ref.member(declaring[0]!.from)} declares`,
