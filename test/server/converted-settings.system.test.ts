@@ -13,8 +13,9 @@ import { until } from '../tools/until.ts';
 test('no cluster is created at a relative path, but "cluster: 2024.10" and "data: 01" still open "2024.1" in "1"', async () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-converted-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  const [peer, http] = [await freePort(), await freePort()].map((port) => `127.0.0.1:${port}`);
-  const common = `bootstrap: true\npeer-listen: ${peer}\nclient-listen: off\nhttp-listen: ${http}\n`;
+  const ports = await Array.fromAsync({ length: 4 }, () => freePort());
+  const [peer, client, http, otherPeer] = ports.map((port) => `127.0.0.1:${port}`);
+  const common = `bootstrap: true\npeer-listen: ${peer}\nclient-listen: ${client}\nhttp-listen: ${http}\n`;
   const startServing = (lines) => {
     writeFileSync(path.join(folder, 'member.yaml'), common + lines);
     const member = serve(['--config', 'member.yaml'], folder);
@@ -42,6 +43,15 @@ test('no cluster is created at a relative path, but "cluster: 2024.10" and "data
   await same.said(/write data: "1"/);
   await same.said(/write cluster: "2024.1"/);
   expect(existsSync(path.join(folder, '01'))).toBe(false);
+
+  // A member that has lost its disk joins with such a file too.
+  const joining = `bootstrap: true\ncluster: 2024.10\njoin: ${client}\nlearner: true\n`;
+  const own = `peer-listen: ${otherPeer}\nclient-listen: off\ndata: ${path.join(folder, '2')}`;
+  writeFileSync(path.join(folder, 'joiner.yaml'), joining + own);
+  const joiner = serve(['--config', 'joiner.yaml'], folder);
+  onTestFinished(() => joiner.end('SIGKILL'));
+  await joiner.said(/write cluster: "2024.1"/);
+  await joiner.end('SIGTERM');
   await same.end('SIGTERM');
 
   const other = startServing('cluster: 2024.20\ndata: 01');

@@ -47,6 +47,7 @@ describe('the pinned binding', () => {
     ['darwin', ['LevelDB', 'Node']],
     ['linux', ['LevelDB']],
   ])('on %s, a write is synced by %j', async (platform, expected) => {
+    vi.spyOn(process, 'platform', 'get').mockReturnValue(platform);
     const { place, put } = await open();
     await using handle = await openFile(place);
     const syncs = [];
@@ -59,7 +60,6 @@ describe('the pinned binding', () => {
       await nextTurn();
       syncs.push('Node');
     });
-    vi.spyOn(process, 'platform', 'get').mockReturnValue(platform);
     await put(['a'], 'value');
     expect(syncs).toEqual(expected);
   });

@@ -94,7 +94,7 @@ const DEFINITIONS = {
   'S22.error': safety('No error escapes from a member or from its state machine.'),
   'S22.contract': safety("A member of a user's protocol keeps the contract of `defineProtocol`."),
   'S22.livelock': safety(
-    'Simulated time keeps advancing: no instant has more events than the plan allows, and no member more ticks without a rest.',
+    'Simulated time keeps advancing: no instant has more events than the plan allows, and no member asks for an immediate tick more often in a row than that.',
   ),
   'S22.frame': safety(
     'An intact frame arrives as it was sent, and a damaged or malformed one is refused.',

@@ -36,9 +36,14 @@ export async function startWithConvertedCluster(
 ): Promise<Member | Refusal> {
   const first = await startMember(options);
   const isOther = !first.ok && first.code === 'IDENTITY_MISMATCH';
-  if (!isOther || clusterId === undefined || options.start.how !== 'bootstrap') return first;
-  const second = await startMember({ ...options, start: { ...options.start, clusterId } });
-  if (second.ok) warn(warning('cluster', options.start.clusterId, clusterId));
+  const { start } = options;
+  if (!isOther || clusterId === undefined || start.how === 'existing') return first;
+  const joining = start.how === 'bootstrap' && start.unlessBegun;
+  const second = await startMember({
+    ...options,
+    start: { ...start, clusterId, ...(joining && { unlessBegun: { ...joining, clusterId } }) },
+  });
+  if (second.ok) warn(warning('cluster', start.clusterId ?? '', clusterId));
   return !second.ok && second.code === 'IDENTITY_MISMATCH' ? first : second;
 }
 

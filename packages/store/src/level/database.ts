@@ -3,7 +3,7 @@
  * is opened. Compression is off, because our own reader must be able to verify every byte; every
  * write is synced. Errors are converted to codes here.
  */
-import { open } from 'node:fs/promises';
+import { type FileHandle, open } from 'node:fs/promises';
 import type { ClassicLevel, DatabaseOptions, Iterator, IteratorOptions } from 'classic-level';
 import { offHeap } from '../../../codec/src/index.ts';
 import type { Batch, WriteFailure } from '../format/engine.ts';
@@ -72,9 +72,12 @@ export async function openDatabase(
     throw thrown instanceof Error && thrown.cause instanceof Error ? thrown.cause : thrown;
   }
 
+  // On macOS, the `fsync` that LevelDB calls leaves the data in the drive's cache. Node's sync asks
+  // the drive to write all of its cache (`F_FULLFSYNC`), whichever file it is given.
+  const driveCache = process.platform === 'darwin' ? await open(location) : null;
   const guard = new SnapshotGuard();
   return {
-    write: (batch) => writeSynced(level, guard, batch),
+    write: (batch) => writeSynced(level, guard, driveCache, batch),
     // Single reads must not displace blocks that compactions need from the cache.
     get: async (key) => (await guard.get(() => level.get(key, { fillCache: false }))) ?? null,
     getMany: async (keys) =>
@@ -85,7 +88,7 @@ export async function openDatabase(
     freeze: () => new View(iterate(level, {}), (key) => findKeyBefore(level, key)),
     compact: (first, last) => guard.compact(() => level.compactRange(first, last)),
     sizeOf: (from, before) => level.approximateSize(from, before),
-    close: () => level.close(),
+    close: () => level.close().finally(() => driveCache?.close()),
   };
 }
 
@@ -104,6 +107,7 @@ const BYTES_PER_TURN = 1 << 20;
 async function writeSynced(
   level: Level,
   guard: SnapshotGuard,
+  driveCache: FileHandle | null,
   { deletes, puts }: Batch,
 ): Promise<void> {
   const batch = level.batch();
@@ -118,16 +122,7 @@ async function writeSynced(
     bytes += value.length;
   }
   await guard.write(() => batch.write({ sync: true }));
-  if (process.platform === 'darwin') await flushDriveCache(level.location);
-}
-
-/**
- * On macOS, the `fsync` that LevelDB calls leaves the data in the drive's cache. Node's sync asks
- * the drive to write all of its cache (`F_FULLFSYNC`), whichever file it is given.
- */
-async function flushDriveCache(directory: string): Promise<void> {
-  await using handle = await open(directory);
-  await handle.sync();
+  if (driveCache !== null) await driveCache.sync();
 }
 
 function iterate(
