@@ -6,6 +6,7 @@
 
 export { GuardedClass } from './driver/guarded-class.ts';
 export type { NodeMetrics } from './health/status.ts';
+export { recordRestore } from './join/beginning.ts';
 export { type Address, formatAddress, parseAddress } from './net/address.ts';
 export { connectionLimit } from './net/connection-limit.ts';
 export { describeFailure } from './net/dial-failure.ts';

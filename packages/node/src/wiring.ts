@@ -20,6 +20,7 @@ import type { TableSupervisor } from './driver/supervisor.ts';
 import { stuckWatch } from './health/machine-guards.ts';
 import { entriesOf } from './health/status.ts';
 import { addressesOf, announcedFacts } from './join/advertised-addresses.ts';
+import { beginningOf } from './join/beginning.ts';
 import type { NodeEnvironment } from './node-environment.ts';
 import { Prover } from './peers/peer-handshake.ts';
 import { Peers } from './peers/peers.ts';
@@ -133,6 +134,7 @@ export class Wiring {
         if (!this.isIsolated) this.driver.arriving(incarnation, from, bytes);
       },
       about: (to) => this.driver.replica.peers.introduction(to),
+      isBootstrapping: () => this.driver.replica.bootstrap !== null,
       onConnected: (peer) => this.driver.peerConnected(peer),
       onLeft: (peer) => {
         if (!this.isIsolated) this.driver.peerLeft(peer);
@@ -220,6 +222,7 @@ function replicaOptions(
   const { options, settings } = environment;
   const { identity, recovered, store, rows } = context.storage;
   const isOnDisk = options.state === 'disk';
+  const beginning = beginningOf(options.directory, context.storage);
 
   return {
     id: identity.id,
@@ -255,6 +258,7 @@ function replicaOptions(
       process: randomBytes(16).toString('hex'),
       version: VERSION,
       machineIdentity: announcementOf(environment.machineIdentity),
+      ...(beginning !== undefined && { beginning }),
       ...announcedFacts(options, environment, memberOf(configuration, identity.id)),
     }),
   };

@@ -10,7 +10,12 @@ import { messageOf } from '../../codec/src/index.ts';
 import { firstConfiguration } from '../../core/src/index.ts';
 import { KvMachine } from '../../kv/src/index.ts';
 import { assertRestorable, writerOf } from '../../machine/src/index.ts';
-import { type FirstMember, recordMachine, stateLimits } from '../../node/src/index.ts';
+import {
+  type FirstMember,
+  recordMachine,
+  recordRestore,
+  stateLimits,
+} from '../../node/src/index.ts';
 import {
   identityOf,
   identityOfDefinition,
@@ -150,7 +155,7 @@ function assertOpens(backup: BackupFile, file: string, machine: StateMachine): v
 
 /**
  * Creates the data directory of member `id`. Throws UsageError if that fails, and then leaves
- * nothing behind.
+ * nothing behind. `replayed` is as for `restoredClusterId`.
  */
 export async function restoreMember(
   backup: BackupFile,
@@ -159,6 +164,7 @@ export async function restoreMember(
   id: number,
   members: readonly FirstMember[],
   jump?: number,
+  replayed?: string,
 ): Promise<void> {
   const { name } = members.find((member) => member.id === id)!;
   const incarnation = randomBytes(16).toString('hex');
@@ -178,6 +184,10 @@ export async function restoreMember(
   if (made.outcome === 'refused') throw new UsageError(`${made.code}: ${made.sentence}.`);
 
   const owner = ownerOfBackup(backup);
-  const refusal = owner.kind !== 'unknown' && recordMachine(directory, owner);
+  const { about, chunks } = backup;
+  const state = JSON.stringify([about.clusterId, about.index, replayed ?? chunks.checksum]);
+  const refusal =
+    (owner.kind === 'unknown' ? null : recordMachine(directory, owner)) ??
+    recordRestore(directory, clusterId, state);
   if (refusal) throw new UsageError(`${refusal.code}: ${refusal.sentence}.`);
 }

@@ -50,6 +50,7 @@ const MAC_BYTES = 32;
  * wrong proof. MEMBER_WIPED: the id is bound to another data directory. UNKNOWN_MEMBER: the id was
  * removed, or the cluster began without it. NOT_READY: the member is still starting. TWO_PROCESSES:
  * another process runs as this member. WRONG_MACHINE: another state machine.
+ * WRONG_BEGINNING: other initial members, or another restored state.
  */
 export const PEER_REFUSALS = [
   'WRONG_CLUSTER',
@@ -61,6 +62,7 @@ export const PEER_REFUSALS = [
   'NOT_READY',
   'TWO_PROCESSES',
   'WRONG_MACHINE',
+  'WRONG_BEGINNING',
 ] as const;
 export type PeerRefusalCode = (typeof PEER_REFUSALS)[number];
 

@@ -18,21 +18,25 @@ export function describeTooOld(member: string, version: string): string {
   return `${member} runs seedraft ${version}, which cannot work with this version. ${UPGRADE_REMEDY}`;
 }
 
-/** A release, and the identity of the machine that it runs. */
+/** A release, and what its member says of its machine and of the beginning of its cluster. */
 interface Build {
   readonly version: string;
   readonly machineIdentity?: string;
+  readonly beginning?: string;
 }
 
-/** The identity follows the version like SemVer's build metadata, since 0.10.0 refuses more fields. */
-export function buildText({ version, machineIdentity }: Build): string {
-  return machineIdentity === undefined ? version : `${version}${IDENTITY}${machineIdentity}`;
+/** The rest follows the version like SemVer's build metadata, since 0.10.0 refuses more fields. */
+export function buildText({ version, machineIdentity, beginning }: Build): string {
+  const machine = machineIdentity === undefined ? '' : `+machine=${machineIdentity}`;
+  return version + machine + (beginning === undefined ? '' : `+from=${beginning}`);
 }
 
 export function readBuild(text: string): Build {
-  const at = text.indexOf(IDENTITY);
-  if (at < 0) return { version: text };
-  return { version: text.slice(0, at), machineIdentity: text.slice(at + IDENTITY.length) };
+  const [rest = '', beginning] = text.split('+from=');
+  const [version = '', machineIdentity] = rest.split('+machine=');
+  return {
+    version,
+    ...(machineIdentity !== undefined && { machineIdentity }),
+    ...(beginning !== undefined && { beginning }),
+  };
 }
-
-const IDENTITY = '+machine=';

@@ -230,7 +230,7 @@ test('pods that have lost all volumes are restored while they wait', async () =>
   expect(await text('kv get name')).toBe('ada\n');
 });
 
-test('of two members that were restored with different switches, one stops', async () => {
+test('two members that were restored with different switches refuse each other', async () => {
   const { members, list, start, text } = await deployment(2);
   const old = await terminalWithMember();
   await old.text('backup saved');
@@ -239,8 +239,7 @@ test('of two members that were restored with different switches, one stops', asy
       `restore ${old.file('saved')} --cluster same --data n${id} --id ${id} --members ${list}${id === 1 ? ' --pause timers' : ''}`,
     );
   for (const member of members) start(member, `--data n${member.id}`).catch(() => {});
-  const stopped = await Promise.race(
-    members.map(({ process }) => process.ended.then(() => process)),
+  await until('the refusal', () =>
+    members.every(({ process }) => /different values of --pause/.test(process.output)),
   );
-  expect(stopped.output).toMatch(/restored with another value of --pause than its leader/);
 });

@@ -1,6 +1,7 @@
 /**
  * Proves: another class is refused at a start, between initial members, at a join and in a restore,
- * the right class then finds its data, and a deliberate change can be declared.
+ * the right class then finds its data, and a deliberate change can be declared. Initial members also
+ * refuse other lists and other restored states.
  */
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -22,6 +23,8 @@ const MISMATCH = {
 };
 
 const seedraft = (...words) => runInProcess({}, ...words);
+
+const refusalAt = (node) => node.status().problems.find(({ subject }) => /^settings/.test(subject));
 
 const contentsOf = (data) =>
   readdirSync(data, { recursive: true })
@@ -71,8 +74,6 @@ test('initial members refuse another machine, and are renamed one by one', async
       ...options,
     });
   const nodes = await Promise.all([start(0, { machine: counter }), start(1, {})]);
-  const refusalAt = (node) =>
-    node.status().problems.find(({ subject }) => /^machine/.test(subject));
   await until('both refuse', () => nodes.every(refusalAt));
   expect(refusalAt(nodes[0]).sentence).toMatch(/class Counter, and member 2 runs the key-value/);
   for (const node of nodes) expect(node.status().lastIndex).toBe(0);
@@ -137,4 +138,38 @@ test('0.10.0 reads the backups and directories, and its own adopt an identity', 
   await expect(startMember({ data, machine: counter })).rejects.toThrow('class:Tally');
   expect(await add({ data, machine: counter, previousMachine: 'class:Tally' })).toBe(3);
   expect(await add({ data, machine: counter }, createNode)).toBe(4);
+});
+
+test.each([
+  ['lists', /has the initial members 1,2, and member 2 has 1,2,3/],
+  ['states', /only one of the members 1 and 2 was restored/],
+])('initial members with different %s do not begin', async (kind, cause) => {
+  const [one, two, three] = (await planMembers(3)).map(({ id, peerAddress, clientAddress }) => ({
+    id,
+    address: peerAddress,
+    clientAddress,
+  }));
+  const data = path.join(temporaryFolder(), 'data');
+  if (kind === 'states') {
+    const { file } = await backupOfCounter();
+    const members = [one, two].map((it) => `${it.id}=${it.address}/${it.clientAddress}`).join();
+    await seedraft(
+      'restore',
+      file,
+      '--data',
+      data,
+      '--cluster=new',
+      '--id=1',
+      '--members',
+      members,
+    );
+  }
+  const common = { cluster: 'new', machine: counter, config };
+  const nodes = await Promise.all([
+    startMember({ ...common, ...one, data, peers: [two] }),
+    startMember({ ...common, ...two, peers: kind === 'lists' ? [one, three] : [one] }),
+  ]);
+  await until('both refuse', () => nodes.every(refusalAt));
+  expect(refusalAt(nodes[0]).sentence).toMatch(cause);
+  for (const node of nodes) expect(node.status().founding).toContain('waiting for');
 });

@@ -17,6 +17,7 @@ import {
   PeerEncoder,
   type PeerRefusal,
 } from '../../../wire/src/index.ts';
+import { whyOtherBeginning } from '../join/beginning.ts';
 import { isReachableFrom } from '../net/address.ts';
 import type { SocketContext, TlsMaterial } from '../net/frame-socket.ts';
 import type { Clock } from '../runtime/clock.ts';
@@ -81,6 +82,8 @@ export interface PeerHost {
   arriving(incarnation: string, from: MemberId, bytes: number): void;
   /** What this member announces to another one. */
   about(to: MemberId): About;
+  /** Whether this is an initial member that has not met all others yet. */
+  isBootstrapping(): boolean;
   /** A peer has a new incoming connection. */
   onConnected(id: MemberId): void;
   /** A peer's current incoming connection has closed. */
@@ -111,8 +114,8 @@ export class Peers {
   #ownMove = { from: '', to: '' };
   readonly #limits: NodeLimits;
   readonly #machine: MachineIdentity;
-  /** The peers whose last announcement named another state machine. */
-  readonly #otherMachines = new Set<MemberId>();
+  /** The peers whose last announcement named another state machine, or another beginning. */
+  readonly #mismatched = new Set<MemberId>();
   readonly metrics: PeerMetrics = {
     messagesSent: 0,
     messagesReceived: 0,
@@ -242,8 +245,7 @@ export class Peers {
     const before = this.#incoming.get(peer.id);
     if (about === null) {
       // A connection makes this member dial back at once, so two that refuse each other would spin.
-      if (!before?.process && !this.#otherMachines.has(peer.id))
-        this.#establish(incoming, peer, null);
+      if (!before?.process && !this.#mismatched.has(peer.id)) this.#establish(incoming, peer, null);
       return;
     }
 
@@ -256,19 +258,28 @@ export class Peers {
     }
     this.#context.problems.clear(...oldRelease(peer.id));
 
-    const why = whyOtherMachine(this.#machine, about);
-    if (why !== null) {
-      this.#otherMachines.add(peer.id);
-      if (this.#links.has(peer.id)) this.#context.problems.raise(...otherMachine(peer.id), why);
-      incoming.refuse({ code: 'WRONG_MACHINE', sentence: why });
+    const refusal = this.#refusalOfMismatch(about);
+    if (refusal !== null) {
+      this.#mismatched.add(peer.id);
+      if (this.#links.has(peer.id))
+        this.#context.problems.raise(...mismatch(peer.id), refusal.sentence);
+      incoming.refuse(refusal);
       return;
     }
-    if (this.#otherMachines.delete(peer.id)) this.#context.problems.clear(...otherMachine(peer.id));
+    if (this.#mismatched.delete(peer.id)) this.#context.problems.clear(...mismatch(peer.id));
 
     const isOther = before !== undefined && before !== incoming && before.process !== about.process;
     if (isOther && before.process !== '') {
       this.#resolveDuplicate(before, incoming, () => this.#establish(incoming, peer, about));
     } else this.#establish(incoming, peer, about);
+  }
+
+  #refusalOfMismatch(about: About): PeerRefusal | null {
+    const ofMachine = whyOtherMachine(this.#machine, about);
+    if (ofMachine !== null) return { code: 'WRONG_MACHINE', sentence: ofMachine };
+    if (!this.#host.isBootstrapping()) return null;
+    const sentence = whyOtherBeginning(this.#host.about(about.from), about);
+    return sentence === null ? null : { code: 'WRONG_BEGINNING', sentence };
   }
 
   /**
@@ -388,7 +399,7 @@ export class Peers {
     this.#links.get(id)?.stop();
     this.#links.delete(id);
     this.#context.problems.clear(...oldRelease(id));
-    this.#context.problems.clear(...otherMachine(id));
+    this.#context.problems.clear(...mismatch(id));
   }
 
   // --- whom to accept
@@ -482,7 +493,7 @@ export class Peers {
 
 /** The problem of a peer that is too old. Its link may work, and clears the subject that is its id. */
 const oldRelease = (id: MemberId) => ['PEER_REFUSED', `release of ${id}`] as const;
-const otherMachine = (id: MemberId) => ['PEER_REFUSED', `machine of ${id}`] as const;
+const mismatch = (id: MemberId) => ['PEER_REFUSED', `settings of ${id}`] as const;
 
 function find(configuration: Configuration, id: MemberId) {
   return configuration.members.find((member) => member.id === id);

@@ -23,6 +23,8 @@ export interface ProcessFacts {
   readonly version: string;
   /** See `announcementOf`. A member of 0.10.0 has none. */
   readonly machineIdentity?: string;
+  /** The initial members and state, from a member that started before its cluster had begun. */
+  readonly beginning?: string;
   readonly name: string;
   readonly peerAddress: string;
   readonly clientAddress: string;

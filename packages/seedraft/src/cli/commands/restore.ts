@@ -137,7 +137,7 @@ async function restoreFrom(
   const clusterId = flags.cluster ?? restoredClusterId(backup, JSON.stringify(members), source);
   if (flags.cluster !== undefined && members.length > 1 && /\D/.test(flags.to ?? ''))
     throw new UsageError(
-      `--cluster cannot be combined with a time in --to: the time could select a different entry on each host, and members with the same cluster name would not notice. Instead, give --to ${backup.about.index} on every host.`,
+      `--cluster cannot be combined with a time in --to: the time could select a different entry on each host. Instead, give --to ${backup.about.index} on every host.`,
     );
   if (clusterId === backup.about.clusterId || clusterId === '') {
     throw new UsageError(
@@ -145,7 +145,7 @@ async function restoreFrom(
     );
   }
 
-  await restoreMember(backup, flags.data, clusterId, member.id, members, jump);
+  await restoreMember(backup, flags.data, clusterId, member.id, members, jump, source);
   const { index, term, stateDigest } = backup.about;
   const isLarge = needsDisk(backup, machine);
   const start = startLine(flags.data, member, members, [
