@@ -184,7 +184,7 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
     file: KEYS,
     find: 'isOfOperator(call) ? rowOfOtherToken',
     replace: 'isOfOperator(call) && call.isVisitor ? rowOfOtherToken',
-    test: CHANGING,
+    test: RESTRICTING,
   },
   {
     id: 'KEY-LOST-WITH-SCOPE',
