@@ -3,8 +3,10 @@
  * the request has.
  *
  * The client lists the members that it has checked, as `to=IDS` in the header Accept. The member
- * answers such a request with an introduction, and runs a command only if it is on that list. A
- * member of 0.10.0 ignores the list, and a client of 0.10.0 sends none.
+ * answers such a request with an introduction, and runs a command only if it is on that list, and
+ * if the token is that of the user in `as=USER`, where the request has that. Otherwise it holds the
+ * command, and repeats the introduction as `member` in the body, since a proxy may hide the header.
+ * A member of 0.10.0 ignores both parameters, and a client of 0.10.0 sends neither.
  */
 import type { ClusterFacts } from '../../basics/src/index.ts';
 
@@ -24,6 +26,6 @@ export interface Introduction {
   readonly user: string;
   /** Present if the request does not list `id`. */
   readonly status?: ClusterFacts;
-  /** The command has not run, since the request does not list `id`. */
+  /** The command has not run, since it is meant for other members or another user. */
   readonly isHeld?: true;
 }

@@ -30,15 +30,17 @@ function start(name, id, log = [], status = {}) {
       return { type: 'application/json', headers, body: `{"result":"${name}"}` };
     return { type: 'text/event-stream', body: `id: 1\ndata: {"at":0,"result":"${name}"}\n\n` };
   }
+  const member = { log, answer, caller: null, hidesHeader: false };
   async function answer(segments, init) {
     const headers = Object.fromEntries(init.headers);
     const request = { segments, headers, token: '', access: 'write' };
-    const { body, type, ...rest } = await introductions.answer(request, null, () =>
+    const { body, type, ...rest } = await introductions.answer(request, member.caller, () =>
       run(segments, init.body),
     );
+    if (member.hidesHeader) delete rest.headers['seedraft-member'];
     return new Response(body, { headers: { ...rest.headers, 'content-type': type } });
   }
-  return { log, answer };
+  return member;
 }
 
 /** Returns a client whose URLs lead to `hosts`, and which has sent one command to the first. */
@@ -107,4 +109,31 @@ test('a client of dev follows it to new data, but not to a cluster', async () =>
   expect(await finish([client.commands.book(1)])).toMatchObject([{ code: 'ok' }]);
   hosts.a = start('production', 1);
   expect(await finish([client.commands.book(2)])).toMatchObject([{ code: 'WRONG_CLUSTER' }]);
+});
+
+test('a call does not run as the next user of its token', async () => {
+  const own = Object.assign(start('production', 1), { caller: { id: 'ada' } });
+  const hosts = { a: own };
+  const client = await openAt(hosts);
+  hosts.a = undefined;
+  setTimeout(() => {
+    hosts.a = Object.assign(own, { caller: { id: 'bob' } });
+    client.userChanged();
+  }, 1000);
+  expect(await finish([client.commands.book(1), client.queries.guest()])).toMatchObject(
+    Array(2).fill({ code: 'USER_CHANGED' }),
+  );
+  await finish([client.commands.book(2)]);
+  expect(own.log).toEqual(['0', '2']);
+});
+
+test('commands work behind a proxy that hides the header, and name one that cuts the list', async () => {
+  const own = Object.assign(start('production', 1), { hidesHeader: true });
+  const client = await openAt({ a: own });
+  const { answer } = own;
+  own.answer = (segments, { body }) =>
+    answer(segments, { body, headers: [['accept', '*/*; to=']] });
+  expect(await finish([client.commands.book(1)])).toEqual([
+    { code: 'BAD_REPLY', outcome: 'not applied', at: 10 },
+  ]);
 });

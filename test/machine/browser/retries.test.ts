@@ -274,3 +274,19 @@ test('a client without live queries goes offline when no member answers its comm
   await finish([client.commands.save(0)]);
   expect(client.connection.status).toBe('offline');
 });
+
+test("a command whose token is slow does not take that of the next user's command", async () => {
+  const log = network();
+  const tokens = ['ada/1', after(5000).then(() => 'ada/2')];
+  const { commands } = open({ token: () => tokens.shift() ?? 'bob' });
+  await finish([commands.first(0).then(() => Promise.all([commands.save(1), commands.other(2)]))]);
+  expect(log.map(([, token]) => token)).toEqual(['ada/1', 'ada/2', 'bob']);
+});
+
+test('an outage during the renewal of a token is no logout', async () => {
+  const faults = ['none', 'offline', 'expiredToken'];
+  network(() => ({ fault: faults.shift() ?? 'offline' }));
+  const { commands } = open({ token: () => (faults.length > 1 ? 'ada/1' : 'ada/2') });
+  const ends = await finish([commands.first(0).then(() => commands.save(1))]);
+  expect(ends).toMatchObject([{ code: 'TIMEOUT', outcome: 'unknown' }]);
+});

@@ -12,6 +12,8 @@ import type { Gateway } from '../gateway.ts';
 import { type HttpAnswer, type HttpRequest, json } from '../http.ts';
 
 const CHECKED_MEMBERS = /;\s*to=([\w-]*)/;
+const EXPECTED_USER = /;\s*as=([\w-]*)/;
+const USER_LENGTH = 8;
 const ONE_ID = new RegExp(`.{${MEMBER_ID_LENGTH}}`, 'g');
 const EXPOSED = 'access-control-expose-headers';
 /** A status is costly, so the id follows a change of members only after this many ms. */
@@ -31,26 +33,32 @@ export class Introductions {
     this.#gateway = gateway;
   }
 
-  /** Returns what `run` answers, unless the request is a command that is meant for other members. */
+  /** Returns what `run` answers, unless the request is a command that is meant for others. */
   async answer(
     request: HttpRequest,
     caller: Caller | null,
     run: () => Promise<HttpAnswer>,
   ): Promise<HttpAnswer> {
-    const list = CHECKED_MEMBERS.exec(request.headers.accept ?? '')?.[1];
+    const { accept = '' } = request.headers;
+    const list = CHECKED_MEMBERS.exec(accept)?.[1];
     if (list === undefined || request.access === 'none') return run();
     const checked: readonly string[] = list.match(ONE_ID) ?? [];
-    const isHeld = request.segments[0] === 'commands' && !checked.includes(this.#currentId());
-    // A browser would log an error's status in its console.
-    const answer = isHeld ? json(200, {}) : await run();
+    const user =
+      caller === null ? request.token && OPERATOR + request.access : hashOf(caller.id, USER_LENGTH);
+    const isMeant = (): boolean =>
+      checked.includes(this.#currentId()) && (EXPECTED_USER.exec(accept)?.[1] ?? user) === user;
+    const isHeld = request.segments[0] === 'commands' && !isMeant();
+    const own = isHeld ? undefined : await run();
 
     const id = this.#currentId();
     const introduction: Introduction = {
       id,
-      user: caller === null ? request.token && OPERATOR + request.access : hashOf(caller.id),
+      user,
       ...(!checked.includes(id) && { status: factsOf(this.#status()) }),
       ...(isHeld && { isHeld }),
     };
+    // A browser would log an error's status in its console.
+    const answer = own ?? json(200, { member: introduction });
     const exposed = answer.headers?.[EXPOSED];
     const headers = {
       ...answer.headers,

@@ -4,6 +4,7 @@
  * arrive, so are all other requests. That way two large bodies never compete for a slow link.
  */
 
+import { INTRODUCTION_HEADER, type Introduction } from '../introduction.ts';
 import type { Culprit } from '../rejection.ts';
 import { parseJsonText } from '../values/parse-json.ts';
 import type { Check, Verdict } from './cluster-guard.ts';
@@ -134,7 +135,7 @@ export class Attempts {
       own.append('accept', `*/*; heartbeat=1; wait=0${parameter}`);
       silence.start(limit, timeToSend(text));
       const got = await fetch(url + to, { method: 'POST', headers: own, body: text, signal });
-      return [got, verdictOn(got)];
+      return [got, verdictOn(got, await hiddenIntroductionIn(got))];
     };
 
     try {
@@ -162,6 +163,18 @@ export class Attempts {
       controller.abort();
     }
   }
+}
+
+/** Returns the introduction in the body of a held command's response, if its header is hidden. */
+async function hiddenIntroductionIn(response: Response): Promise<Introduction | undefined> {
+  const { status, headers } = response;
+  const isBare = status === 200 && !headers.has(INDEX) && !headers.has(INTRODUCTION_HEADER);
+  if (!isBare || !hasType(response, 'application/json')) return undefined;
+  const body = await response
+    .clone()
+    .json()
+    .catch(() => null);
+  return (body as { readonly member?: Introduction } | null)?.member;
 }
 
 async function answerOf(

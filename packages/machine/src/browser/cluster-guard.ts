@@ -3,8 +3,9 @@
  * status in a member's introduction (introduction.ts), and this file acts on the finding.
  */
 import { type ClusterFacts, Identity, type Peer } from '../../../basics/src/index.ts';
-import { INTRODUCTION_HEADER, type Introduction } from '../introduction.ts';
+import { INTRODUCTION_HEADER, type Introduction, OPERATOR } from '../introduction.ts';
 import type { Answer } from './attempts.ts';
+import { USER_CHANGED } from './errors.ts';
 import type { Users } from './users.ts';
 
 /** Members that were replaced stay on the list, so it needs a limit. */
@@ -27,6 +28,16 @@ const ROLLED_BACK = refusal(
   'WRONG_CLUSTER',
   `the cluster has lost entries that this client saw committed. To use the older data, ${REMEDY}`,
 );
+const OTHER_USER = refusal(
+  421,
+  USER_CHANGED,
+  'the token of this call has become that of another user. Call userChanged() at each login and logout',
+);
+const LIST_LOST = refusal(
+  421,
+  'BAD_REPLY',
+  'a proxy has changed the header Accept of a command. Let it pass on that header unchanged',
+);
 
 /** What the headers of a response show. All fields are absent for a member of 0.10.0. */
 export interface Verdict {
@@ -43,7 +54,8 @@ export interface Verdict {
 export interface Check {
   /** The parameter to add to the request's header Accept. */
   readonly parameter: string;
-  verdictOn(response: Response): Verdict;
+  /** `inBody` is the introduction that the body has, if any. */
+  verdictOn(response: Response, inBody?: Introduction): Verdict;
 }
 
 export class ClusterGuard {
@@ -64,28 +76,35 @@ export class ClusterGuard {
     this.#urls = urls;
   }
 
-  check(url: string, token: string, isCommand = false): Check {
+  /** `madeBy` is the user of a call, if that is known. An operator's role may change. */
+  check(url: string, token: string, isCommand = false, madeBy?: string): Check {
+    const expected = madeBy?.startsWith(OPERATOR) ? undefined : madeBy;
+    const listed = [...this.#checked.values()];
     const [askedAt, starts] = [performance.now(), this.#starts];
     const peer: Peer = { standing: 'unknown', isTrusted: false, member: 0, leader: 0 };
     this.#identity.challenge(peer);
 
-    const verdictOn = ({ headers }: Response): Verdict => {
+    const verdictOn = ({ headers }: Response, inBody?: Introduction): Verdict => {
       const text = headers.get(INTRODUCTION_HEADER);
-      if (text === null) return {};
-      const { id, user, status, isHeld } = JSON.parse(text) as Introduction;
+      const introduction = text === null ? inBody : (JSON.parse(text) as Introduction);
+      if (introduction === undefined) return {};
+      const { id, user, status, isHeld } = introduction;
       const found = status && this.#judge(url, askedAt, peer, id, status);
       const refusal = this.#isRolledBack ? ROLLED_BACK : found;
       // The answer to a command that has run is never hidden.
       if (refusal) return isCommand && !isHeld ? {} : { refusal };
       this.#urlsOfOthers.clear();
       this.#users.learn(token, user);
+      if (user !== (expected ?? user) && (isHeld || !isCommand)) return { refusal: OTHER_USER };
+      if (isHeld && listed.includes(id)) return { refusal: LIST_LOST };
       const onIndex = (index: number): void => {
         if (index > 0 && starts === this.#starts)
           this.#identity.onCommitted(performance.now(), index);
       };
       return { mustResend: isHeld === true, user, onIndex };
     };
-    return { parameter: `; to=${[...this.#checked.values()].join('')}`, verdictOn };
+    const as = isCommand && expected !== undefined ? `; as=${expected}` : '';
+    return { parameter: `; to=${listed.join('')}${as}`, verdictOn };
   }
 
   /** Puts the member on the list, or returns the reason not to use it. */

@@ -126,7 +126,10 @@ export class Members {
   }
 
   userChanged(): void {
+    for (const call of this.#calls.keys()) if (call.token !== undefined) call.noteUser();
     this.policy.userChanges += 1;
+    this.policy.users.forget();
+    this.tokens.userChanged();
     for (const listener of [...this.onUserChange]) listener();
   }
 
@@ -283,7 +286,7 @@ export class Members {
     const onMark = key === undefined ? undefined : this.requestMark?.(headers);
     policy.onSend(performance.now());
     const url = this.urlOf(policy.member);
-    const check = (): Check => this.guard.check(url, token, key !== undefined);
+    const check = (): Check => this.guard.check(url, token, key !== undefined, policy.noteUser());
     const answer = await attempts.next({ url, path, headers, onMark, check });
     if (policy.onAnswer(answer, attempts.wasSent, performance.now())) this.connection.noteAnswer();
     else if (!isCancelled(signal)) this.connection.noteFailure(url);
@@ -291,7 +294,9 @@ export class Members {
 
   /** Returns the result of a call that has ended, or throws its error. */
   #resultOf({ name, policy, key, signal }: Call): unknown {
-    const { answer, outcome, lastError } = policy;
+    const { outcome, lastError } = policy;
+    // While the token is being renewed, the refusal of the old one is not the last word.
+    const answer = policy.renewed === undefined ? policy.answer : undefined;
     if (answer?.status === 200) return fromJson(answer.body.result, 'result');
     if (answer !== undefined) {
       const error = answer.body.error ?? badReply(this.urlOf(policy.member), answer.status);

@@ -147,6 +147,7 @@ export class CallPolicy {
   /** How often a member has answered without naming the user of the renewed token. */
   #unnamed = 0;
   readonly #firstMember: number;
+  #user: string | undefined;
   /**
    * When the call times out. It is undefined until the first attempt is sent, and then stays fixed.
    */
@@ -211,6 +212,12 @@ export class CallPolicy {
     return this.#facts.hasOwnToken || this.#userChanges === this.#client.userChanges;
   }
 
+  /** Returns the user whom a member has first named for the token of this call, if any. */
+  noteUser(): string | undefined {
+    if (this.isSameUser()) this.#user ??= this.#client.users.of(this.token!);
+    return this.#user;
+  }
+
   next(now: number): Step {
     const lastAttemptAt = this.#lastAttemptAt();
     // If the backoff would outlast GRACE, cut it short so that the command gets one last attempt.
@@ -231,6 +238,7 @@ export class CallPolicy {
     if (!this.isSameUser() || current === token) return;
     if (token === undefined) this.token = current;
     else if (token !== '' && current !== '') this.#renewWith(current);
+    this.noteUser();
   }
 
   /** Handles the end of the request that has asked a member for the user of `renewed`. */
@@ -249,7 +257,7 @@ export class CallPolicy {
 
   #renewWith(renewed: string): void {
     const { users, settings } = this.#client;
-    const [user, next] = [users.of(this.token!), users.of(renewed)];
+    const [user, next] = [this.noteUser(), users.of(renewed)];
     const mustAsk = user !== undefined && next === undefined && this.#unnamed < settings.members;
     this.renewed = mustAsk ? renewed : undefined;
     if (mustAsk) return;

@@ -3,6 +3,7 @@
  * simply wait for each other in the client's queue: the function serves several users at once, or
  * it calls a command itself, for example to renew the token.
  */
+import { haveSameClaims } from './users.ts';
 
 /** A token function that takes longer, in ms, may be waiting for a command of its own. */
 const TOKEN_STALL = 1000;
@@ -32,6 +33,8 @@ export class TokenSource {
   readonly #awaited = new Map<Promise<string>, { readonly name: string; askAgain(): void }>();
   /** The token of the command that has last entered the queue. */
   #last: Asked | undefined;
+  /** The token that the function has returned last for the current user, or ''. */
+  #latest = '';
 
   constructor(options: Options) {
     this.#options = options;
@@ -39,9 +42,15 @@ export class TokenSource {
 
   /** Returns the token, which is empty if there is none. The signal ends the wait for it. */
   async current(signal?: AbortSignal): Promise<string> {
-    const token = this.#call();
-    if (typeof token === 'string') return token;
-    return (await unlessAborted(Promise.resolve(token), signal)) || '';
+    const given = this.#call();
+    const token =
+      typeof given === 'string' ? given : await unlessAborted(Promise.resolve(given), signal);
+    this.#latest = token || this.#latest;
+    return token || '';
+  }
+
+  userChanged(): void {
+    this.#latest = '';
   }
 
   #call(): string | Promise<Token> {
@@ -61,10 +70,14 @@ export class TokenSource {
    * command is waiting, so that `watchForDeadlock` can see it.
    */
   forQueued(name: string, signal: AbortSignal): Promise<string> {
+    const before = this.#latest;
+    // A later call of the function may return the token of a later user.
+    const isOwn = (one: string): boolean =>
+      before === '' || one === before || haveSameClaims(one, before);
     const first = this.current(signal);
     const [again, askAgain] = this.#later(signal);
     const second = again.then(
-      (token) => token || first,
+      (token) => (token && isOwn(token) ? token : first),
       () => first,
     );
     const token = Promise.race([first, second]);

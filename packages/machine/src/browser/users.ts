@@ -15,11 +15,19 @@ export class Users {
     if (users.set(token, user).size > MAX_TOKENS) users.delete(users.keys().next().value!);
   }
 
+  /** After a login or logout, the same token may be another user's. */
+  forget(): void {
+    this.#byToken.clear();
+  }
+
   /** Returns the `user` of an introduction, or undefined if no member has named it. */
   of(token: string): string | undefined {
     return this.#byToken.get(token);
   }
 }
+
+/** The standard claims that each renewal changes, and those of Google, Entra and Clerk. */
+const OF_ONE_TOKEN = ['iat', 'nbf', 'exp', 'jti', 'at_hash', 'uti', 'aio', 'rh', 'fva'];
 
 /** Whether two tokens are JWTs with a subject, which differ only in their times and ids. */
 export function haveSameClaims(one: string, other: string): boolean {
@@ -31,7 +39,7 @@ function lastingClaimsOf(token: string): string | undefined {
   try {
     const payload = atob(token.split('.')[1]!.replace(/-/g, '+').replace(/_/g, '/'));
     const claims = JSON.parse(payload) as Record<string, unknown>;
-    for (const name of ['iat', 'nbf', 'exp', 'jti']) delete claims[name];
+    for (const name of OF_ONE_TOKEN) delete claims[name];
     return (claims.sub ?? '') === '' ? undefined : JSON.stringify(claims);
   } catch {
     return undefined;
