@@ -43,7 +43,6 @@ export { Credentials, type Security } from './settings/credentials.ts';
 export { stateLimits } from './settings/memory-limits.ts';
 export {
   type ClientRole,
-  type ClientSecurity,
   type ClientToken,
   type FirstMember,
   type JoinRequest,
