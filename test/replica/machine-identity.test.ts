@@ -12,7 +12,8 @@ import {
 } from '../../packages/replica/src/index.ts';
 
 const classCalled = (name, more = {}) => Object.assign(new { [name]: class {} }[name](), more);
-const literal = (apply, query) => ({ apply, query, snapshot: apply, restore: query });
+const literal = (apply, query) => ({ apply, query, snapshot: () => [], restore: () => {} });
+const [one, two, three, four] = [() => 1, () => 2, () => 3, () => 4];
 const run = () => null;
 const replayed = (field, command, more = {}) =>
   defineMachine({ state: () => ({ [field]: 0 }), commands: { [command]: run }, ...more })();
@@ -29,7 +30,16 @@ const refusal = (owner, own, previous?) =>
 test.each([
   ['a class in a bundle', classCalled('Bank'), classCalled('_Bank')],
   ['a minified class', classCalled('Bank'), classCalled('t', { machineName: 'Bank' })],
-  ['a class with one edited method', literal(run, Number), literal(run, String)],
+  [
+    'a static name',
+    classCalled('Bank'),
+    new (class {
+      static machineName = 'Bank';
+      apply = run;
+    })(),
+  ],
+  ['the rollback of many tables', tables([...'abcdef'], 'put'), tables(['a'], 'put')],
+  ['a class with one edited method', literal(one, two), literal(one, three)],
   ['a class that gets a name', literal(run, run), classCalled('Bank', literal(run, run))],
   ['a new table', tables(['a'], 'put'), tables(['a', 'b'], 'put')],
   ['a renamed table', tables(['a'], 'put'), tables(['b'], 'set', { renamed: { a: 'b' } })],
@@ -48,22 +58,18 @@ test.each([
     classCalled('A', { machineName: 'a' }),
     classCalled('A', { machineName: 'b' }),
   ],
-  ['classes without names', literal(run, run), literal(Number, String)],
+  ['classes without names', literal(one, two), literal(three, four)],
   ['the store and a class', new KvMachine(), new (class Cache extends KvMachine {})()],
   ['a class and the store', classCalled('Bank'), new KvMachine()],
   ['definitions without names', replayed('a', 'x'), replayed('b', 'y')],
   ['tables without names', tables(['a'], 'x'), tables(['b'], 'y')],
+  ['tables that share a command', tables(['a', 'b'], 'add'), tables(['c', 'd'], 'add')],
   ['named tables', tables(['a'], 'x', { name: 'm' }), tables(['a'], 'x', { name: 'n' })],
 ])('two %s differ, unless the change is declared', (_, owner, own) => {
   const [, previous] = /`--previous-machine ([\w:@%.-]+)`/.exec(refusal(owner, own));
   expect(refusal(owner, own, previous)).toBeNull();
   // The declaration admits no third machine.
-  for (const third of [
-    classCalled('C'),
-    literal(Date, Map),
-    replayed('c', 'z'),
-    tables(['c'], 'z'),
-  ])
+  for (const third of [classCalled('C'), literal(run, run), replayed('c', 'z'), tables(['z'], 'z')])
     expect(refusal(third, own, previous)).not.toBeNull();
   expect(readIdentity(announcementOf(identityOf(own, previous)))).toEqual(
     identityOf(own, previous),

@@ -14,6 +14,7 @@ import {
   type ClientRequest,
   type DataDirectory,
   LeasePromise,
+  MemberStopped,
   ownsDirectory,
   type Replica,
   recordOf,
@@ -163,7 +164,11 @@ export class Member implements RunningNode {
         this.#monitor.onRaftEvent(event);
       },
       onChange: (role) => this.#notifyChange(role),
-      onRestored: () => this.#loaded.resolve(),
+      onRestored: () => {
+        const refusal = this.#storage.onRestored?.();
+        if (refusal) throw new MemberStopped('STORE_FAILED', refusal.sentence);
+        this.#loaded.resolve();
+      },
       onFatalError: (thrown) =>
         this.fail(
           withRemedy(stopReasonOf(thrown), this.#replica, this.#environment, thrown),

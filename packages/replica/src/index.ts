@@ -122,6 +122,7 @@ export {
   mayContinue,
   readIdentity,
   recordOf,
+  SOURCE_NAMES,
   whyNameRefused,
   whyNotContinue,
 } from './contract/machine-identity.ts';

@@ -1,7 +1,7 @@
 /** Loads the state machine of `--machine FILE`, with the loader of configs. */
-import { rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import type { StateMachine } from '../../replica/src/index.ts';
+import { SOURCE_NAMES, type StateMachine } from '../../replica/src/index.ts';
 import {
   type Bundle,
   bundleToImport,
@@ -49,7 +49,12 @@ export async function importMachine(
   const { file } = bundle;
   const evaluate = await importRepeatable(bundle);
   let latest = machineFrom(file, await evaluate());
-  const create = (): StateMachine => latest.create();
+  const sourceName = sourceNameOf(latest.className, bundle.module);
+  const create = (): StateMachine => {
+    const machine = latest.create();
+    if (sourceName !== null) SOURCE_NAMES.set(machine.constructor, sourceName);
+    return machine;
+  };
   const reload = async (): Promise<StateMachine> => {
     latest = machineFrom(file, await evaluate());
     return create();
@@ -57,7 +62,24 @@ export async function importMachine(
   return { ...latest, create, reload };
 }
 
-function machineFrom(file: string, exported: unknown): LoadedMachine {
+/**
+ * A bundle renames `Store` to `Store2` if an import has a `Store` too, which must not change the
+ * identity of the class. Returns the name in the source, or null if that is the same.
+ */
+function sourceNameOf(className: string, module: string): string | null {
+  const name = className.replace(/^_+/, '');
+  if (!/\d$/.test(name)) return null;
+  const [, map] =
+    /sourceMappingURL=data:.*base64,(.*)\s*$/.exec(readFileSync(module, 'utf8')) ?? [];
+  if (map === undefined) return null;
+  const { sourcesContent } = JSON.parse(Buffer.from(map, 'base64').toString());
+  const words = new Set(`${sourcesContent}`.match(/[\p{ID_Continue}$]+/gu));
+  let original = name;
+  while (!words.has(original) && /\d$/.test(original)) original = original.slice(0, -1);
+  return original !== name && words.has(original) ? original : null;
+}
+
+function machineFrom(file: string, exported: unknown): LoadedMachine & { className: string } {
   const source = typeof exported === 'function' ? exported : Object(exported).machine;
   if (typeof source !== 'function') {
     throw new UsageError(
@@ -66,9 +88,11 @@ function machineFrom(file: string, exported: unknown): LoadedMachine {
   }
   const isClass = /^class\b/.test(String(source)) || source.prototype?.apply !== undefined;
   const create = (): StateMachine => (isClass ? new source() : source());
-  const { evaluation, definedMachine } = createChecked(file, create);
+  const machine = createChecked(file, create);
+  const { evaluation, definedMachine } = machine;
   const form = evaluation ? 'tables' : definedMachine ? 'replayed' : 'class';
-  return { file, exported, create, form };
+  const className = form === 'class' ? String(machine.constructor?.name) : '';
+  return { file, exported, create, form, className };
 }
 
 function createChecked(file: string, create: () => StateMachine): StateMachine {

@@ -6,6 +6,8 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
+import { identityOf } from '../../../packages/replica/src/index.ts';
+import { loadMachine } from '../../../packages/server/src/load-machine.ts';
 import { importReleased, releasedBuild } from '../../released/build.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { planMembers } from '../../tools/members/cluster.ts';
@@ -50,6 +52,10 @@ test('a start with another machine changes nothing, unless the change is declare
 
   const minified = () => Object.assign(tally(), { machineName: 'Counter' });
   expect(await add({ data, machine: minified })).toBe(3);
+  const unfit = () => Object.assign(tally(), { restore: () => JSON.parse('') });
+  const failing = await startMember({ data, machine: unfit, previousMachine: 'class:Counter' });
+  expect((await failing.stopped).code).toBe('MACHINE_ERROR');
+  await expect(startMember({ data, machine: tally })).rejects.toMatchObject(MISMATCH);
   expect(await add({ data, machine: tally, previousMachine: 'class:Counter' })).toBe(4);
   expect(await add({ data, machine: tally })).toBe(5);
   await expect(startMember({ data, machine: counter })).rejects.toThrow('the class Tally, not');
@@ -92,6 +98,20 @@ test('initial members refuse another machine, and are renamed one by one', async
   expect(await restart(0, renamed)).toBe(2);
   expect(await restart(1, renamed)).toBe(3);
   expect(await restart(0, { machine: tally })).toBe(4);
+});
+
+test.each(['Counter', 'Counter2'])('the class %s keeps its name in a bundle', async (name) => {
+  const folder = temporaryFolder();
+  const base = `export ${`${Counter}`.replace('Counter', name)}`;
+  writeFileSync(path.join(folder, 'base.mjs'), base);
+  const file = path.join(folder, 'app.mjs');
+  writeFileSync(
+    file,
+    `import { ${name} as Base } from './base.mjs'; export default class ${name} extends Base {}`,
+  );
+  const machine = (await loadMachine(file)).create();
+  expect(machine.constructor.name).not.toBe(name);
+  expect(identityOf(machine).name).toBe(name);
 });
 
 async function backupOfCounter() {

@@ -1,6 +1,5 @@
 /** Keeps a machine away from the data directory of another one. */
 import {
-  declaringChange,
   describeCommand,
   describeMachine,
   identityOfDefinition,
@@ -55,12 +54,16 @@ export async function openFor(
   const opening = await open();
   if (opening.outcome !== 'open') return opening;
   const isUnmarked = owner.kind === 'unknown' && own.previous !== labelOf(owner);
-  const refusal =
-    isUnmarked && isDefinition(own) && hasState(opening.recovered)
-      ? mismatch(
-          `${directory} holds data of ${describeMachine(owner)}, not of ${describeMachine(own)}. Name another directory. ${declaringChange(owner)}`,
-        )
-      : recordMachine(directory, own);
+  const { recovered } = opening;
+  let refusal: StorageRefusal | null;
+  if (isUnmarked && isDefinition(own) && hasState(recovered)) {
+    refusal = mismatch(
+      `${directory} holds data of ${describeMachine(owner)}, not of ${describeMachine(own)}. Name another directory. Only if this definition did write the data, and the directory has lost its files machine-*, add \`--previous-machine unknown\` (previousMachine of createNode).`,
+    );
+  } else if (recovered.core.snapshot !== null && recovered.rows === undefined) {
+    // A machine that fails at the snapshot must not take the directory from the right one.
+    return { ...opening, onRestored: () => recordMachine(directory, own) };
+  } else refusal = recordMachine(directory, own);
   if (refusal === null) return opening;
   await opening.close();
   return refusal;

@@ -21,6 +21,8 @@ export interface OpenedStorage {
   readonly warning: string | null;
   /** See `OpenDirectory`. */
   readonly rowsForgotten?: Promise<void>;
+  /** Called when the machine has restored a snapshot. A refusal stops the member. */
+  readonly onRestored?: () => StorageRefusal | null;
   /** Completes open writes, and releases the directory. */
   close(): Promise<void>;
   bytesOnDisk(): Promise<number>;

@@ -16,7 +16,7 @@ export interface MachineIdentity {
   readonly name: string | null;
   /**
    * Hashes of the names of a definition's commands and fields, or of the text of a class's methods.
-   * A machine without a name is recognised by any one of them, so it may change step by step.
+   * A machine without a name is recognised by those that it keeps, so it may change step by step.
    */
   readonly traits: readonly string[];
   /** The label of the machine whose data this one is declared to continue. */
@@ -37,8 +37,11 @@ export function identityOf(given: StateMachine, previous?: string): MachineIdent
   const { machineInfo: info, fieldNames = [] } = machine;
   if (machine.isKeyValueStore) return { kind: 'store', name: null, traits: [], previous };
   if (info === undefined) {
-    const traits = traitsOf(METHODS.map((method) => String(machine[method])));
-    return { kind: 'class', name: machine.machineName ?? classNameOf(machine), traits, previous };
+    const texts = METHODS.map((method) => String(machine[method]));
+    // All bound functions have the same text.
+    const traits = traitsOf(texts.filter((text) => !text.includes('[native code]')));
+    const name = (declaredNameOf(machine) as string | undefined) ?? classNameOf(machine);
+    return { kind: 'class', name, traits, previous };
   }
   const traits = traitsOf([...fieldNames, ...info.commands.map((name) => `${name}()`)]);
   return { ...identityOfDefinition(info), traits, previous };
@@ -54,13 +57,20 @@ export function identityOfDefinition(
 
 /** Null unless a class has declared a name that cannot be used. */
 export function whyNameRefused(machine: StateMachine): string | null {
-  const { machineName: name } = unwrapped(machine);
+  const name = declaredNameOf(unwrapped(machine));
   if (name === undefined || (typeof name === 'string' && NAME.test(name))) return null;
   return "machineName must be a text of 1 to 64 letters, digits, dots, dashes or underscores, as in machineName = 'bank'.";
 }
 
-function classNameOf(machine: StateMachine): string | null {
-  const name: unknown = machine.constructor?.name;
+/** The property may be static. */
+const declaredNameOf = (machine: StateMachine): unknown =>
+  machine.machineName ?? Object(machine.constructor).machineName;
+
+/** By class: its name in the source, if seedraft's own bundle has given it another. */
+export const SOURCE_NAMES = new WeakMap<object, string>();
+
+function classNameOf({ constructor: given }: StateMachine): string | null {
+  const name: unknown = SOURCE_NAMES.get(given) ?? given?.name;
   if (typeof name !== 'string' || NO_NAME.test(name)) return null;
   // A bundler calls a class `_Bank` if it refers to itself.
   const plain = name.replace(/^_+/, '');
@@ -122,7 +132,17 @@ export function mayContinue(owner: MachineIdentity, own: MachineIdentity): boole
   if (owner.kind === 'unknown' || own.previous === labelOf(owner)) return true;
   if (owner.kind !== own.kind) return false;
   if (owner.name !== null) return owner.name === own.name;
-  return owner.traits.length === 0 || owner.traits.some((trait) => own.traits.includes(trait));
+  return owner.traits.length === 0 || areAlike(owner, own);
+}
+
+/**
+ * Half of the smaller machine must be in the other, so that additions and their rollback always
+ * pass. Classes need more, since unrelated ones often have equal `snapshot` and `restore`.
+ */
+function areAlike(one: MachineIdentity, other: MachineIdentity): boolean {
+  const shared = one.traits.filter((trait) => other.traits.includes(trait)).length;
+  const half = Math.min(one.traits.length, other.traits.length) / 2;
+  return shared > 0 && (one.kind === 'class' ? shared > half : shared >= half);
 }
 
 /** A class may extend or wrap the key-value store, but only a definition reads a definition's data. */
@@ -150,7 +170,7 @@ export function whyNotContinue(owner: MachineIdentity, own: MachineIdentity): st
   const [its, ours] = [describeMachine(owner), describeMachine(own)];
   const cause =
     its === ours
-      ? `belongs to another ${own.kind === 'class' ? 'class without a name, which shares no method' : 'definition without a name, which shares no command or field'} with this one.`
+      ? `belongs to another ${own.kind === 'class' ? 'class without a name, which has other methods' : 'definition without a name, which has other commands and fields'}.`
       : `belongs to ${its}, not to ${ours}.`;
   const remedy =
     owner.kind === 'store'

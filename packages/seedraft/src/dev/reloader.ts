@@ -283,7 +283,9 @@ export class Reloader {
         throw new UsageError(`${member.code}: ${member.sentence}`);
       return misfit(
         member.sentence.replace(/ To run th.*/, ''),
-        'To keep the rows, give the definition its earlier name.',
+        member.sentence.includes('belongs to another definition without a name')
+          ? 'To keep the rows, keep the earlier tables and commands until this version runs, or list the tables under renamed or removed.'
+          : 'To keep the rows, give the definition its earlier name.',
       );
     }
     const { node } = member;
