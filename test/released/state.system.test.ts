@@ -139,11 +139,11 @@ test.for(levels)('the same log gives the same state at level %i', async (level, 
         if (data === null) return;
 
         const entry = entryOf(at + 2, data);
-        const outcome = one.apply(entry, 0, false);
-        expect(other.apply(entry, 0, false)).toEqual(outcome);
+        const { refused, value } = one.apply(entry, 0, false);
+        const theirOutcome = other.apply(entry, 0, false);
+        expect([theirOutcome.refused, theirOutcome.value]).toEqual([refused, value]);
         expect(other.digest()).toEqual(one.digest());
         expect(other.nextDeadline).toBe(one.nextDeadline);
-        const { refused, value } = outcome;
         seen.add(refused ?? (value as { status?: string } | null)?.status ?? typeof value);
         if (!exchanges) return;
 
