@@ -29,9 +29,13 @@ test.each([
   expect(read(text)).toEqual({ tokens: [ADMIN], flaws: [] });
 });
 
-test.each(['q7/Zr+Lw0pXv3Tn8Ks==', 'k#3$Ab<x9>{p%Q7!z&', 'JBSWY3DPEHPK3PXP'])(
-  'the generated token %s stays as it is',
-  (token) => expect(read(`read ${token}`).tokens).toEqual([{ token, role: 'read' }]),
+test.each([
+  'q7/Zr+Lw0pXv3Tn8Ks==',
+  'k#3$Ab<x9>{p%Q7!z&',
+  'JBSWY3DPEHPK3PXP',
+  'exchange-metrics-7fa91c',
+])('the chosen token %s stays as it is', (token) =>
+  expect(read(`read ${token}`).tokens).toEqual([{ token, role: 'read' }]),
 );
 
 test.each([
@@ -45,6 +49,10 @@ test.each([
     '<your-admin-token>',
     'SEEDRAFT_ADMIN_TOKEN',
     'please-change-me-soon',
+    'shop-$ADMIN_TOKEN_1',
+    '__ADMIN_TOKEN_V2__',
+    'process.env.ADMIN_TOKEN',
+    '/run/secrets/admin_token',
   ].map((text) => [`admin ${text}`, 'is a placeholder']),
   [`admin #${TOKEN}0`, 'has no token'],
   [`admin "${TOKEN.slice(1)}"`, 'fewer than 16'],

@@ -140,6 +140,7 @@ async function statusOf(address: string, credentials = {}): Promise<MemberStatus
 test.each([
   [1, 'keys'],
   [4, 'tables'],
+  [6, 'keys'],
   [6, 'tables'],
 ])('a cluster at level %i, with %s, is upgraded and rolled back', async (level, kind) => {
   const hasTables = kind === 'tables';
@@ -282,6 +283,8 @@ test.skipIf(!hasProgram('haproxy', 'haproxy'))(
         '--tokens-file',
         tokens,
         '--api-tls-only',
+        '--api-origin',
+        'https://status.test',
         '--snapshot-entries',
         '50',
       ],
@@ -291,12 +294,17 @@ test.skipIf(!hasProgram('haproxy', 'haproxy'))(
     });
     // As in a container, probes arrive from beyond loopback, and under any host name.
     const members = cluster.members.map((one) => ({ ...one, http: `0.0.0.0:${portOf(one.http)}` }));
-    const probe = async ({ http }: LocalMember, route: string): Promise<number> =>
-      (await send(`GET http://127.0.0.1:${portOf(http)}${route}`, { host: 'probe.test' })).status;
+    const probe = async (
+      { http }: LocalMember,
+      route: string,
+      host = 'probe.test',
+    ): Promise<number> =>
+      (await send(`GET http://127.0.0.1:${portOf(http)}${route}`, { host })).status;
     async function start(member: LocalMember): Promise<void> {
       await cluster!.start(member).ready;
       expect(await probe(member, '/healthz')).toBe(200);
       await expect.poll(() => probe(member, '/readyz')).toBe(200);
+      expect(await probe(member, '/status', 'status.test')).toBe(200);
     }
     await Promise.all(members.map(start));
 
@@ -326,6 +334,7 @@ test.skipIf(!hasProgram('haproxy', 'haproxy'))(
         await start(member);
         load.isSlow = proxied.isSlow = false;
         expect(await statusOf(member.client, credentials)).toMatchObject({ version });
+        expect(await probe(member, '/status')).toBe(program === CURRENT ? 403 : 200);
       }
     }
     await Promise.all([load.more(10), proxied.more(10)]);

@@ -227,6 +227,18 @@ test('a lone member with a stale page of a table is backed up, and that backup i
   expect(await copy.queries.read(1)).toBe('newest1');
 });
 
+test('a class that extends the store, with a digest of its own, is backed up', async () => {
+  const digest = () => ({ hi: 1, lo: 2 });
+  const machine = () => Object.assign(new (class extends KvMachine {})(), { digest });
+  const node = await startMember({ id: 1, machine });
+  await node.propose(['put', 'n', 'key', 1]);
+  const file = path.join(temporaryFolder(), 'class.backup');
+  expect(await seedraft('backup', file, '--at', node.clientAddress)).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('--ignore-digests'),
+  });
+});
+
 test.each([
   ['its own snapshots', () => new Ledger(), { add: 1, to: 'a' }],
   [

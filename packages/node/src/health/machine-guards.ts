@@ -56,7 +56,7 @@ function describeDispute(replica: Replica, environment: NodeEnvironment): string
   if (dispute.source !== 0)
     return `${verdict} The state is being replaced by that of ${nameOf(replica, dispute.source)}.`;
   return (
-    `${verdict} ${causesFor(environment)} Start any voter that is down. If the problem remains, back up each member with \`npx seedraft backup FILE --stale --endpoints ADDRESS\`, and remove the cause. ` +
+    `${verdict} ${causesFor(environment)} Start any voter that is down. If the problem remains, back up each member with \`npx seedraft backup FILE --stale --endpoints ADDRESS\`, which writes a new file but exits with 1, and remove the cause. ` +
     `Then choose one member, whose state will replace the states of the others. To choose this member, create the file ${acceptFileIn(environment.options.directory)} while the member runs. See 'Diverged members' in docs/operating/disaster-recovery.md`
   );
 }

@@ -4,15 +4,17 @@ const MIN_LENGTH = 16;
 
 /** What a template, a shell or a manual leaves where a value was to be filled in. */
 const PLACEHOLDERS: readonly RegExp[] = [
-  // Variables and commands: ${NAME}, $(command), {{ name }}, $NAME, $env:NAME, %NAME%, {name}.
-  /[$#%]\{.+\}|\$\(.+\)|\{\{.+\}\}/,
-  /^(\$(env:)?[a-z_]\w*|%\w+%|@\w+@|\{\w+\}|<.+>|\[.+\]|`.+`)$/i,
+  // Variables and commands anywhere: ${NAME}, $(command), {{ name }}, $A_NAME, process.env.NAME.
+  /[$#%]\{.+\}|\$\{[A-Z_]{4}|\$\(.+\)|\{\{.+\}\}|\$[A-Z]{2,}_[A-Z]{2}|\benv\.[A-Z]{2}/,
+  // Or as the whole text: $name, $env:NAME, %NAME%, @NAME@, {name}, ((name)), <name>.
+  /^(\$+(env:)?[a-z_]\w*|%+\w+%+|@+\w+@+|\{(\w+|[a-z-]+)\}|\(\(.+\)\)|<.+>|\[.+\]|`.+`)$/i,
   // The name of a variable, or what JavaScript makes of one that is not set.
-  /^_*[A-Z]+(_+[A-Z]+)+_*$|\bundefined\b/,
-  // A reference into a store of secrets.
-  /^[a-z]+:\/\//,
-  /change[-_ ]?(me|this)|replace[-_ ]?(me|this|with)|placeholder/i,
-  /^your[-_ ].*(token|secret)|(token|secret)[-_ ](goes[-_ ])?here/i,
+  /^_*[A-Z]+(_+[A-Z]+)+(_+V?\d{1,2})?_*$|\bundefined\b/,
+  // Where a secret is kept, or how it is shown when it is masked.
+  /^([a-z]+:\/\/|vault:|\/(run|etc|var)\/|\*+$)/,
+  // What a manual asks its reader to replace.
+  /(?<![a-z])(change[-_ ]?(me|this)|replace[-_ ]?(me|this|with))(?![a-z])|(?<!ex)changeme|placeholder/i,
+  /^(your|insert)[-_ ].*(token|secret|password)|(token|secret)[-_ ](goes[-_ ])?here/i,
 ];
 
 /** Random bytes and long texts could match a pattern by chance. */

@@ -1,5 +1,6 @@
 /** Checks that `seedraft backup` saves the one cluster that is meant, and a state that is sound. */
 import { type Backup, SeedraftError } from '../../../../client/src/index.ts';
+import { readIdentity } from '../../../../replica/src/index.ts';
 import {
   askStatus,
   BackupDigest,
@@ -8,6 +9,10 @@ import {
   STATUS_TIMEOUT_MS,
 } from '../../../../server/src/index.ts';
 import { commandLine, UsageError } from '../../../../support/src/index.ts';
+import { note } from '../output.ts';
+
+const OTHER_DIGEST =
+  'warning: this backup does not match the digest of the key-value store. That is expected if your class has a digest of its own; `restore` then needs --ignore-digests.';
 
 type Credentials = Parameters<typeof askStatus>[2];
 
@@ -56,8 +61,11 @@ export async function* checkedChunks(
     digest.take(chunk);
     yield chunk;
   }
-  if (digest.end(about.stateDigest) === 'wrong')
-    findings.unshift(new UnsoundState('STATE_CORRUPT', describeWrongDigest('this backup')));
+  if (digest.end(about.stateDigest) === 'wrong') {
+    // A class may write the snapshots of the key-value store, and have a digest of its own.
+    if (readIdentity(about.machineIdentity)?.kind === 'class') note(OTHER_DIGEST);
+    else findings.unshift(new UnsoundState('STATE_CORRUPT', describeWrongDigest('this backup')));
+  }
   const finding = findings.find(Boolean) ?? (await verdictAt(address, about, credentials, timeout));
   if (finding) onUnsound(finding);
 }
