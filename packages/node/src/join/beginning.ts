@@ -7,11 +7,8 @@ import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import { hash64, hexOf } from '../../../codec/src/index.ts';
 import { memberOf } from '../../../core/src/index.ts';
-import type { About } from '../../../replica/src/index.ts';
 import { DurableFiles, refusalOf } from '../../../store/src/level/index.ts';
 import type { OpenedStorage, StorageRefusal } from '../storage/storage.ts';
-
-const EMPTY = 'empty';
 
 const hashOf = (text: string): string => hexOf(hash64(text).lo);
 /** A forced configuration makes another cluster of a directory, which the file does not describe. */
@@ -35,7 +32,7 @@ export function recordRestore(
 
 /**
  * `IDS/STATE`, or undefined unless this is an initial member that has yet to meet the others. The
- * state is '' if it is unknown, as after a restore by 0.10.0.
+ * state is `empty`, a hash, or '' if it is unknown, as after a restore by 0.10.0.
  */
 export function beginningOf(
   directory: string,
@@ -45,23 +42,8 @@ export function beginningOf(
   if (entries.length > 0 || memberOf(configuration, identity.id)?.incarnation !== '')
     return undefined;
   const ids = configuration.members.map(({ id }) => id).toSorted((a, b) => a - b);
-  if (snapshot === null) return `${ids}/${EMPTY}`;
+  if (snapshot === null) return `${ids}/empty`;
   const prefix = prefixOf(identity.clusterId);
   const file = readdirSync(directory).find((name) => name.startsWith(prefix));
   return `${ids}/${file?.slice(prefix.length) ?? ''}`;
-}
-
-/** Null if they agree, or one is unknown. Both members log the text, which has no full stop. */
-export function whyOtherBeginning(own: About, its: About): string | null {
-  if (own.beginning === undefined || its.beginning === undefined) return null;
-  const [ownIds, ownState] = own.beginning.split('/');
-  const [itsIds, itsState] = its.beginning.split('/');
-  if (ownIds !== itsIds) {
-    return `member ${own.from} has the initial members ${ownIds}, and member ${its.from} has ${itsIds}: stop the member whose list is wrong, and create it again in an empty directory, with the same --members as the others (peers of createNode)`;
-  }
-  if (!ownState || !itsState || ownState === itsState) return null;
-  const cause = [ownState, itsState].includes(EMPTY)
-    ? `only one of the members ${own.from} and ${its.from} was restored from a backup`
-    : `the members ${own.from} and ${its.from} were restored from different backups, or with different values of --pause`;
-  return `${cause}: stop the member that differs from the others, and restore it into an empty directory with the same backup and flags as they`;
 }

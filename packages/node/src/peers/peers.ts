@@ -17,7 +17,6 @@ import {
   PeerEncoder,
   type PeerRefusal,
 } from '../../../wire/src/index.ts';
-import { whyOtherBeginning } from '../join/beginning.ts';
 import { isReachableFrom } from '../net/address.ts';
 import type { SocketContext, TlsMaterial } from '../net/frame-socket.ts';
 import type { Clock } from '../runtime/clock.ts';
@@ -25,7 +24,7 @@ import type { EventLog } from '../runtime/events.ts';
 import type { Problems } from '../runtime/problems.ts';
 import type { NodeLimits } from '../settings/options.ts';
 import { IncomingPeer } from './incoming-peer.ts';
-import { whyOtherMachine } from './other-machine.ts';
+import { whyOtherBeginning, whyOtherMachine } from './mismatch.ts';
 import type { OwnIdentity, Prover } from './peer-handshake.ts';
 import { type LinkHealth, PeerLink } from './peer-link.ts';
 import { successorsAt } from './succession.ts';
