@@ -3,7 +3,7 @@
  * and abstract-level allow that, and a page of a view depends only on its arguments.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
-import { open as openFile } from 'node:fs/promises';
+import { type FileHandle, open as openFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -52,14 +52,14 @@ describe('the pinned binding', () => {
     await using handle = await openFile(place);
     const syncs = [];
     const { batch_write: write } = binding;
-    vi.spyOn(binding, 'batch_write').mockImplementation(async (...args) => {
-      await write(...args);
-      syncs.push('LevelDB');
-    });
-    vi.spyOn(Object.getPrototypeOf(handle), 'sync').mockImplementation(async () => {
-      await nextTurn();
-      syncs.push('Node');
-    });
+    const note = (name) => () => syncs.push(name);
+    const fileHandle: FileHandle = Object.getPrototypeOf(handle);
+    vi.spyOn(binding, 'batch_write').mockImplementation((...args) =>
+      write(...args).then(note('LevelDB')),
+    );
+    vi.spyOn(fileHandle, 'sync').mockImplementation(
+      async () => void (await nextTurn().then(note('Node'))),
+    );
     await put(['a'], 'value');
     expect(syncs).toEqual(expected);
   });

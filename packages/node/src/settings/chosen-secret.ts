@@ -6,15 +6,17 @@ const MIN_LENGTH = 16;
 const PLACEHOLDERS: readonly RegExp[] = [
   // Variables and commands anywhere: ${NAME}, $(command), {{ name }}, $A_NAME, process.env.NAME.
   /[$#%]\{.+\}|\$\{[A-Z_]{4}|\$\(.+\)|\{\{.+\}\}|\$[A-Z]{2,}_[A-Z]{2}|\benv\.[A-Z]{2}/,
+  // %(name)s, and $name if the name tells what it is for.
+  /%\(\w+\)s|\$\w*(token|secret)/i,
   // Or as the whole text: $name, $env:NAME, %NAME%, @NAME@, {name}, ((name)), <name>.
   /^(\$+(env:)?[a-z_]\w*|%+\w+%+|@+\w+@+|\{(\w+|[a-z-]+)\}|\(\(.+\)\)|<.+>|\[.+\]|`.+`)$/i,
   // The name of a variable, or what JavaScript makes of one that is not set.
-  /^_*[A-Z]+(_+[A-Z]+)+(_+V?\d{1,2})?_*$|\bundefined\b/,
+  /^_*[A-Z]+(_+[A-Z]+)+(_+V?\d{1,4})?_*$|\bundefined\b/,
   // Where a secret is kept, or how it is shown when it is masked.
   /^([a-z]+:\/\/|vault:|\/(run|etc|var)\/|\*+$)/,
   // What a manual asks its reader to replace.
-  /(?<![a-z])(change[-_ ]?(me|this)|replace[-_ ]?(me|this|with))(?![a-z])|(?<!ex)changeme|placeholder/i,
-  /^(your|insert)[-_ ].*(token|secret|password)|(token|secret)[-_ ](goes[-_ ])?here/i,
+  /(?<!ex)change[-_ ]?(me|this)|replace[-_ ]?(me(?!nt)|this|with)|placeholder/i,
+  /^(your|insert|todo|example).*(token|secret|password)|(token|secret)[-_ ]?(goes[-_ ]?)?here/i,
 ];
 
 /** Random bytes and long texts could match a pattern by chance. */
