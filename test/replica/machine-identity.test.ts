@@ -43,7 +43,7 @@ test.each([
   ['a class that gets a name', literal(run, run), classCalled('Bank', literal(run, run))],
   ['a new table', tables(['a'], 'put'), tables(['a', 'b'], 'put')],
   ['a renamed table', tables(['a'], 'put'), tables(['b'], 'set', { renamed: { a: 'b' } })],
-  ['a new field and command', replayed('a', 'x'), replayed('b', 'x')],
+  ['a migrated field', replayed('a', 'x'), replayed('b', 'x', { version: 2, migrate: Object })],
   ['a definition that gets a name', replayed('a', 'x'), replayed('a', 'y', { name: 'n' })],
   ['a named one', replayed('a', 'x', { name: 'n' }), replayed('b', 'y', { name: 'n' })],
 ])('%s is the same machine', (_, owner, own) => {
@@ -64,6 +64,12 @@ test.each([
   ['definitions without names', replayed('a', 'x'), replayed('b', 'y')],
   ['tables without names', tables(['a'], 'x'), tables(['b'], 'y')],
   ['tables that share a command', tables(['a', 'b'], 'add'), tables(['c', 'd'], 'add')],
+  ['definitions that share their commands', replayed('a', 'x'), replayed('b', 'x')],
+  [
+    'classes, one of bound methods',
+    { apply: Map, query: Map, snapshot: Map, restore: Map },
+    classCalled('A'),
+  ],
   ['named tables', tables(['a'], 'x', { name: 'm' }), tables(['a'], 'x', { name: 'n' })],
 ])('two %s differ, unless the change is declared', (_, owner, own) => {
   const [, previous] = /`--previous-machine ([\w:@%.-]+)`/.exec(refusal(owner, own));

@@ -154,8 +154,8 @@ function assertOpens(backup: BackupFile, file: string, machine: StateMachine): v
 }
 
 /**
- * Creates the data directory of member `id`. Throws UsageError if that fails, and then leaves
- * nothing behind. `replayed` is as for `restoredClusterId`.
+ * Creates the data directory of member `id`. Throws UsageError if that fails.
+ * `replayed` is as for `restoredClusterId`.
  */
 export async function restoreMember(
   backup: BackupFile,
@@ -189,5 +189,7 @@ export async function restoreMember(
   const refusal =
     (owner.kind === 'unknown' ? null : recordMachine(directory, owner)) ??
     recordRestore(directory, clusterId, state);
-  if (refusal) throw new UsageError(`${refusal.code}: ${refusal.sentence}.`);
+  if (!refusal) return;
+  const remedy = `Then empty ${directory}, and restore again`;
+  throw new UsageError(`${refusal.code}: ${refusal.sentence}. ${remedy}.`);
 }

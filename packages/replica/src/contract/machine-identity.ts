@@ -27,8 +27,11 @@ const NAME = /^[\p{ID_Continue}$.-]{1,64}$/u;
 /** What an object literal and an anonymous default export are called, also in a bundle. */
 const NO_NAME = /^(Object|(.*_)?default\d*)$/;
 const METHODS = ['apply', 'query', 'snapshot', 'restore'] as const;
-/** The identity travels in every announcement, so a large definition gives only its first traits. */
-const MAX_TRAITS = 64;
+/** The identity travels in every announcement, so a large definition gives only its first names. */
+const MAX_TRAITS = 32;
+/** These prefixes are no hex digits. Only a replayed definition has its version as a trait. */
+const FIELD = 's';
+const VERSION = 'v';
 
 export const MACHINE_LABEL = /^(store|unknown|(class|definition|tables)(:[\w%.-]+|@[0-9a-f]{8})?)$/;
 
@@ -43,7 +46,11 @@ export function identityOf(given: StateMachine, previous?: string): MachineIdent
     const name = (declaredNameOf(machine) as string | undefined) ?? classNameOf(machine);
     return { kind: 'class', name, traits, previous };
   }
-  const traits = traitsOf([...fieldNames, ...info.commands.map((name) => `${name}()`)]);
+  const traits = [
+    ...(info.hasTables ? [] : [VERSION + info.version]),
+    ...traitsOf(fieldNames).map((trait) => FIELD + trait),
+    ...traitsOf(info.commands),
+  ];
   return { ...identityOfDefinition(info), traits, previous };
 }
 
@@ -132,7 +139,9 @@ export function mayContinue(owner: MachineIdentity, own: MachineIdentity): boole
   if (owner.kind === 'unknown' || own.previous === labelOf(owner)) return true;
   if (owner.kind !== own.kind) return false;
   if (owner.name !== null) return owner.name === own.name;
-  return owner.traits.length === 0 || areAlike(owner, own);
+  // 0.10.0 recorded no traits of a definition. A class has none if all its methods are bound.
+  if (owner.traits.length === 0) return isDefinition(own) || labelOf(own) === labelOf(owner);
+  return areAlike(owner, own);
 }
 
 /**
@@ -140,8 +149,16 @@ export function mayContinue(owner: MachineIdentity, own: MachineIdentity): boole
  * pass. Classes need more, since unrelated ones often have equal `snapshot` and `restore`.
  */
 function areAlike(one: MachineIdentity, other: MachineIdentity): boolean {
-  const shared = one.traits.filter((trait) => other.traits.includes(trait)).length;
-  const half = Math.min(one.traits.length, other.traits.length) / 2;
+  const common = one.traits.filter((trait) => other.traits.includes(trait));
+  const count = (traits: readonly string[], prefix: string): number =>
+    traits.filter((trait) => trait.startsWith(prefix)).length;
+  // Without a migration, a replayed definition needs the fields of its snapshot.
+  const needsField = count(common, VERSION) > 0 && count(one.traits, FIELD) > 0;
+  if (needsField && count(common, FIELD) === 0) return false;
+
+  const size = (traits: readonly string[]): number => traits.length - count(traits, VERSION);
+  const shared = size(common);
+  const half = Math.min(size(one.traits), size(other.traits)) / 2;
   return shared > 0 && (one.kind === 'class' ? shared > half : shared >= half);
 }
 
