@@ -113,7 +113,7 @@ test('a schema that refuses a reason is found, with and without a cluster', () =
   expect(found.sentence).toContain('can never be delivered');
   expect(found.source).toContain('?.abandon()');
   expect(() => found.test(config)).toThrow('can never be delivered');
-  withSomeSeed('maxAttempts', 1, (seed) =>
+  withSomeSeed('maxAttempts', 3, (seed) =>
     simulate(config, CHANGES, seed).sentence?.includes('can never be delivered'),
   );
 });

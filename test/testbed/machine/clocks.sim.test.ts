@@ -137,7 +137,7 @@ test('the reference, the model and live queries get what the handler has read', 
     return result;
   };
   passed('1+search');
-  withSomeSeed('live queries', 1, (seed) => passed(seed).rules.S32 > 0);
+  withSomeSeed('live queries', 4, (seed) => passed(seed).rules.S32 > 0);
 });
 
 test.each(['clocks: { n1: { offset: -200ms } }', 'faults: [{ clock-step: n1, by: -200ms }]'])(

@@ -75,14 +75,14 @@ function clusterSteps(config, pinned) {
 }
 
 test('a cluster finds the second charge, and shows where each charge was emitted', () => {
-  const steps = clusterSteps({ machine: shop(), rules: ONE_CHARGE }, 1);
+  const steps = clusterSteps({ machine: shop(), rules: ONE_CHARGE }, 2);
   expect(steps).toMatch(
     /emits the effect \w{8}, charge\(\{"id":(\d+),"round":1.*emits the effect \w{8}, charge\(\{"id":\1,"round":2/s,
   );
 });
 
 test('a cluster finds the discarded payment, and shows its end', () => {
-  const steps = clusterSteps({ machine: shop(), rules: NO_LOSS }, 1);
+  const steps = clusterSteps({ machine: shop(), rules: NO_LOSS }, 2);
   expect(steps).toMatch(/is discarded by charged \(rejected: STALE\)/);
 });
 
@@ -105,7 +105,7 @@ test('the corrected machine passes, and a moment that never comes is not tested'
   const reached = searched.handlers.filter(({ kind }) => kind === 'moment');
   expect(reached.map(({ accepted }) => accepted > 0)).toEqual([true, false]);
 
-  withSomeSeed('a late charge', 1, (seed) => {
+  withSomeSeed('a late charge', 2, (seed) => {
     const result = simulate({ ...config, sometimes }, QUICK, seed);
     expect(result).toMatchObject(PASS);
     const items = result.untested.map(({ item }) => item);

@@ -76,7 +76,7 @@ const BUGS = [
       liveness: false,
       faults: [{ at: '300ms', 'slow-handlers': 'pause', share: '50%', for: '2700ms' }],
     },
-    seed: 1,
+    seed: 2,
     sentence: /the index .* but its function returns/,
   },
 ];

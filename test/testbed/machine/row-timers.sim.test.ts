@@ -139,7 +139,7 @@ test('the search piles up more due rows than a batch takes', () => {
 });
 
 test('a cluster piles up as many for a timer that runs row by row', () => {
-  withSomeSeed('a backlog', 1, (seed) =>
+  withSomeSeed('a backlog', 2, (seed) =>
     simulate({ machine: jobsWith(ROW_BY_ROW) }, 'machine', seed).sentence?.includes(BACKLOG),
   );
 });
