@@ -49,6 +49,7 @@ export class NoIdleWork extends Rule implements Hooks {
       'QUEUE-UNBOUNDED',
       'IDLE-SESSION',
       'SNAPSHOT-LOOP',
+      'SENT-SNAPSHOT-DROPPED',
       'UNREADABLE-AGAIN',
       'LATE-ANSWER',
       'NEWEST-SNAPSHOT',

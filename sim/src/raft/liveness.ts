@@ -140,7 +140,7 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
     definition:
       'During the drill, a final phase that puts the recovered cluster under load, every valid request succeeds within the time limit. This covers sessions, writes, reads, snapshots, backups, leadership transfers, membership changes and raising the feature level (the format version). A request may first be refused, but only with a transient error such as `OVERLOADED`.',
     antecedent: 'requests of drills',
-    catches: ['HANDOVER-IGNORED', 'PROMOTE-AT-REST', 'NO-PREFERENCE', 'STORED-ONE-BY-ONE'],
+    catches: ['HANDOVER-IGNORED', 'PROMOTE-AT-REST', 'NO-PREFERENCE'],
   },
   {
     id: 'L9',
@@ -148,7 +148,7 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
     definition:
       'During the drill, a final phase that puts the recovered cluster under load, the leader does not change. Within the time limit, operations complete, members catch up, and `autoPromote` promotes learners.',
     antecedent: 'members that had to keep up with the load of a drill',
-    catches: ['AUTO-PROMOTE-DEAD', 'SENT-SNAPSHOT-DROPPED', 'LARGE-STORED-ENTRY'],
+    catches: ['AUTO-PROMOTE-DEAD', 'STORED-ONE-BY-ONE', 'LARGE-STORED-ENTRY'],
   },
   {
     id: 'L10',
