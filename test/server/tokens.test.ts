@@ -34,6 +34,7 @@ test.each([
   'k#3$Ab<x9>{p%Q7!z&',
   'JBSWY3DPEHPK3PXP',
   'exchange-metrics-7fa91c',
+  'todoapp-secret-7fa91c03be',
 ])('the chosen token %s stays as it is', (token) =>
   expect(read(`read ${token}`).tokens).toEqual([{ token, role: 'read' }]),
 );

@@ -16,7 +16,7 @@ const PLACEHOLDERS: readonly RegExp[] = [
   /^([a-z]+:\/\/|vault:|\/(run|etc|var)\/|\*+$)/,
   // What a manual asks its reader to replace.
   /(?<!ex)change[-_ ]?(me|this)|replace[-_ ]?(me(?!nt)|this|with)|placeholder/i,
-  /^(your|insert|todo|example).*(token|secret|password)|(token|secret)[-_ ]?(goes[-_ ]?)?here/i,
+  /^(your|insert|todo|example)\D*(token|secret|password)\D*\d{0,4}$|(token|secret)[-_ ]?(goes[-_ ]?)?here/i,
 ];
 
 /** Random bytes and long texts could match a pattern by chance. */
