@@ -210,10 +210,13 @@ describe.each([...RECORDED_RELEASES, ...OLD_LAYOUTS])('%s', (writer) => {
   });
 
   const withUnused = names.filter((name) => name.startsWith('unused-table'));
-  test.each(withUnused)('what %s has dropped is no conflict, and can return', async (name) => {
+  test.each(withUnused)('what %s has dropped can be declared removed, and return', async (name) => {
     const { file, machine, paused } = fixtureOf(writer, name);
     const place = { ...(await freePlace()), data: file('data') };
-    const withNew = notes(seedraft, () => ({ labels: seedraft.table(), count: 0 }));
+    const withNew = notes(seedraft, () => ({ labels: seedraft.table(), count: 0 }), [
+      'drafts',
+      'motto',
+    ]);
     const extended = await start({ ...place, machine: withNew });
     await resume(extended, paused);
     await MACHINES[machine].write(extended);

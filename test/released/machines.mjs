@@ -238,8 +238,9 @@ const transactions = {
 };
 
 /** `others` are further tables and fields. Those that a deployment drops are marked as unused. */
-export const notes = ({ defineMachine, table }, others = () => ({})) =>
+export const notes = ({ defineMachine, table }, others = () => ({}), removed = undefined) =>
   defineMachine({
+    ...(removed && { removed }),
     state: () => ({ notes: table().index('length', (text) => text.length), ...others() }),
     commands: {
       add: ({ notes }) => void notes.set(notes.size, 'x'.repeat(9 - notes.size)),

@@ -1,6 +1,12 @@
 /** Former bugs in the simulator, most of them false alarms, by the name of their scenario. */
 import type { Patch } from '../mutant.ts';
 
+const JOINT_LEFT_ONCE = {
+  file: 'sim/src/raft/liveness.ts',
+  find: 'members until now.\n    yield* this.#leaveJoint(bound, within);',
+  replace: 'members until now.',
+};
+
 export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
   'a-round-before-the-entries': {
     file: 'sim/src/properties/s22-bounds.ts',
@@ -78,11 +84,14 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: ' || Boolean(member.replica?.whyWrong)',
     replace: '',
   },
-  'drill-in-a-joint-configuration': {
-    file: 'sim/src/raft/operators.ts',
-    find: 'if (world.faultEpoch !== faultEpoch) return;',
-    replace: '',
-  },
+  'drill-in-a-joint-configuration': [
+    {
+      file: 'sim/src/raft/operators.ts',
+      find: 'if (world.faultEpoch !== faultEpoch) return;',
+      replace: '',
+    },
+    JOINT_LEFT_ONCE,
+  ],
   'drill-replaces-the-only-member': {
     file: 'sim/src/raft/drill/drill.ts',
     find: 'if (cluster.members.length === 1) yield* this.#load.connect();',
@@ -98,11 +107,7 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: ' && !isRefused(step)',
     replace: '',
   },
-  'joint-change-held-past-the-healing': {
-    file: 'sim/src/raft/liveness.ts',
-    find: 'members until now.\n    yield* this.#leaveJoint(bound, within);',
-    replace: 'members until now.',
-  },
+  'joint-change-held-past-the-healing': JOINT_LEFT_ONCE,
   'late-beside-tight-timeouts': {
     file: 'sim/src/raft/timing.ts',
     find: 'spread, late)',
