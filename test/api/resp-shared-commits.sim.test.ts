@@ -180,14 +180,20 @@ test('a script reads a large value many times, or exceeds a limit and writes not
   expect(await peer.ask('GET', 'n')).toBe(bulk('1'));
 });
 
-test('a script whose key keeps changing fails at its own time limit, and alone', async () => {
+test('a script whose key keeps changing fails at its own time limit, and ends its batch', async () => {
   beforeEntry = (text) => {
     if (!text.includes('"busy"')) return;
     writeElsewhere('busy', '0');
     now += 1000;
   };
-  const replies = await peer.pipeline([counting('n'), counting('busy'), counting('n')]);
-  expect(replies).toEqual([':1\r\n', expect.stringMatching(/^-TRYAGAIN /), ':2\r\n']);
+  const replies = await peer.pipeline([
+    counting('n'),
+    counting('busy'),
+    counting('n'),
+    ['SET', 'n', 9],
+  ]);
+  expect(replies).toEqual([':1\r\n', ...times(3, () => expect.stringMatching(/^-TRYAGAIN /))]);
+  expect(await peer.ask('GET', 'n')).toBe(bulk('1'));
   expect(await peer.ask('GET', 'busy')).toBe(bulk('0'));
 });
 

@@ -151,10 +151,11 @@ export class OptimisticTransaction implements WorkExecutor {
         unlock = await this.clusterLocks.acquire(attempt.changed, until);
         hasAllKeys = needsAllKeys && unlock !== null;
       }
-      return [new Failure(KEPT_CHANGING)];
+      return [new ClusterFailure(KEPT_CHANGING, false)];
     } catch (thrown) {
       // An earlier attempt has finished, so the time went into conflicts and not into the work.
-      if (conflicts > 0 && thrown === limit.exceeded) return [new Failure(KEPT_CHANGING)];
+      if (conflicts > 0 && thrown === limit.exceeded)
+        return [new ClusterFailure(KEPT_CHANGING, false)];
       throw thrown;
     } finally {
       if (unlock !== null) await this.#gateway.ask({ type: 'Command', command: unlock });
