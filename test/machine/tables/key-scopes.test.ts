@@ -85,3 +85,9 @@ test('a key of 0.10.0 outlives its token, and has its role while the token is li
   expect(machine.send(byToken(NEW, 5, [NEW]))).toBe(1);
   expect([NEW, ADMIN].map((one) => machine.send(byToken(one)))).toEqual([1, 2]);
 });
+
+test('a call that a member of 0.10.0 forwards does not get the answer of another role', () => {
+  const machine = new Alone(OPEN);
+  const calls = [byToken(ADMIN), sentBy(OPEN, OLD), sentBy(OPEN, OLD), byToken(NEW)];
+  expect(calls.map((call) => machine.send(call))).toEqual([1, 2, 2, 2]);
+});

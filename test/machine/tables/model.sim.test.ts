@@ -15,6 +15,9 @@ const INDEXES = {
   labels: (row) => row.labels,
 };
 
+const isPage = ({ after, reverse, limit }) =>
+  after !== undefined && !reverse && limit !== undefined;
+
 /** Performs one command's actions on a table or on the model, and returns their results. */
 function perform(rows, actions) {
   const act = ({ type, key, row, order, range }) => {
@@ -120,14 +123,26 @@ class Model {
         (given.constructor === Object ? this.select(given, keysOf) : having(given)).length,
       getKey: (key) => having(key)[0]?.[1],
       indexKeys: ({ limit, ...range }) =>
-        distinct(this.select(range, keysOf).map(([one]) => one)).slice(0, limit),
+        distinct(this.select(range, keysOf, isPage({ limit, ...range })).map(([one]) => one)).slice(
+          0,
+          limit,
+        ),
     };
   }
   count = (range) => this.select(range).length;
-  entries = (range, keysOf) => this.select(range, keysOf).map((one) => one.slice(1));
+  entries(range, keysOf) {
+    const isCursor = ([one]) => compareKeys(one, range.after) === 0;
+    if (isPage(range) && this.select({}, keysOf).filter(isCursor).length > 1)
+      throw new TypeError('ambiguous');
+    return this.select(range, keysOf, isPage(range)).map((one) => one.slice(1));
+  }
 
   /** Returns `[key in the index, key, row]` for each entry in a range. */
-  select({ from, after, to, before, prefix, reverse, limit }, keysOf = (_, key) => [key]) {
+  select(
+    { from, after, to, before, prefix, reverse, limit },
+    keysOf = (_, key) => [key],
+    isPaged = false,
+  ) {
     const begins = (key) =>
       typeof key === typeof prefix && compareKeys(key.slice(0, prefix.length), prefix) === 0;
     const cut = (key, bound) =>
@@ -149,7 +164,7 @@ class Model {
         compareKeys(cut(one, after), after) === 0;
       const [first, last] = [all.findIndex(isSkipped), all.findLastIndex(isSkipped)];
       const neighbours = first < 0 ? [] : [all[first - 1]?.[0], all[last + 1]?.[0]];
-      if (neighbours.some((one) => Array.isArray(one) && one.length === after.length))
+      if (neighbours.some((one) => isPaged || (Array.isArray(one) && one.length === after.length)))
         throw new TypeError('ambiguous');
     }
     const found = all.filter(([one]) => isIn(one));
@@ -298,5 +313,19 @@ test('paging by after skips no longer key, also if the last row of the page is g
   act({ type: 'delete', key: ['docs'] });
   expect(page({ after: ['docs'] })).toBe('ambiguous');
   act({ type: 'delete', key: ['pictures'] });
-  expect(page({ after: ['docs'] })).toEqual([]);
+  expect(page({ after: ['docs'], limit: 2 })).toBe('ambiguous');
+  expect(page({ after: ['docs'], to: ['pictures'] })).toEqual([]);
+  expect(page({ after: ['docs', 'a'], limit: 2 })).toEqual([]);
+});
+
+test('paging an index by after is refused only among the rows of one index key', () => {
+  const alone = new Alone(machine);
+  const act = (...list) => alone.command('run', { actions: list })[0];
+  const page = (given) => act({ type: 'scan', order: 'rank', range: given })[0];
+  act(
+    ...['a', 'b', 'b', 'c'].map((rank, at) => ({ type: 'set', key: at, row: { tag: '', rank } })),
+  );
+  expect(page({ after: 'b', limit: 2 })).toBe('ambiguous');
+  const ranges = [{ after: 'a', limit: 2 }, { after: 'b' }, { from: 'b\0', limit: 2 }];
+  expect(ranges.map((one) => page(one).length)).toEqual([2, 1, 1]);
 });

@@ -61,7 +61,9 @@ users.values({ prefix: 1 });
 // @ts-expect-error: a wrong part.
 posts.values({ prefix: ['1'] });
 // @ts-expect-error: too many parts.
-posts.values({ from: [1, 'a', 2] });
+posts.values({ from: [1, 'a', 'b'] });
+declare const path: string[];
+table<string[], string>().values({ from: [...path, -Infinity] });
 // @ts-expect-error: a wrong option.
 users.values({ until: 5 });
 

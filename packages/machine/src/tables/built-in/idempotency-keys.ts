@@ -92,10 +92,12 @@ function rowOfServer(transaction: Transaction, call: KeyedCall): KeyRow | undefi
 /**
  * A retry may come with the token that has replaced the first one. Services choose their keys
  * independently, so another token's key counts only for the same role, command and input. A role
- * that nobody knows matches, since the command could otherwise run twice.
+ * that nobody knows matches, since the command could otherwise run twice. A member of 0.10.0
+ * forwards calls without any roles, and those find only their own token's keys.
  */
 function rowOfOtherToken(transaction: Transaction, call: KeyedCall): KeyRow | undefined {
-  const { key, roles = {} } = call;
+  const { key, roles } = call;
+  if (roles === undefined) return undefined;
   const role = roles[key[0]];
   for (const [from, before] of SCOPES_OF_TOKENS) {
     const range = { from: ['keys', from], before: ['keys', before] };

@@ -13,10 +13,13 @@ import {
 /** A key, or the first parts of a tuple, which stand for all tuples that begin with them. */
 type Bound<K> = K extends readonly KeyPart[] ? Readonly<Partial<K>> : K;
 
+/** `[...key, -Infinity]` is the first possible key after a tuple. */
+type Successor<K> = K extends readonly KeyPart[] ? readonly [...K, number] : never;
+
 /** Selects the keys that meet all of its conditions. */
 export interface Range<K extends Key = Key> {
   /** Keys from this one on. */
-  readonly from?: Bound<K> | undefined;
+  readonly from?: Bound<K> | Successor<K> | undefined;
   /**
    * Keys after this one, and after all tuples that begin with its parts. It throws if that would
    * skip rows between two pages.
@@ -43,6 +46,7 @@ export interface Scan {
 
 const MAX_SHOWN_PARTS = 10;
 const MAX_SHOWN_LENGTH = 100;
+const HOW_TO_SKIP = 'To skip them, write from with the next possible key';
 const OPTIONS = ['from', 'after', 'to', 'before', 'prefix', 'reverse', 'limit'];
 
 /** `space` is the common prefix of the row names. Throws TypeError if the range is invalid. */
@@ -74,29 +78,50 @@ export function scanOf(space: string, range: Range = {}): Scan {
   return { from: space + from, before: space + before, isReverse: Boolean(range.reverse), limit };
 }
 
+interface Names {
+  seek(from: string, before: string, isReverse: boolean): string | undefined;
+}
+
+/** Whether the range has the form of a further page: the first few keys after some key. */
+export const isNextPage = (range: Range | undefined): range is Range & { after: Key } =>
+  range?.after !== undefined && !range.reverse && (range.limit ?? Infinity) < Infinity;
+
 /**
  * A tuple in `after` skips the longer keys that begin with it. That is meant if it is only the first
- * parts of a key, and loses rows if it is the last key of a page. So this throws TypeError if there
- * are such keys, and the key next to them is as long as the tuple. That neighbour is the tuple
- * itself, unless its row was deleted since the last page.
+ * parts of a key, and loses rows if it is the last key of a page, whose row may be gone by now. So
+ * this throws TypeError if there are such keys, and either a page is read, or the key next to them
+ * is as long as the tuple.
  */
-export function assertNoCursor(
+export function assertNoLongerKeys(
   space: string,
-  after: readonly (KeyPart | undefined)[],
-  rows: { seek(from: string, before: string, isReverse: boolean): string | undefined },
+  parts: readonly KeyPart[],
+  isPage: boolean,
+  names: Names,
 ): void {
-  const parts = after as readonly KeyPart[];
   const from = space + encodeKey([...parts, -Infinity]);
   const before = space + boundAfter(parts);
-  if (rows.seek(from, before, false) === undefined) return;
+  if (names.seek(from, before, false) === undefined) return;
   const isAsLong = (name: string | undefined): boolean => {
     const key = name === undefined ? undefined : decodeKey(name, space.length);
     return typeof key === 'object' && key.length === parts.length;
   };
-  if (!isAsLong(rows.seek(space, from, true)) && !isAsLong(rows.seek(before, space + AFTER, false)))
-    return;
+  if (
+    isPage ||
+    isAsLong(names.seek(space, from, true)) ||
+    isAsLong(names.seek(before, space + AFTER, false))
+  )
+    throw new TypeError(
+      `\`after\` of a range is ambiguous: ${describeKey(parts)} may be a whole key, and longer keys begin with it. To go on with those keys, as for the next page, write from: [...key, -Infinity]. ${HOW_TO_SKIP}, such as ['docs\\0'] for ['docs'], or [8] for [7]`,
+    );
+}
+
+/** Throws TypeError if several rows have this index key, since a page may have ended among them. */
+export function assertNotRepeated(space: string, after: Key, names: Names): void {
+  const from = space + encodeKey(after);
+  const first = names.seek(from, from + AFTER, false);
+  if (first === undefined || names.seek(`${first}\0`, from + AFTER, false) === undefined) return;
   throw new TypeError(
-    `\`after\` of a range is ambiguous: ${describeKey(parts)} may be a whole key, and longer keys begin with it. To go on with those keys, as for the next page, write from: [...key, -Infinity]. To skip them, write from with the next possible key, such as ['docs\\0'] for ['docs'], or [8] for [7]`,
+    `\`after\` of a range is ambiguous: several rows have the index key ${typeof after === 'object' ? describeKey(after) : describePart(after)}, and a page may have ended among them. To read pages, add the row's key to the index key, as in (row, id) => [row.age, id]. ${HOW_TO_SKIP}, such as 'docs\\0' for 'docs', or 8 for 7`,
   );
 }
 

@@ -12,6 +12,7 @@ import {
   endOfKey,
   isKey,
   type Key,
+  type KeyPart,
   lengthOfKey,
 } from '../rows/keys.ts';
 import { EMPTY } from '../rows/layout.ts';
@@ -31,7 +32,15 @@ import {
   MAX_KEYS_OF_ROW,
   tooManyKeys,
 } from './limits.ts';
-import { assertKey, assertNoCursor, type Range, type Scan, scanOf } from './range.ts';
+import {
+  assertKey,
+  assertNoLongerKeys,
+  assertNotRepeated,
+  isNextPage,
+  type Range,
+  type Scan,
+  scanOf,
+} from './range.ts';
 import { decodeStored, encodeStored, isSameBytes, type StoredRow } from './stored-row.ts';
 import type { Transaction } from './transaction.ts';
 
@@ -224,7 +233,10 @@ export class TableRows {
     };
     const cellOf = (name: string): Cell =>
       this.cellAt(name.slice(endOfKey(name, start + index.prefix.length)));
-    return this.#cellsIn(this.#openIndex(index, range), cellOf, hasMoved);
+    const scan = this.#openIndex(index, range);
+    if (isNextPage(range))
+      assertNotRepeated(this.#table.layout.entries + index.prefix, range.after, this.#transaction);
+    return this.#cellsIn(scan, cellOf, hasMoved);
   }
 
   /** The distinct keys of an index. Each costs one read, however many rows have it. */
@@ -237,8 +249,8 @@ export class TableRows {
   count(index: IndexDeclaration | null, range?: Range): number {
     if (index === null && range === undefined) return this.size;
     const scan = index
-      ? this.#openIndex(index, range)
-      : this.#scanOf(this.#table.layout.rows, range);
+      ? this.#openIndex(index, range, false)
+      : this.#scanOf(this.#table.layout.rows, range, false);
     return this.#transaction.count(scan);
   }
 
@@ -262,15 +274,17 @@ export class TableRows {
     return found;
   }
 
-  #openIndex(index: IndexDeclaration, range?: Range): Scan {
+  #openIndex(index: IndexDeclaration, range?: Range, mayBePage = true): Scan {
     if (!this.#isBuilt(index)) this.#waitFor(index);
     this.#moveEntries();
-    return this.#scanOf(this.#table.layout.entries + index.prefix, range);
+    return this.#scanOf(this.#table.layout.entries + index.prefix, range, mayBePage);
   }
 
-  #scanOf(space: string, range: Range | undefined): Scan {
+  #scanOf(space: string, range: Range | undefined, mayBePage = true): Scan {
     const scan = scanOf(space, range);
-    if (typeof range?.after === 'object') assertNoCursor(space, range.after, this.#transaction);
+    const isPage = mayBePage && isNextPage(range);
+    if (typeof range?.after === 'object')
+      assertNoLongerKeys(space, range.after as readonly KeyPart[], isPage, this.#transaction);
     return scan;
   }
 
