@@ -252,8 +252,11 @@ test.skipIf(chromium === null)(
     const [peer, client, api, login] = await Promise.all(Array.from({ length: 4 }, freeAddress));
     const env = { JWT_SECRET: 'a'.repeat(64) };
     writeFileSync(`${cwd}/tokens`, 'write for-the-login-server');
-    // This is stricter than the guide: the port is on loopback, and --api-origin names no host.
-    const flags = `--bootstrap --cluster links --machine machine.ts --tokens-file tokens --peer-listen ${peer} --client-listen ${client} --http-listen off --api http=${api}`;
+    const port = await freePorts(1);
+    // The guide's own line, with the origin of this proxy.
+    const guide = read('docs/applications/web-application.md');
+    const origin = /^api-origin: (.+)/m.exec(guide)[1].replace('.example', `.test:${port}`);
+    const flags = `--bootstrap --cluster links --machine machine.ts --tokens-file tokens --peer-listen ${peer} --client-listen ${client} --http-listen off --api http=${api} --api-origin ${origin}`;
     const member = serve(flags.split(' '), cwd, env);
     onTestFinished(async () => void (await member.end('SIGKILL')));
     await Promise.all([built, member.said(/serves http/)]);
@@ -269,7 +272,6 @@ test.skipIf(chromium === null)(
       },
     }).start();
     onTestFinished(async () => void (await loginServer.end('SIGKILL')));
-    const port = await freePorts(1);
     await startProxy(cwd, port, { login, api });
     const browser = await launch(chromium, ['--host-resolver-rules=MAP links.test 127.0.0.1']);
     onTestFinished(() => browser.close());
