@@ -1,7 +1,7 @@
 /** Proves that the browser client stays with its cluster. The members' introductions are real. */
 import { expect, test, vi } from 'vitest';
 import { Introductions } from '../../../packages/api/src/machine/introductions.ts';
-import { after, fail, finish, open, useVirtualTime } from './cluster-double.ts';
+import { after, fail, finish, jwt, open, useVirtualTime } from './cluster-double.ts';
 
 useVirtualTime();
 
@@ -44,14 +44,14 @@ function start(name, id, log = [], status = {}) {
 }
 
 /** Returns a client whose URLs lead to `hosts`, and which has sent one command to the first. */
-async function openAt(hosts) {
+async function openAt(hosts, token?) {
   vi.mocked(Math.random).mockReturnValue(0);
   vi.stubGlobal('fetch', async (url, init) => {
     const [, host, ...segments] = url.split('/');
     await after(10);
     return hosts[host]?.answer(segments, init) ?? fail();
   });
-  const client = open({ urls: Object.keys(hosts).map((host) => `/${host}`) });
+  const client = open({ urls: Object.keys(hosts).map((host) => `/${host}`), token });
   expect(await finish([client.commands.book(0)])).toMatchObject([{ code: 'ok' }]);
   return client;
 }
@@ -125,6 +125,41 @@ test('a call does not run as the next user of its token', async () => {
   );
   await finish([client.commands.book(2)]);
   expect(own.log).toEqual(['0', '2']);
+});
+
+test.each([
+  ['stays the same', () => 'session', 'USER_CHANGED'],
+  ['is missing', () => undefined, 'USER_CHANGED'],
+  ['does not come', (isNext) => (isNext ? new Promise(() => {}) : 'session'), 'USER_CHANGED'],
+  ['changes', (isNext) => `session-${isNext}`, 'ok'],
+  ['is a JWT', () => jwt('ada', 1), 'ok'],
+])(
+  'a call whose user no member has named meets a login, and the token %s',
+  async (_, token, code) => {
+    const own = start('production', 1);
+    const hosts = { a: own };
+    let isNext = false;
+    const client = await openAt(hosts, () => token(isNext));
+    client.userChanged();
+    hosts.a = undefined;
+    setTimeout(() => {
+      [hosts.a, isNext] = [own, true];
+      client.userChanged();
+    }, 1000);
+    expect(await finish([client.commands.book(1), client.queries.guest()])).toMatchObject(
+      Array(2).fill({ code }),
+    );
+    expect(own.log).toEqual(code === 'ok' ? ['0', '1'] : ['0']);
+  },
+);
+
+test('a late answer for the previous user does not fail the calls of the next', async () => {
+  const own = Object.assign(start('production', 1), { caller: { id: 'ada' } });
+  const client = await openAt({ a: own });
+  setTimeout(() => client.userChanged(), 5);
+  await finish([client.queries.guest()]);
+  own.caller = { id: 'bob' };
+  expect(await finish([client.commands.book(1)])).toMatchObject([{ code: 'ok' }]);
 });
 
 test('commands work behind a proxy that hides the header, and name one that cuts the list', async () => {

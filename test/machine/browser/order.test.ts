@@ -183,3 +183,16 @@ test.each([
     ]);
   },
 );
+
+test("a first command that waits for its token does not take the next user's", async () => {
+  const log = network();
+  let token = after(5000).then(() => 'ada');
+  const { commands } = open({ token: () => token });
+  const saved = commands.save(0);
+  token = Promise.resolve('bob');
+  await finish([saved, commands.share(1)]);
+  expect(log).toEqual([
+    [0, 'ada'],
+    [1, 'bob'],
+  ]);
+});

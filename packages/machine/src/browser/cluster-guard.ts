@@ -28,10 +28,10 @@ const ROLLED_BACK = refusal(
   'WRONG_CLUSTER',
   `the cluster has lost entries that this client saw committed. To use the older data, ${REMEDY}`,
 );
-const OTHER_USER = refusal(
+export const OTHER_USER = refusal(
   421,
   USER_CHANGED,
-  'the token of this call has become that of another user. Call userChanged() at each login and logout',
+  'the user has changed since this call was made. Call userChanged() at each login and logout, and await earlier calls first',
 );
 const LIST_LOST = refusal(
   421,
@@ -80,6 +80,7 @@ export class ClusterGuard {
   check(url: string, token: string, isCommand = false, madeBy?: string): Check {
     const expected = madeBy?.startsWith(OPERATOR) ? undefined : madeBy;
     const listed = [...this.#checked.values()];
+    const learn = this.#users.learnerFor(token);
     const [askedAt, starts] = [performance.now(), this.#starts];
     const peer: Peer = { standing: 'unknown', isTrusted: false, member: 0, leader: 0 };
     this.#identity.challenge(peer);
@@ -94,7 +95,7 @@ export class ClusterGuard {
       // The answer to a command that has run is never hidden.
       if (refusal) return isCommand && !isHeld ? {} : { refusal };
       this.#urlsOfOthers.clear();
-      this.#users.learn(token, user);
+      learn(user);
       if (user !== (expected ?? user) && (isHeld || !isCommand)) return { refusal: OTHER_USER };
       if (isHeld && listed.includes(id)) return { refusal: LIST_LOST };
       const onIndex = (index: number): void => {

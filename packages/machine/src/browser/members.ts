@@ -126,10 +126,18 @@ export class Members {
   }
 
   userChanged(): void {
-    for (const call of this.#calls.keys()) if (call.token !== undefined) call.noteUser();
+    const inDoubt = [...this.#calls.keys()].filter((call) => call.beforeUserChange());
     this.policy.userChanges += 1;
     this.policy.users.forget();
     this.tokens.userChanged();
+    if (inDoubt.length > 0)
+      this.tokens.current().then(
+        (next) => {
+          for (const call of inDoubt) call.onNextToken(next);
+        },
+        // The calls stay in doubt.
+        () => {},
+      );
     for (const listener of [...this.onUserChange]) listener();
   }
 

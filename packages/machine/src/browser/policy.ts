@@ -11,7 +11,8 @@
  */
 import { OPERATOR } from '../introduction.ts';
 import type { Answer, Body, Outcome } from './attempts.ts';
-import { haveSameClaims, Users } from './users.ts';
+import { OTHER_USER } from './cluster-guard.ts';
+import { haveSameClaims, namesItsUser, Users } from './users.ts';
 
 const FIRST_BACKOFF = 50;
 const LAST_BACKOFF = 2000;
@@ -27,6 +28,8 @@ const REQUEST_LIFETIME = 10_000;
  * query may be waiting for a table index that another member's version of the code does not need.
  */
 const REFUSALS_PER_MEMBER = 5000;
+/** No member gives a user this name, so a call that expects it is refused. */
+const NOBODY = '-';
 
 /** Whether another member, or a later attempt, may do better. */
 export function isTransient(status: number, { error }: Body): boolean {
@@ -148,6 +151,8 @@ export class CallPolicy {
   #unnamed = 0;
   readonly #firstMember: number;
   #user: string | undefined;
+  /** The number of logins and logouts that may have given the token to another user. */
+  #doubts = 0;
   /**
    * When the call times out. It is undefined until the first attempt is sent, and then stays fixed.
    */
@@ -215,7 +220,26 @@ export class CallPolicy {
   /** Returns the user whom a member has first named for the token of this call, if any. */
   noteUser(): string | undefined {
     if (this.isSameUser()) this.#user ??= this.#client.users.of(this.token!);
-    return this.#user;
+    return this.#doubts > 0 ? NOBODY : this.#user;
+  }
+
+  /**
+   * Is called just before a login or logout counts. Returns whether the call needs `onNextToken`,
+   * since nothing tells a member whom to expect behind its token.
+   */
+  beforeUserChange(): boolean {
+    const { token } = this;
+    if (token === undefined || this.#facts.hasOwnToken) return false;
+    this.noteUser();
+    if (this.#user !== undefined || namesItsUser(token)) return false;
+    this.#doubts += 1;
+    return true;
+  }
+
+  /** Takes the token after a login or logout. If the call has the same, it would run as that user. */
+  onNextToken(next: string): void {
+    if (next === this.token) this.answer ??= OTHER_USER;
+    else this.#doubts -= 1;
   }
 
   next(now: number): Step {

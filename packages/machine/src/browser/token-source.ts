@@ -70,11 +70,16 @@ export class TokenSource {
    * command is waiting, so that `watchForDeadlock` can see it.
    */
   forQueued(name: string, signal: AbortSignal): Promise<string> {
-    const before = this.#latest;
+    let before = this.#latest;
     // A later call of the function may return the token of a later user.
-    const isOwn = (one: string): boolean =>
-      before === '' || one === before || haveSameClaims(one, before);
+    const isOwn = (one: string): boolean => one === before || haveSameClaims(one, before);
     const first = this.current(signal);
+    // No token shows yet who the user is. If the first call is busy renewing, a second one does.
+    if (this.#latest === '' && this.#awaited.size === 0)
+      this.current(signal).then(
+        (meanwhile) => (before = meanwhile),
+        () => {},
+      );
     const [again, askAgain] = this.#later(signal);
     const second = again.then(
       (token) => (token && isOwn(token) ? token : first),

@@ -7,17 +7,20 @@
 const MAX_TOKENS = 1000;
 
 export class Users {
-  readonly #byToken = new Map<string, string>();
+  #byToken = new Map<string, string>();
 
-  learn(token: string, user: string): void {
+  /** Returns a function that takes the token's user. After `forget`, that function has no effect. */
+  learnerFor(token: string): (user: string) => void {
     const users = this.#byToken;
-    users.delete(token);
-    if (users.set(token, user).size > MAX_TOKENS) users.delete(users.keys().next().value!);
+    return (user) => {
+      users.delete(token);
+      if (users.set(token, user).size > MAX_TOKENS) users.delete(users.keys().next().value!);
+    };
   }
 
   /** After a login or logout, the same token may be another user's. */
   forget(): void {
-    this.#byToken.clear();
+    this.#byToken = new Map();
   }
 
   /** Returns the `user` of an introduction, or undefined if no member has named it. */
@@ -34,6 +37,9 @@ export function haveSameClaims(one: string, other: string): boolean {
   const claims = lastingClaimsOf(one);
   return claims !== undefined && claims === lastingClaimsOf(other);
 }
+
+/** Whether the token is a JWT with a subject, and so cannot become another user's. */
+export const namesItsUser = (token: string): boolean => lastingClaimsOf(token) !== undefined;
 
 function lastingClaimsOf(token: string): string | undefined {
   try {
