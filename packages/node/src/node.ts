@@ -353,6 +353,7 @@ export class Member implements RunningNode {
 
     const { options, log } = this.#environment;
     const { code, sentence } = reason;
+    if (code === 'REPLAY_DIFFERS') this.#storage.onReplayDiffers?.();
     const report = writeReport(options.directory, this.#report(reason, thrown));
     this.#close(code, sentence);
 

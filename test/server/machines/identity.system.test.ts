@@ -3,7 +3,7 @@
  * the right class then finds its data, and a deliberate change can be declared. Initial members also
  * refuse other lists and other restored states.
  */
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { identityOf } from '../../../packages/replica/src/index.ts';
@@ -62,6 +62,25 @@ test('a start with another machine changes nothing, unless the change is declare
 
   writeFileSync(path.join(data, 'machine-identity'), '\0');
   await expect(startMember({ data, machine: tally })).rejects.toThrow('is damaged');
+});
+
+test('a machine that replays the log differently does not keep the directory', async () => {
+  const [running, data] = [temporaryFolder(), temporaryFolder()];
+  const node = await startMember({ data: running, machine: counter, config });
+  await node.propose(['add', 1]);
+  // The copy has no snapshot, as after a crash.
+  cpSync(running, data, { recursive: true });
+  await node.stop();
+
+  const other = () => Object.assign(tally(), { apply: () => 7 });
+  const wrong = await startMember({
+    data,
+    config,
+    machine: other,
+    previousMachine: 'class:Counter',
+  });
+  expect((await wrong.stopped).code).toBe('REPLAY_DIFFERS');
+  expect(await add({ data, machine: counter })).toBe(2);
 });
 
 test('initial members refuse another machine, and are renamed one by one', async () => {
@@ -154,6 +173,7 @@ test('0.10.0 reads the backups and directories, and its own adopt an identity', 
 
   const data = temporaryFolder();
   await add({ data, machine: counter }, createNode);
+  await expect(startMember({ data })).rejects.toThrow('belongs to a class, not to the key-value');
   expect(await add({ data, machine: tally })).toBe(2);
   await expect(startMember({ data, machine: counter })).rejects.toThrow('class:Tally');
   expect(await add({ data, machine: counter, previousMachine: 'class:Tally' })).toBe(3);

@@ -1,5 +1,8 @@
 /** Keeps a machine away from the data directory of another one. */
+import { existsSync } from 'node:fs';
+import path from 'node:path';
 import {
+  declaringChange,
   describeCommand,
   describeMachine,
   identityOfDefinition,
@@ -20,6 +23,7 @@ import {
   writeMachineMark,
   writeMachineRecord,
 } from '../../../store/src/level/index.ts';
+import { REPLAY_FILE } from './replay-file.ts';
 import type { Opening, StorageRefusal } from './storage.ts';
 
 /** The machine of a directory, or null if its record is damaged. Throws errors of the file system. */
@@ -48,12 +52,19 @@ export async function openFor(
       `${machineRecordFile(directory)} is damaged, so it is unknown which state machine the data belongs to. Delete that file, and start the member with the state machine that wrote the data.`,
     );
   }
+  const isUnmarked = owner.kind === 'unknown' && own.previous !== labelOf(owner);
+  // 0.10.0 names no class, but the store never writes this file.
+  if (isUnmarked && own.kind === 'store' && existsSync(path.join(directory, REPLAY_FILE))) {
+    return mismatch(
+      `The data in ${directory} belongs to a class, not to the key-value store. To run that class, give it as --machine FILE (machine of createNode). ${declaringChange(owner)}`,
+    );
+  }
   const why = owner.kind === 'unknown' ? null : whyNotContinue(owner, own);
   if (why !== null && !isUnused(directory)) return mismatch(`The data in ${directory} ${why}`);
 
-  const opening = await open();
-  if (opening.outcome !== 'open') return opening;
-  const isUnmarked = owner.kind === 'unknown' && own.previous !== labelOf(owner);
+  const opened = await open();
+  if (opened.outcome !== 'open') return opened;
+  const opening = { ...opened, onReplayDiffers: () => void recordMachine(directory, owner) };
   const { recovered } = opening;
   let refusal: StorageRefusal | null;
   if (isUnmarked && isDefinition(own) && hasState(recovered)) {

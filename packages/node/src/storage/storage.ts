@@ -23,6 +23,8 @@ export interface OpenedStorage {
   readonly rowsForgotten?: Promise<void>;
   /** Called when the machine has restored a snapshot. A refusal stops the member. */
   readonly onRestored?: () => StorageRefusal | null;
+  /** Gives the directory back to the machine that had it before this start. */
+  readonly onReplayDiffers?: () => void;
   /** Completes open writes, and releases the directory. */
   close(): Promise<void>;
   bytesOnDisk(): Promise<number>;

@@ -187,7 +187,7 @@ export function whyNotContinue(owner: MachineIdentity, own: MachineIdentity): st
   const [its, ours] = [describeMachine(owner), describeMachine(own)];
   const cause =
     its === ours
-      ? `belongs to another ${own.kind === 'class' ? 'class without a name, which has other methods' : 'definition without a name, which has other commands and fields'}.`
+      ? `belongs to another ${own.kind === 'class' ? 'class without a name: too few of their methods are equal' : 'definition without a name: they have too few commands and fields in common'}. A machine with a name may change freely.`
       : `belongs to ${its}, not to ${ours}.`;
   const remedy =
     owner.kind === 'store'
