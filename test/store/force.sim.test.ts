@@ -260,12 +260,16 @@ test('so is one of another cluster with the same name, unless it lists the survi
   const identity = { clusterId: 'c1', id: 2, incarnation: 'f'.repeat(32), name: 'n2' };
   const directory = await survivor();
   const [stranger, peer] = [scratch.fresh(), scratch.fresh()];
-  await createDirectory(stranger, identity, configuration);
-  const members = configuration.members.with(0, {
-    ...configuration.members[0],
-    incarnation: INCARNATION,
-  });
-  await createDirectory(peer, identity, { ...configuration, members });
+  const listing = (first) => {
+    const incarnations = [first, identity.incarnation, 'e'.repeat(32)];
+    const members = configuration.members.map((one, at) => ({
+      ...one,
+      incarnation: incarnations[at],
+    }));
+    return { ...configuration, members };
+  };
+  await createDirectory(stranger, identity, listing('d'.repeat(32)));
+  await createDirectory(peer, identity, listing(INCARNATION));
 
   expect(await forceConfiguration(directory, yes, undefined, [stranger])).toMatchObject({
     code: 'IDENTITY_MISMATCH',

@@ -14,7 +14,7 @@ import { scanLevelDirectory } from '../leveldb-reader/scan.ts';
 import { type Forcing, layOutForced, planForcing } from '../recovery/new-cluster.ts';
 import { recover } from '../recovery/recovery.ts';
 import {
-  incarnationsIn,
+  areOfDifferentClusters,
   type Salvage,
   type Salvaged,
   type Source,
@@ -97,7 +97,7 @@ async function force(
     if ('outcome' in candidate) return candidate;
     const { clusterId } = candidate.identity;
     if (clusterId !== identity.clusterId) return wrongCluster(other, clusterId, identity.clusterId);
-    if (incarnationsIn(candidate.sources).isDisjointFrom(incarnationsIn(own.sources))) {
+    if (areOfDifferentClusters(own.sources, candidate.sources)) {
       return namesake(other, directory, clusterId);
     }
     more.push(candidate);

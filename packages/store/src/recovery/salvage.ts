@@ -103,11 +103,22 @@ export function salvage(sources: readonly [Source, ...Source[]], fallback: Confi
   };
 }
 
-/** The incarnations that these directories know: their own, and those in every configuration. */
-export function incarnationsIn(sources: readonly Source[]): Set<string> {
+/**
+ * Whether two directories are known to belong to different clusters: one has a configuration that
+ * names the directories of all members, and yet they know no directory in common.
+ */
+export function areOfDifferentClusters(one: readonly Source[], other: readonly Source[]): boolean {
+  const [its, others] = [incarnationsIn(one), incarnationsIn(other)];
+  return (its.isComplete || others.isComplete) && its.known.isDisjointFrom(others.known);
+}
+
+function incarnationsIn(sources: readonly Source[]): { known: Set<string>; isComplete: boolean } {
   const known = new Set<string>();
+  let isComplete = false;
   const learn = (configuration: Configuration | null): void => {
-    for (const { incarnation } of configuration?.members ?? []) known.add(incarnation);
+    const incarnations = configuration?.members.map(({ incarnation }) => incarnation) ?? [];
+    for (const incarnation of incarnations) known.add(incarnation);
+    isComplete ||= incarnations.length > 0 && !incarnations.includes('');
   };
   for (const { scan, rows, incarnation } of sources) {
     known.add(incarnation);
@@ -118,7 +129,7 @@ export function incarnationsIn(sources: readonly Source[]): Set<string> {
     }
   }
   known.delete('');
-  return known;
+  return { known, isComplete };
 }
 
 function newestSnapshot(found: readonly Collection[]) {

@@ -51,7 +51,8 @@ test('all three switches show, and leave queries, imports and backups alone', as
   const requests = spyOn(globalThis, 'fetch');
   const refusal = { code: 'COMMANDS_PAUSED' };
   await expect(page.commands.order()).rejects.toMatchObject(refusal);
-  expect(requests.mock.settledResults.map(({ value }) => value.status)).toEqual([423]);
+  // The first answer introduces the member.
+  expect(requests.mock.settledResults.map(({ value }) => value.status)).toEqual([200, 423]);
   // An attempt that got no answer could still arrive after the pause.
   requests.mockRejectedValueOnce(new TypeError('lost'));
   await expect(page.commands.order()).rejects.toMatchObject({ ...refusal, outcome: 'unknown' });
