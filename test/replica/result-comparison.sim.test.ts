@@ -1,12 +1,14 @@
 /** Members of a class without a digest: which differences stop one, and which never do. */
 import { expect, test } from 'vitest';
+import { KvMachine } from '../../packages/kv/src/index.ts';
 import {
   COMPARED_ENTRIES,
   ResultHistory,
 } from '../../packages/replica/src/guards/result-history.ts';
 import { SnapshotHash } from '../../packages/replica/src/guards/snapshot-hash.ts';
-import { runClass } from '../soak/class-runs.ts';
+import { DIVERGENCES, runClass } from '../soak/class-runs.ts';
 import { TestCluster } from './cluster.ts';
+import { RowsCluster } from './rows-cluster.ts';
 import { NO_SESSION } from './table-cluster.ts';
 
 /** `own` is what differs between members. `noise` is in the snapshot, and is no part of the state. */
@@ -81,6 +83,7 @@ test.each([
     cluster.run(1000);
   }
   expect(states()).toEqual(UP);
+  expect([1, 2, 3].flatMap((id) => cluster.replica(id).differences)).toEqual([]);
   expect(cluster.replica(2).comparedIndex).toBeGreaterThan(0);
   expect(machines[1].snapshots > 0).toBe(needsSnapshots);
 });
@@ -100,6 +103,65 @@ test('a member is compared from its first entry after a snapshot', () => {
   restart(3);
   send('draw');
   cluster.run(5000);
+  expect(states()).toEqual(['up', 'up', 'STATE_DIVERGED']);
+});
+
+const NOISY = [{ noise: 1 }, { noise: 2 }, { noise: 3, drawn: 2 }];
+
+test('equal results outvote a member although all snapshots differ', () => {
+  const { cluster, send, restart, states } = clusterOf(NOISY);
+  send('draw');
+  cluster.run(8000);
+  cluster.crash(2);
+  cluster.run(8000);
+  restart(2);
+  cluster.run(8000);
+  expect(states()).toEqual(['up', 'up', 'STATE_DIVERGED']);
+});
+
+test('a voter that returns to a dispute sides with the member whose results it has', () => {
+  const { cluster, send, restart, states } = clusterOf(NOISY);
+  cluster.crash(2);
+  send('draw');
+  cluster.run(8000);
+  expect(cluster.replica(1).dispute).not.toBeNull();
+  restart(2);
+  cluster.run(8000);
+  expect(states()).toEqual(['up', 'up', 'STATE_DIVERGED']);
+});
+
+test.each([
+  ['sides with the member whose snapshot it has', {}, ['up', 'STATE_DIVERGED', 'up']],
+  ['has no vote if its snapshot is like no other', { noise: 1 }, ['disputed', 'disputed', 'up']],
+])('a member that has compared no results %s', (_, third, expected) => {
+  const { cluster, send, restart, states } = clusterOf([{}, { drawn: 2 }, third]);
+  send('draw');
+  cluster.settle();
+  cluster.call(3, { type: 'Snapshot' });
+  restart(3);
+  cluster.run(10_000);
+  expect(states()).toEqual(expected);
+  const outvoted = cluster.replica(1).differences.filter(({ isOutvoted }) => isOutvoted);
+  expect(outvoted.length).toBe(expected.includes('STATE_DIVERGED') ? 1 : 0);
+});
+
+test('results are compared in the pause after large snapshots that were equal', () => {
+  const chunks = 100_000;
+  const { cluster, machines, send, states } = clusterOf(
+    ['', '', '€'].map((unit) => ({ chunks, unit })),
+  );
+  send(1);
+  cluster.run(6000);
+  expect(machines[1].snapshots).toBe(1);
+  const compared = new Set();
+  cluster.watch(({ index, results }) => results && compared.add(index));
+  machines[3].own.drawn = 2;
+  for (let n = 0; n < 4; n += 1) {
+    send('draw');
+    cluster.run(1000);
+  }
+  expect([compared.size, machines[1].snapshots]).toEqual([4, 1]);
+  cluster.run(10_000);
   expect(states()).toEqual(['up', 'up', 'STATE_DIVERGED']);
 });
 
@@ -150,11 +212,52 @@ test('a member of 0.10.0 gets no report of results', () => {
   expect([...receivers].sort()).toEqual([1, 2]);
 });
 
+test('a member with its state in rows reports no results, since it hashes no snapshot', () => {
+  const machine = () => Object.assign(new KvMachine(), { digest: undefined });
+  const cluster = new RowsCluster({ machine, inMemory: [2] });
+  const { own } = cluster.options;
+  cluster.options.own = (id, given) => ({
+    ...own(id, given),
+    facts: (logged) => ({ ...given.facts(logged), machineIdentity: 'class:Cache' }),
+  });
+  for (const id of [1, 2, 3]) cluster.crash(id);
+  for (const id of [1, 2, 3]) cluster.start(id);
+  cluster.introduce();
+  const senders = new Set();
+  cluster.watch(({ from, results }) => results && senders.add(from));
+  cluster.run(3000);
+  expect([...senders]).toEqual([2]);
+});
+
+const hashOf = (...chunks) => new SnapshotHash(chunks.values()).step();
+
+test.each([
+  (id, owner) => [id, owner],
+  (id, owner) => ['seat', id, owner],
+  (id, owner) => [id, [owner]],
+  (id, owner) => [id, { owner }],
+  (id, owner) => ({ id, owner }),
+  (id, owner) => ({ id, owner, extras: [] }),
+  (id, owner) => ({ id, owners: [owner] }),
+  (id, owner) => ['seat', { id, owner }],
+  (id, owner) => ({ seat: { id, owner } }),
+])('the hash of a snapshot tells who owns what in chunks of %s', (chunk) => {
+  const hash = hashOf(chunk('A1', 'ann'), chunk('A2', 'bob'));
+  expect(hashOf(chunk('A2', 'bob'), chunk('A1', 'ann'))).toBe(hash);
+  expect(hashOf(chunk('A1', 'bob'), chunk('A2', 'ann'))).not.toBe(hash);
+});
+
 test('the hash of a snapshot ignores order and chunks, but not who owns what', () => {
-  const hashOf = (...chunks) => new SnapshotHash(chunks.values()).step();
   const [a, b, c] = Object.entries({ a: 1, b: 2, c: 3 });
   expect(hashOf([a, b], [c])).toBe(hashOf([c, b, a]));
   expect(hashOf(['x', [a, b]], ['x', [c]])).toBe(hashOf(['x', [b]], ['x', [c, a]]));
+  expect(hashOf(['x', [a, b]], ['x', [c]])).toBe(hashOf(['x', [a, b, c]]));
+  expect(hashOf({ of: 'x', all: [1, 2] }, { of: 'x', all: [3] })).toBe(
+    hashOf({ of: 'x', all: [3, 2, 1] }),
+  );
+  const ids = [...Array(50).keys()];
+  expect(hashOf(ids.slice(0, 48), ids.slice(48))).toBe(hashOf(ids.slice(3), ids.slice(0, 3)));
+  expect(hashOf({ a: 1, b: 2 }, { c: 3, d: 4 })).toBe(hashOf({ a: 1, c: 3 }, { d: 4, b: 2 }));
   expect(hashOf({ x: { a: 1 } }, { x: { b: 2 } })).toBe(hashOf({ x: { b: 2, a: 1 } }));
   expect(hashOf([a, b])).not.toBe(hashOf(Object.entries({ a: 2, b: 1 })));
   expect(hashOf({ a: 1, b: 2 })).not.toBe(hashOf({ a: 2, b: 1 }));
@@ -172,7 +275,7 @@ test('histories that began at different entries agree, also when they have wrapp
   expect([early.hashOf(from, last) > 0, early.hashOf(first, last)]).toEqual([true, null]);
 });
 
-test.each(['one', 'all'])('a seed finds that %s of the members diverged', (divergence) => {
+test.each(DIVERGENCES)('a seed finds the divergence %s', (divergence) => {
   const { alarm, secondsToFind } = runClass('1', divergence);
   expect(alarm).not.toBeNull();
   expect(secondsToFind).toBeLessThan(60);

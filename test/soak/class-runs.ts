@@ -10,26 +10,37 @@ import { type Draw, drawFrom, one } from './draw.ts';
 
 type Balance = [name: string, amount: number];
 
+interface Layout {
+  /** The chunks for some of the balances. */
+  write(part: Balance[]): unknown[];
+  read(chunk: never): Balance[];
+}
+
 /** How a class cuts its balances into chunks, and reads them again. */
 const LAYOUTS = {
-  lists: { write: (part: Balance[]) => part, read: (chunk: never) => chunk },
-  tagged: { write: (part: Balance[]) => ['balances', part], read: ([, part]: never[]) => part! },
+  lists: { write: (part) => [part], read: (chunk) => chunk },
+  tagged: { write: (part) => [['balances', part]], read: ([, part]: [string, Balance[]]) => part },
   objects: {
-    write: (part: Balance[]) => ({ balances: Object.fromEntries(part) }),
+    write: (part) => [{ balances: Object.fromEntries(part) }],
     read: ({ balances }: { balances: object }) => Object.entries(balances),
   },
+  pairs: { write: (part) => part, read: (pair) => [pair] },
+  records: {
+    write: (part) => part.map(([name, amount]) => ({ name, amount })),
+    read: ({ name, amount }: { name: string; amount: number }) => [[name, amount]],
+  },
   /** The hashes of such snapshots differ with their order. */
-  text: { write: JSON.stringify, read: JSON.parse },
-};
+  text: { write: (part) => [JSON.stringify(part)], read: JSON.parse },
+} satisfies Record<string, Layout>;
 
 interface Behaviour {
-  readonly layout: (typeof LAYOUTS)[keyof typeof LAYOUTS];
-  /** For the order of the chunks. */
+  readonly layout: Layout;
+  /** For the order and the sizes of the chunks. */
   readonly draw: Draw;
   /** Code outside the class, which formats its results. */
   readonly helper: (balance: number) => unknown;
-  /** What this member adds to a deposit. */
-  readonly error: () => number;
+  /** Lets this member spoil the balances, after a deposit to that account. */
+  readonly spoil: (balances: Map<string, number>, name: string) => void;
 }
 
 class Bank {
@@ -42,9 +53,9 @@ class Bank {
   }
 
   apply([name, amount]: Balance): unknown {
-    const balance = (this.#balances.get(name) ?? 0) + amount + this.behaviour.error();
-    this.#balances.set(name, balance);
-    return this.behaviour.helper(balance);
+    this.#balances.set(name, (this.#balances.get(name) ?? 0) + amount);
+    this.behaviour.spoil(this.#balances, name);
+    return this.behaviour.helper(this.#balances.get(name)!);
   }
 
   query(): null {
@@ -56,13 +67,13 @@ class Bank {
     const rest = [...this.#balances];
     const shuffled = rest.slice().map(() => rest.splice(draw(rest.length), 1)[0]!);
     const chunks: unknown[] = [];
-    while (shuffled.length > 0) chunks.push(layout.write(shuffled.splice(0, 4)));
+    while (shuffled.length > 0) chunks.push(...layout.write(shuffled.splice(0, 1 + draw(8))));
     return chunks.values();
   }
 
   restore(chunks: Iterable<unknown>): void {
     const { read } = this.behaviour.layout;
-    this.#balances = new Map([...chunks].flatMap((chunk) => read(chunk as never) as Balance[]));
+    this.#balances = new Map([...chunks].flatMap((chunk) => read(chunk as never)));
   }
 }
 
@@ -73,11 +84,15 @@ class NewBank extends Bank {
   }
 }
 
-/** `one`: a member miscounts once. `all`: every member draws other amounts. */
-export type Divergence = 'none' | 'one' | 'all';
+/**
+ * `one`: a member swaps two balances once, which no later result shows. `unwitnessed`: a sound member
+ * then restarts from a snapshot, too. `all`: every member draws other amounts.
+ */
+export const DIVERGENCES = ['one', 'unwitnessed', 'all'] as const;
+export type Divergence = 'none' | (typeof DIVERGENCES)[number];
 
 export interface ClassRun {
-  /** Null unless a member has stopped, or has stopped serving. */
+  /** Null unless a member has stopped, or has stopped serving. A single culprit must have stopped. */
   readonly alarm: string | null;
   /** Null unless the run has failed for another reason. */
   readonly failure: string | null;
@@ -95,30 +110,42 @@ const DIVERGED_SECONDS = 65;
 export function runClass(seed: string, divergence: Divergence): ClassRun {
   const draw = drawFrom(hash64(seed).lo);
   const isSound = divergence === 'none';
-  const layoutName = one(draw, Object.keys(LAYOUTS) as (keyof typeof LAYOUTS)[]);
+  const isUnwitnessed = divergence === 'unwitnessed';
+  const hasCulprit = isUnwitnessed || divergence === 'one';
+  // A member that has compared no results can only take a side by its snapshot.
+  const names = Object.keys(LAYOUTS).filter((name) => !isUnwitnessed || name !== 'text');
+  const layoutName = one(draw, names as (keyof typeof LAYOUTS)[]);
   // Results and snapshots that both differ cannot be told from a divergence.
-  const editsHelper = layoutName !== 'text' && draw(3) > 0;
+  const editsHelper = layoutName !== 'text' && !isUnwitnessed && draw(3) > 0;
   let restores = 0;
   const culprit = 1 + draw(3);
+  const third = `n${1 + (culprit % 3)}`;
+  let accounts = 0;
+  let falseAlarm: string | null = null;
   let world!: { now: number; acting: { id: number } | null };
   let wrongSince = Infinity;
 
   const create = (Class: typeof Bank) => (): GuardedClass => {
     const id = world?.acting?.id;
     const unit = editsHelper ? one(draw, ['EUR', '€']) : 'EUR';
-    const error = (): number => {
-      const isOnce = divergence === 'one' && id === culprit && wrongSince === Infinity;
-      if (world.now < 2_000_000 || !(isOnce || divergence === 'all')) return 0;
+    const spoil = (balances: Map<string, number>, name: string): void => {
+      const isOnce = hasCulprit && id === culprit && wrongSince === Infinity;
+      if (world.now < 2_000_000 || !(isOnce || divergence === 'all')) return;
+      const balance = balances.get(name)!;
+      if (isOnce) {
+        const other = [...balances].find(([, amount]) => amount !== balance);
+        if (other === undefined) return;
+        balances.set(name, other[1]).set(other[0], balance);
+      } else balances.set(name, balance + 1 + draw(1000));
       wrongSince = Math.min(wrongSince, world.now);
-      return 1 + draw(1000);
     };
     const helper = (balance: number): string => `${balance} ${unit}`;
-    return new GuardedClass(new Class({ layout: LAYOUTS[layoutName], draw, helper, error }));
+    return new GuardedClass(new Class({ layout: LAYOUTS[layoutName], draw, helper, spoil }));
   };
   const workload = () => ({
     next: (from: { integer(lowest: number, highest: number): number }) => ({
       f: 'deposit',
-      command: [`account ${from.integer(1, 30)}`, from.integer(1, 9)],
+      command: [`account ${hasCulprit ? ++accounts : from.integer(1, 30)}`, from.integer(1, 9)],
       output: () => null,
     }),
   });
@@ -131,27 +158,42 @@ export function runClass(seed: string, divergence: Divergence): ClassRun {
     name: 'classes',
     cluster: {
       voters: isSound ? one(draw, [2, 3, 3, 5]) : 3,
-      snapshot: { everyEntries: one(draw, [10, 40, 1000]), keep: 0, storedBytes: 0 },
+      snapshot: {
+        everyEntries: isUnwitnessed ? 1000 : one(draw, [10, 40, 1000]),
+        keep: 0,
+        storedBytes: 0,
+      },
     },
     workload: {
       kind: 'own',
       clients: 3,
-      rate: one(draw, [2, 20]),
+      rate: isUnwitnessed ? 20 : one(draw, [2, 20]),
       duplicates: '20%',
       for: `${isSound ? SOUND_SECONDS : DIVERGED_SECONDS}s`,
     },
+    faults: isUnwitnessed
+      ? [
+          { at: '2300ms', snapshot: third },
+          { at: '2400ms', crash: third, restart: '100ms' },
+        ]
+      : [],
     swarm: isSound ? ['process', 'partition', 'clients'] : 'none',
   });
   if (!read.ok) throw new Error(read.problems[0]!.message);
   const result = run(scenarioToPlan(read.scenario, seed, { own: true }), {
     own: { ...checked, model, forRun: () => checked },
-    rules: ['S23'],
+    // The rule would end the run before the culprit has stopped.
+    rules: hasCulprit ? [] : ['S23'],
     observers: (view) => {
       world = view as never;
       return [
         {
           // As after a power cut. Otherwise a replay with changed results would stop the member.
           onCrash: (member) => void Object.assign(member, { replayRecords: [] }),
+          onStep: ({ id, name, replica }) => {
+            if (hasCulprit && id !== culprit && replica?.dispute)
+              falseAlarm = `${name} stops serving, although its state is sound`;
+          },
           onRestore: () => {
             restores += 1;
           },
@@ -160,13 +202,17 @@ export function runClass(seed: string, divergence: Divergence): ClassRun {
     },
   });
 
-  const { sentence } = result;
-  const isAlarm = result.check === 'S23.false-alarm' || /differs from that of/.test(sentence ?? '');
+  const sentence = falseAlarm ?? result.sentence;
+  const stopped = /\bn(\d) stopped .* differs from that of/.exec(sentence ?? '')?.[1];
+  const isAlarm = hasCulprit
+    ? stopped === `${culprit}`
+    : stopped !== undefined || result.check === 'S23.false-alarm';
   return {
     restores,
     hashedSnapshots: result.notes['digest:snapshot'] ?? 0,
     alarm: isAlarm ? sentence : null,
-    failure: isAlarm || result.verdict === 'pass' ? null : (sentence ?? result.reason),
+    failure:
+      falseAlarm ?? (isAlarm || result.verdict === 'pass' ? null : (sentence ?? result.reason)),
     secondsToFind: (world.now - wrongSince) / 1_000_000,
     upgrades: result.faults.upgrade ?? 0,
   };

@@ -5,7 +5,7 @@
  */
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
-import { runClass } from './class-runs.ts';
+import { DIVERGENCES, runClass } from './class-runs.ts';
 import { Report } from './report.ts';
 
 const SEEDS_PER_DIVERGENCE = 10;
@@ -31,12 +31,12 @@ for (let n = 1; n <= seeds; n += 1) {
   if (n % 100 === 0) report.progress(`${n} seeds`);
   if (n % SEEDS_PER_DIVERGENCE !== 0) continue;
 
-  const divergence = n % (2 * SEEDS_PER_DIVERGENCE) === 0 ? 'one' : 'all';
+  const divergence = DIVERGENCES[(n / SEEDS_PER_DIVERGENCE) % DIVERGENCES.length]!;
   const { alarm, failure, secondsToFind } = runClass(seed, divergence);
   if (alarm !== null && secondsToFind >= 0 && secondsToFind <= MOST_SECONDS) {
     totals.found += 1;
     totals.slowestFind = Math.max(totals.slowestFind, secondsToFind);
-  } else wrong.push(`seed ${seed}, with ${divergence} diverged: ${failure ?? 'not found in time'}`);
+  } else wrong.push(`seed ${seed}, divergence '${divergence}': ${failure ?? 'not found in time'}`);
 }
 
 const { upgrades, restores, hashedSnapshots, found, slowestFind } = totals;

@@ -181,8 +181,9 @@ function peerTuple(m: Exclude<MemberMessage, Frequent>): unknown[] {
       const tuple = [n, from, to, term, m.index, m.version, m.digest];
       const check = m.check === undefined ? null : CHECKS.indexOf(m.check);
       if (m.results !== undefined) {
-        const { since, hash, differedAt, isDoubted, pause } = m.results;
-        return [...tuple, null, m.isAccepted === true, [since, hash, differedAt, isDoubted, pause]];
+        const { since, hash, differedAt, differsFrom, isDoubted, isOutvoted, pause } = m.results;
+        const results = [since, hash, differedAt, differsFrom, isDoubted, isOutvoted, pause];
+        return [...tuple, null, m.isAccepted === true, results];
       }
       if (m.isAccepted) return [...tuple, check, true];
       return check === null ? tuple : [...tuple, check];
@@ -363,12 +364,18 @@ function readDigest(t: readonly unknown[], from: number, to: number, term: numbe
 }
 
 function readResults(value: unknown): ResultReport {
-  const [since, hash, differedAt, isDoubted, pause] = field.tuple(value, 5, 'results');
+  const [since, hash, differedAt, differsFrom, isDoubted, isOutvoted, pause] = field.tuple(
+    value,
+    7,
+    'results',
+  );
   return {
     since: field.natural(since, 'since'),
     hash: hash === null ? null : field.uint32(hash, 'hash'),
     differedAt: field.natural(differedAt, 'differedAt'),
+    differsFrom: field.list(differsFrom, 'differsFrom').map((id) => field.identity(id, 'a member')),
     isDoubted: field.flag(isDoubted, 'isDoubted'),
+    isOutvoted: field.flag(isOutvoted, 'isOutvoted'),
     pause: field.natural(pause, 'pause'),
   };
 }

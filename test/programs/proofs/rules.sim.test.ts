@@ -112,8 +112,8 @@ describe('SAME, which only a cluster has, catches', () => {
         also: [
           {
             file: 'packages/replica/src/guards/state-comparison.ts',
-            find: '!this.#hasDigest || !this.#member.isLeader) return Infinity;',
-            replace: 'true) return Infinity;',
+            find: 'if (!isLeader) return Infinity;',
+            replace: 'return Infinity;',
           },
         ],
       },

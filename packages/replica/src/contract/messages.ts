@@ -97,8 +97,12 @@ export interface ResultReport {
   readonly hash: number | null;
   /** An index up to which the results of the two members have differed, or 0. */
   readonly differedAt: Index;
+  /** The members whose results have differed from the sender's. */
+  readonly differsFrom: readonly MemberId[];
   /** Whether the sender's state is disputed, and needs snapshots whatever the results are. */
   readonly isDoubted: boolean;
+  /** Whether the sender has seen a majority on its side, and the receiver against it. */
+  readonly isOutvoted: boolean;
   /** The ms that the leader is to wait before the next round. */
   readonly pause: number;
 }

@@ -52,7 +52,7 @@ const KEPT_ROUNDS = 64;
 
 export class StateComparison {
   readonly dispute: Dispute;
-  /** Present for a class without a digest. */
+  /** Present for a class without a digest, unless the member keeps its state in rows. */
   readonly results: ResultComparison | null;
   readonly #member: Member;
   readonly #machine: StateMachine;
@@ -96,9 +96,10 @@ export class StateComparison {
     this.#replacement = replacement;
     this.dispute = new Dispute(member, replacement, (report) => this.#counts(report));
     this.#hasRows = hasCheckableRows(machine);
-    this.results = lacksDigest(machine)
-      ? new ResultComparison(member, peers, (index, digest) => this.#send(index, digest))
-      : null;
+    this.results =
+      lacksDigest(machine) && member.state.disk === null
+        ? new ResultComparison(member, peers, (index, digest) => this.#send(index, digest))
+        : null;
     this.#version = versionOf(machine);
     this.#busyAt = member.now + MIN_INTERVAL;
     this.#idleAt = this.#busyAt;
@@ -232,6 +233,7 @@ export class StateComparison {
         this.dispute.isAccepted && report.digest !== '' && report.check !== 'failed';
       const results = report.digest === '' ? null : this.results;
       if (results?.reaches(to) === false) continue;
+      const isOutvoted = this.#differences.get(to)?.isOutvoted === true;
       const message = {
         type: 'StateDigest',
         from,
@@ -239,7 +241,7 @@ export class StateComparison {
         term: 0,
         index,
         ...report,
-        ...(results && { results: results.reportFor(to, index) }),
+        ...(results && { results: results.reportFor(to, index, isOutvoted) }),
       } as const;
       transport.send(isAccepted ? { ...message, isAccepted } : message);
     }
@@ -276,7 +278,11 @@ export class StateComparison {
   #compare(index: Index, round: Round, report: Report): void {
     const { id: self, raft, now, config } = this.#member;
     const own = report.digest;
-    const majority = majorityIn(round, raft.configuration, (one) => this.#counts(one));
+    // Members that agree only by their results have different digests, so they tell of a majority.
+    const majority =
+      majorityIn(round, raft.configuration, (one) => this.#counts(one)) ??
+      [...round.values()].find((one) => one.results?.isOutvoted && one.digest !== own)?.digest ??
+      null;
     for (const [other, its] of round) {
       if (other === self || index < (this.#differences.get(other)?.index ?? 0)) continue;
       if (its.check === 'failed') this.#differences.delete(other);
@@ -284,7 +290,8 @@ export class StateComparison {
         this.#differences.delete(other);
         this.agreedIndex = Math.max(this.agreedIndex, index);
       } else {
-        const isOutvoted = majority === own && this.#counts(its);
+        const isOutvoted =
+          majority === own && this.#counts(its) && (this.results?.differsFrom(other) ?? true);
         const isChecking = its.check === 'unchecked' || report.check === 'unchecked';
         this.#differences.set(other, {
           id: other,
