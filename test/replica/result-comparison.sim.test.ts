@@ -39,9 +39,11 @@ class Edited extends Sum {}
 
 function clusterOf(owns) {
   const machines = {};
+  const warnings = [];
   const cluster = new TestCluster({
     members: owns.length,
     raiseLevelAfter: 0,
+    tracer: (id) => ({ onOnlyResultsDiffer: (other) => warnings.push(`${id}-${other}`) }),
     own: (id, { facts }) => {
       const { Class = Sum, isOld = false, ...own } = owns[id - 1];
       machines[id] = new Class(own);
@@ -54,6 +56,7 @@ function clusterOf(owns) {
   return {
     cluster,
     machines,
+    warnings,
     send: (command, session = NO_SESSION) =>
       cluster.call(cluster.leader(), { type: 'Command', ...session, command }),
     restart(id) {
@@ -86,6 +89,15 @@ test.each([
   expect([1, 2, 3].flatMap((id) => cluster.replica(id).differences)).toEqual([]);
   expect(cluster.replica(2).comparedIndex).toBeGreaterThan(0);
   expect(machines[1].snapshots > 0).toBe(needsSnapshots);
+});
+
+test('results that differ beside equal snapshots are reported once for each pair', () => {
+  const { cluster, send, warnings } = clusterOf([{}, {}, { unit: '€' }]);
+  for (let n = 0; n < 8; n += 1) {
+    send(1);
+    cluster.run(1000);
+  }
+  expect(warnings.sort()).toEqual(['1-3', '2-3', '3-1', '3-2']);
 });
 
 test.each([0, 5000])('one wrong result stops its member, with %i more chunks', (chunks) => {

@@ -17,7 +17,7 @@ import { type Requests, withCallers } from './driver/callers.ts';
 import { type Asker, ReplicaDriver, type ReplicaDriverOptions } from './driver/driver.ts';
 import { servedMachine } from './driver/served-machine.ts';
 import type { TableSupervisor } from './driver/supervisor.ts';
-import { stuckWatch } from './health/machine-guards.ts';
+import { describeOtherResults, stuckWatch } from './health/machine-guards.ts';
 import { entriesOf } from './health/status.ts';
 import { addressesOf, announcedFacts } from './join/advertised-addresses.ts';
 import { beginningOf } from './join/beginning.ts';
@@ -209,6 +209,10 @@ export class Wiring {
         onRestored: context.onRestored,
         // A quick repair could end between two polls, and would then be missing from the log.
         onCorruption: () => context.environment.problems.list(),
+        onOnlyResultsDiffer: (id) => {
+          const sentence = describeOtherResults(this.driver.replica, id);
+          context.environment.log({ type: 'MachineFailed', sentence });
+        },
         onFatalError: context.onFatalError,
       },
     });

@@ -53,6 +53,8 @@ export interface ReplicaDriverHost {
   onRestored(): void;
   /** The rows have failed a check. */
   onCorruption?(): void;
+  /** See `Tracer.onOnlyResultsDiffer`. */
+  onOnlyResultsDiffer?(id: MemberId): void;
   /**
    * Called with each role that the member takes, even if it has lost it by the end of the turn. It
    * is also called when the state is found wrong, or is sound again.
@@ -473,6 +475,10 @@ export class ReplicaDriver implements Transport, Tracer {
   onQueryError(thrown: unknown): void {
     const cause = thrown instanceof Error ? thrown.stack : thrown;
     this.#log({ type: 'MachineFailed', sentence: `A query failed: ${String(cause)}` });
+  }
+
+  onOnlyResultsDiffer(id: MemberId): void {
+    this.#host.onOnlyResultsDiffer?.(id);
   }
 
   onRestore(): void {

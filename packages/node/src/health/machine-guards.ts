@@ -49,6 +49,9 @@ export function describeDifferences(
   return new Map(disputed === null ? messages : [...messages, [`${replica.id}`, disputed]]);
 }
 
+export const describeOtherResults = (replica: Replica, id: MemberId): string =>
+  `The class gave other results on ${nameOf(replica, id)} than on ${nameOf(replica, replica.id)}, but their snapshots hold the same values, so both go on serving. That is harmless if you have edited code that formats results. Otherwise the states may differ in an order, or in data that snapshot() leaves out or restore() changes. Give the class a digest(), which decides it. See 'Which states are compared' in docs/applications/replayed-machines.md`;
+
 function describeDispute(replica: Replica, environment: NodeEnvironment): string | null {
   const { dispute, id } = replica;
   if (dispute === null) return null;

@@ -9,6 +9,7 @@ import type {
   Effects,
   Entry,
   Index,
+  MemberId,
   Message,
   PeerMessage,
   Persist,
@@ -427,6 +428,8 @@ export interface Tracer {
   onRead?(requestId: number, mode: ReadMode, readIndex: Index, appliedIndex: Index): void;
   /** @internal The rows of a state on disk have failed a check. */
   onCorruption?(): void;
+  /** @internal Called once for a member with other results, whose snapshot shows no other state. */
+  onOnlyResultsDiffer?(id: MemberId): void;
   /** A query threw, which fails only that query. */
   onQueryError?(thrown: unknown): void;
   /**

@@ -46,6 +46,7 @@ export class ResultComparison {
   readonly #peers: KnownPeers;
   readonly #onDigest: (index: Index, digest: string) => void;
   readonly #pairs = new Map<MemberId, Pair>();
+  readonly #warnedOf = new Set<MemberId>();
   #hashing: { readonly index: Index; readonly hash: SnapshotHash } | null = null;
   /** The pause that this member's report asks for. */
   #pause = 0;
@@ -197,6 +198,10 @@ export class ResultComparison {
       const pair = this.#pairs.get(id)!;
       this.#compareResults(pair, index, results!);
       if (!haveOneState(self, id, round)) continue;
+      if (this.differsFrom(id) && !this.#warnedOf.has(id)) {
+        this.#warnedOf.add(id);
+        this.#member.tracer?.onOnlyResultsDiffer?.(id);
+      }
       pair.equalAt = Math.max(pair.equalAt, index);
       pair.since = Math.max(pair.since, index);
     }
