@@ -95,7 +95,8 @@ function flattened(settings) {
 describe('settings', () => {
   test("serve, and a member without options, have production's", async () => {
     expect(await ofRealMember(ofServe())).toEqual(PRODUCTION);
-    expect(await ofRealMember({ insecure: true, names: ofServe().names })).toEqual(PRODUCTION);
+    const { names, credentials } = ofServe();
+    expect(await ofRealMember({ insecure: true, names, credentials })).toEqual(PRODUCTION);
   });
 
   test('the timeout of a transfer follows --election-timeout', () => {
