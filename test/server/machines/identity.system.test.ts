@@ -171,6 +171,17 @@ test('0.10.0 reads the backups and directories, and its own adopt an identity', 
   const { readBackup } = await importReleased(released, 'packages/store/dist/level/index.js');
   expect(readBackup((await backupOfCounter()).file).outcome).toBe('ok');
 
+  const ofStore = { data: temporaryFolder(), config };
+  const store = await startMember(ofStore, createNode);
+  await store.propose(['put', '', 'key', 1]);
+  await store.snapshot();
+  await store.stop();
+  const unfit = () => Object.assign(tally(), { restore: () => JSON.parse('') });
+  await (await startMember({ ...ofStore, machine: unfit })).stopped;
+  expect(await (await startMember(ofStore)).query(['get', '', 'key'])).toMatchObject({
+    item: { value: 1 },
+  });
+
   const data = temporaryFolder();
   await add({ data, machine: counter }, createNode);
   await expect(startMember({ data })).rejects.toThrow('belongs to a class, not to the key-value');

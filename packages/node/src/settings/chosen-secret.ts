@@ -12,11 +12,13 @@ const PLACEHOLDERS: readonly RegExp[] = [
   /^(\$+(env:)?[a-z_]\w*|%+\w+%+|@+\w+@+|\{(\w+|[a-z-]+)\}|\(\(.+\)\)|<.+>|\[.+\]|`.+`)$/i,
   // The name of a variable, or what JavaScript makes of one that is not set.
   /^_*[A-Z]+(_+[A-Z]+)+(_+V?\d{1,4})?_*$|\bundefined\b/,
-  // Where a secret is kept, or how it is shown when it is masked.
-  /^([a-z]+:\/\/|vault:|\/(run|etc|var)\/|\*+$)/,
+  // Where a secret is kept, or how it is shown when it is encrypted or masked.
+  /^([a-z]+:\/\/|vault:|ENC\[|\/(run|etc|var)\/|\*+$)/,
   // What a manual asks its reader to replace.
   /(?<!ex)change[-_ ]?(me|this)|replace[-_ ]?(me(?!nt)|this|with)|placeholder/i,
-  /^(your|insert|todo|example)\D*(token|secret|password)\D*\d{0,4}$|(token|secret)[-_ ]?(goes[-_ ]?)?here/i,
+  /(token|secret)[-_ ]?(goes[-_ ]?)?here/i,
+  // The same, unless it has a random part of hexadecimal digits.
+  /^(your|insert|todo|example)(?!.*(?=\d*[a-f]+\d)[0-9a-f]{8}).*(token|secret|password)/i,
 ];
 
 /** Random bytes and long texts could match a pattern by chance. */

@@ -20,7 +20,15 @@
  * A record with a wrong CRC32C is ignored, whether it is damaged or comes from another cluster or
  * incarnation.
  */
-import { closeSync, openSync, readFileSync, renameSync, writeFileSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import path from 'node:path';
 import { crc32c } from '../../../codec/src/index.ts';
 import type { Index } from '../../../core/src/index.ts';
@@ -45,9 +53,13 @@ export class ReplayFile implements ReplayLog {
     this.#trimmed = snapshotIndex;
   }
 
-  /** Returns the records after the snapshot, and rewrites the file with only those. */
+  /**
+   * Returns the records after the snapshot, and rewrites the file with only those. Only the first
+   * record creates the file, which therefore shows that a user's machine has run in this directory.
+   */
   take(): readonly ReplayRecord[] {
     this.close();
+    if (!existsSync(this.#file)) return [];
     const records = this.#read().filter(({ index }) => index > this.#trimmed);
     try {
       // This also cuts off a torn record, after which all later ones would be misaligned.

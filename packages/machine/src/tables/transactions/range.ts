@@ -111,7 +111,7 @@ export function assertNoLongerKeys(
     isAsLong(names.seek(before, space + AFTER, false))
   )
     throw new TypeError(
-      `\`after\` of a range is ambiguous: ${describeKey(parts)} may be a whole key, and longer keys begin with it. To go on with those keys, as for the next page, write from: [...key, -Infinity]. ${HOW_TO_SKIP}, such as ['docs\\0'] for ['docs'], or [8] for [7]`,
+      `\`after\` of a range is ambiguous: ${describeKey(parts)} may be a whole key, and longer keys begin with it. To go on with those keys, as for the next page, write from: [...key, -Infinity]. ${HOW_TO_SKIP}, such as ['docs\\0'] for ['docs'], or among whole numbers [8] for [7]`,
     );
 }
 
@@ -121,7 +121,7 @@ export function assertNotRepeated(space: string, after: Key, names: Names): void
   const first = names.seek(from, from + AFTER, false);
   if (first === undefined || names.seek(`${first}\0`, from + AFTER, false) === undefined) return;
   throw new TypeError(
-    `\`after\` of a range is ambiguous: several rows have the index key ${typeof after === 'object' ? describeKey(after) : describePart(after)}, and a page may have ended among them. To read pages, add the row's key to the index key, as in (row, id) => [row.age, id]. ${HOW_TO_SKIP}, such as 'docs\\0' for 'docs', or 8 for 7`,
+    `\`after\` of a range is ambiguous: several rows have the index key ${typeof after === 'object' ? describeKey(after) : describePart(after)}, and a page may have ended among them. To read pages, add the row's key to the index key, as in (row, id) => [row.age, id], and raise \`version\`. ${HOW_TO_SKIP}, such as 'docs\\0' for 'docs', or among whole numbers 8 for 7`,
   );
 }
 
