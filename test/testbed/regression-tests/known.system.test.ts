@@ -115,13 +115,13 @@ describe('three bugs in one machine', () => {
     const { stdout } = await runInProcess({ cwd }, 'corpus', 'merge', 'all.ndjson');
     expect(stdout).toContain(`PASS only known findings, in ${whole.failed} runs`);
     expect(stdout).toContain('note: the known finding "no debt" did not occur');
-    const [, example] = /in close, in \d+ runs: next week\n.* (run short.yaml --seed \d+)/.exec(
-      stdout,
-    );
+    // Only a finding with which a run has ended has an example.
+    const [, operation, example] =
+      /in (\w+), in \d+ runs?: next week\n.* (run short.yaml --seed \d+)/.exec(stdout);
     expect(await json(cwd, example)).toMatchObject({
       code: 10,
-      identity: CLOSE,
-      warnings: [expect.stringMatching(/in close is a known finding: next week/)],
+      identity: [MOVE, CLOSE, AUDIT].find((one) => one.operation === operation),
+      warnings: [expect.stringContaining(`in ${operation} is a known finding: next week`)],
     });
   });
 });

@@ -36,14 +36,21 @@ export const inLogOrder = (operations: readonly ClientOperation[]): ClientOperat
     .filter(({ outcome }) => outcome !== 'fail')
     .toSorted((one, other) => (one.index || Infinity) - (other.index || Infinity) || 0);
 
-function callOf({ f, input: sent }: ClientOperation, own: UserSystem): Omit<WrittenCall, 'at'> {
-  const { input, caller, key, visitor, operator } = sentFromJson(sent);
+/** Steps without a cluster have no idempotency keys. */
+function callWithoutKey(
+  { f, input: sent }: ClientOperation,
+  own: UserSystem,
+): Pick<WrittenCall, 'f' | 'input' | 'caller'> {
+  const { input, caller } = sentFromJson(sent);
   // The history records null for "no input", so check whether the operation takes an input.
   const hasInput = input !== null || own.view!.call(f, input) !== `${f}()`;
+  return { f, ...(hasInput && { input }), ...(caller !== undefined && { caller }) };
+}
+
+function callOf(operation: ClientOperation, own: UserSystem): Omit<WrittenCall, 'at'> {
+  const { key, visitor, operator } = sentFromJson(operation.input);
   return {
-    f,
-    ...(hasInput && { input }),
-    ...(caller !== undefined && { caller }),
+    ...callWithoutKey(operation, own),
     ...(key && { key }),
     ...(visitor && { visitor }),
     ...(operator && { operator }),
@@ -71,7 +78,7 @@ export function withoutCluster(
 
   let now = 0;
   const recorded = inLogOrder(operations).flatMap((operation): PlannedCall[] => {
-    const { key: _, visitor: __, ...call } = callOf(operation, own);
+    const call = callWithoutKey(operation, own);
     const wait = Math.max(0, Math.floor(operation.invokedAt / 1000) - now);
     now += wait;
     return wait === 0 ? [call] : [{ wait }, call];
