@@ -185,7 +185,7 @@ test('an outage of the identity provider logs nobody out, and holds up no other 
   expect(await post(node, '/commands/add', '', { token: BOB })).toEqual([401, 'UNAUTHORIZED']);
 });
 
-test("an operator's token has keys of its own, and only open streams of valid tokens count", async () => {
+test("operators' tokens of one role share a key, and only open streams of valid tokens count", async () => {
   const {
     nodes: [member],
   } = await startMembers(notesOf(worldOf()), 1);
@@ -197,7 +197,7 @@ test("an operator's token has keys of its own, and only open streams of valid to
   onTestFinished(() => api.stop());
   const node = { apis: { http: api.address } };
   const add = async (token) => (await post(node, '/commands/add', '', { token, key: 'k' }))[1];
-  expect([await add('first'), await add('second'), await add('first')]).toEqual([1, 2, 1]);
+  expect([await add('first'), await add('second'), await add('first')]).toEqual([1, 1, 1]);
 
   const stream = await follow(node, '/live/count', { token: 'first' });
   await stream.next();

@@ -5,12 +5,13 @@
  */
 import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { identityOf } from '../../../packages/replica/src/index.ts';
 import { loadMachine } from '../../../packages/server/src/load-machine.ts';
 import { importReleased, releasedBuild } from '../../released/build.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { planMembers } from '../../tools/members/cluster.ts';
+import { serve } from '../../tools/members/process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../../tools/members.ts';
 import { until } from '../../tools/until.ts';
 import { Counter } from './counter.ts';
@@ -162,6 +163,27 @@ test('a backup names its class, for the restore and for the restored directory',
   const data = path.join(folder, 'renamed');
   await seedraft(...restore, '--data', data, '--machine', file, '--previous-machine=class:Counter');
   expect(await add({ ...member, data, machine: tally })).toBe(8);
+});
+
+test('cluster up and serve take a declared change', async () => {
+  const { folder, file, restore, member } = await backupOfCounter();
+  const machine = path.join(folder, 'tally.mjs');
+  writeFileSync(machine, `${Counter}\nexport default class Tally extends Counter {}`);
+  const declared = ['--machine', machine, '--previous-machine', 'class:Counter'];
+
+  const onOutput = (printed, interrupt) => printed.includes('A cluster of 1 runs') && interrupt();
+  const up = ['cluster', 'up', '-n', '1', '--restore', file, ...declared];
+  expect(await runInProcess({ cwd: folder, onOutput }, ...up)).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('A cluster of 1 runs'),
+  });
+
+  await seedraft(...restore);
+  const ports = ['--peer-listen', member.address, '--client-listen', member.clientAddress];
+  const served = serve([...declared, '--data', member.data, ...ports], folder);
+  onTestFinished(() => served.end('SIGKILL'));
+  const record = path.join(member.data, 'machine-identity');
+  await until('the new identity', () => readFileSync(record, 'utf8') === 'class:Tally\n');
 });
 
 test('0.10.0 reads the backups and directories, and its own adopt an identity', async (context) => {

@@ -78,7 +78,9 @@ describe('a data directory', () => {
   test('of an unnamed definition refuses the store, and takes a name', async () => {
     const data = await writtenBy(counter(), ['add']);
     await expect(startMember({ data })).rejects.toThrow('a definition without a name');
-    await (await startMember({ data, machine: counter({ name: 'a' }) })).stop();
+    const named = await startMember({ data, machine: counter({ name: 'a' }) });
+    await named.commands.add();
+    await named.stop();
     await expect(startMember({ data, machine: counter() })).rejects.toThrow('the machine a');
   });
 
