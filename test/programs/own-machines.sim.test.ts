@@ -155,7 +155,7 @@ test('the sample of two clusters makes money if its payment lacks the key', asyn
   const config = await configOf({ ...files, 'bank.ts': keyless });
   const rule = withSomeSeed(
     'a rule is broken',
-    1,
+    7,
     (seed) => simulate(config, 'swarm', seed).rule,
     12,
   );

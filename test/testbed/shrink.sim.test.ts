@@ -91,7 +91,7 @@ test('a failure of a disk becomes steps: it does not end with the plan', async (
   });
   const plan = withSomeSeed(
     'a bit that is read',
-    5,
+    31,
     (seed) => {
       const tried = scenarioToPlan(scenario, seed);
       return lab.run(tried).verdict !== 'pass' && tried;

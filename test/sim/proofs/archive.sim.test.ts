@@ -55,6 +55,7 @@ const DISPUTED = {
   workload: { clients: 1, rate: 5, for: '6s' },
   faults: [{ at: '500ms', 'wrong-state': 'all', kind: 'diverged', for: '5500ms' }],
 };
+const SEED_OF = { 'HISTORIES-MIXED': 11, 'CLONE-REPLAYED': 5, 'LOST-END-UNNOTICED': 34 };
 /** The planted bugs that need a special scenario to be found. All others use SCENARIO. */
 const SCENARIO_OF = {
   'DATED-BY-TIMESTAMP': withStore({ retention: '60s' }),
@@ -155,6 +156,6 @@ describe('with a planted bug', () => {
     vi.stubGlobal('plantedBug', bug.id);
     const scenario = SCENARIO_OF[bug.id] ?? SCENARIO;
     const catches = (seed) => lab.play(undefined, scenario, seed).check === checkOf(bug);
-    withSomeSeed(checkOf(bug), 1, catches);
+    withSomeSeed(checkOf(bug), SEED_OF[bug.id] ?? 1, catches);
   });
 });

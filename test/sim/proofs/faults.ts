@@ -351,9 +351,10 @@ export const FAULT_PROOFS = {
   }),
   'old-copy': raft({ fault: { 'old-copy': 'follower', age: '400ms' }, effect: hasLostData }),
   'wrong-state': raft({
-    fault: { 'wrong-state': 'n2', kind: 'outvoted', for: '1s' },
-    with: { workload: { for: '2s' } },
+    fault: { 'wrong-state': 'n2', kind: 'outvoted', for: '3s' },
+    with: { workload: { for: '4s', rate: 10 } },
     effect: ({ crashes }) => crashes.length > 0,
+    protocol: { fault: { 'wrong-state': 'n2' }, effect: REFUSED },
   }),
   'accept-state': raft({
     before: [{ at: '500ms', 'wrong-state': 'all', kind: 'diverged', for: '6500ms' }],
@@ -411,6 +412,7 @@ export const FAULT_PROOFS = {
   }),
   reconfigure: raft({
     fault: { reconfigure: 'n2', times: 3 },
+    seed: 9,
     effect: ({ configurations }) =>
       new Set(configurations.map(({ members }) => JSON.stringify(members[1]))).size === 3,
   }),

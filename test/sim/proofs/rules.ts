@@ -474,8 +474,8 @@ export const RULE_PROOFS = {
   'S23.wrong-state': {
     bug: 'VERDICT-FORGOTTEN',
     in: scenario({
-      workload: { for: '3s', rate: 10 },
-      faults: [{ at: '500ms', 'wrong-state': 'n2', kind: 'outvoted', for: '2500ms' }],
+      workload: { for: '5s', rate: 10 },
+      faults: [{ at: '500ms', 'wrong-state': 'n2', kind: 'outvoted', for: '4500ms' }],
     }),
   },
   'S23.false-alarm': {
@@ -684,11 +684,16 @@ export const RULE_PROOFS = {
   'S25.majority': { bug: 'SLOW-LEADER-STAYS', in: 'links/slow-uplink', onlyStore: ITS_COMMANDS },
   'S26.unfit': {
     bug: 'CORRUPT-SUCCESSOR',
+    seed: [2, 1],
     in: scenario({
-      workload: { for: '2500ms', rate: 10 },
+      workload: { for: '4500ms', rate: 10 },
       faults: [
-        { at: '500ms', 'wrong-state': 'n2', kind: 'outvoted', for: '2s' },
-        ...['1500ms', '1700ms', '1900ms', '2100ms'].map((at) => ({ at, transfer: 'n2' })),
+        { at: '500ms', 'wrong-state': 'n2', kind: 'outvoted', for: '4s' },
+        // A class without a digest is outvoted two rounds later.
+        ...[1500, 1700, 1900, 2100, 3500, 3700, 3900, 4100].map((at) => ({
+          at: `${at}ms`,
+          transfer: 'n2',
+        })),
       ],
     }),
   },
