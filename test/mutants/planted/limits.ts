@@ -31,7 +31,7 @@ export const limits: readonly Mutant[] = [
     find: 'state.heapBytes > heapBytes;',
     replace: 'state.heapBytes > heapBytes + 2 ** 30;',
     expectedRule: 'S22',
-    scenarios: [],
+    scenarios: ['disks/no-room-for-state'],
     source: 'the heap is smaller than the memory, and a full one ends the process',
   },
   {
@@ -41,7 +41,7 @@ export const limits: readonly Mutant[] = [
     find: '(isLeader && this.#isDiskNearlyFull())',
     replace: '(!id && this.#isDiskNearlyFull())',
     expectedRule: 'S22',
-    scenarios: [],
+    scenarios: ['disks/no-room-for-state'],
     source: 'a full disk refuses the deletions that would free it',
   },
 ];
