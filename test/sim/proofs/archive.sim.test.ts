@@ -13,7 +13,7 @@ import { switchable } from '../../mutants/switchable.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 import { play, SYSTEMS } from './kinds.ts';
 
-const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8];
+const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8, 11];
 const SCENARIO = {
   cluster: { voters: 3, snapshot: { everyEntries: 20, keep: 0 } },
   archive: {
