@@ -63,7 +63,7 @@ groups:
           description: The first line of its /readyz says what it waits for.
       - alert: SeedraftProblem
         expr: |
-          seedraft_problem{code!~"DAMAGED|DISK_FULL|STATE_LIMIT|TIMER_FAILS|EFFECT_FAILS|MIGRATION_FAILS|FIELDS_CONFLICT|COMMITS_STALLED|RESTART_NEEDED|STATE_CORRUPT|STATE_DIVERGED|COMMANDS_PAUSED|TIMERS_PAUSED"}
+          seedraft_problem{code!~"DAMAGED|DISK_FULL|STATE_LIMIT|TIMER_FAILS|EFFECT_FAILS|MIGRATION_FAILS|FIELDS_CONFLICT|COMMITS_STALLED|RESTART_NEEDED|WORK_HELD_BACK|STATE_CORRUPT|STATE_DIVERGED|COMMANDS_PAUSED|TIMERS_PAUSED"}
             * on (cluster, namespace, job, instance) group_left (raft_cluster, name) seedraft_member_info > 0
         for: 5m
         labels: { severity: warning }
@@ -72,7 +72,7 @@ groups:
           description: "`seedraft status` and the member's /readyz give the cause and the remedy."
       - alert: SeedraftSevereProblem
         expr: |
-          seedraft_problem{code=~"DAMAGED|DISK_FULL|STATE_LIMIT|TIMER_FAILS|EFFECT_FAILS|MIGRATION_FAILS|FIELDS_CONFLICT|COMMITS_STALLED|RESTART_NEEDED|STATE_CORRUPT"}
+          seedraft_problem{code=~"DAMAGED|DISK_FULL|STATE_LIMIT|TIMER_FAILS|EFFECT_FAILS|MIGRATION_FAILS|FIELDS_CONFLICT|COMMITS_STALLED|RESTART_NEEDED|WORK_HELD_BACK|STATE_CORRUPT"}
             * on (cluster, namespace, job, instance) group_left (raft_cluster, name) seedraft_member_info > 0
         for: 1m
         labels: { severity: critical }

@@ -76,3 +76,12 @@ export const slowHandlers = (kind, share, more = []) => ({
     kind === undefined ? [] : [{ at: '700ms', 'slow-handlers': kind, share, for: '1s' }, ...more],
   liveness: false,
 });
+
+/** For alarms.ts. The seed draws the bad rows, and whether members have a CPU limit. */
+export const badRows = (kind) => ({
+  name: 'bad-rows',
+  cluster: { voters: 3 },
+  workload: { clients: 2, rate: 5, for: '15s' },
+  faults: [{ at: '1s', 'slow-handlers': kind, share: '50%', for: '14s' }],
+  liveness: false,
+});

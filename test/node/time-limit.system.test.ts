@@ -219,7 +219,7 @@ test.skipIf(process.platform === 'win32').each([
         commands: { add: ({ rows }) => (rows.set(rows.size, 1), rows.size) },
         queries: { count: ({ rows }) => rows.size },
       });
-      const node = await createNode({ ...${JSON.stringify(options)}, machine, log() {} });
+      const node = await createNode({ ...${JSON.stringify(options)}, machine, afterHardStop: 'continue', log() {} });
       await node.commands.add();
       const held = [], outcomes = [];
       // Unlike the typed methods, these do not try again until their timeout.

@@ -117,6 +117,7 @@ test('createNode serves a machine, and outlives warnings that suggest a command'
       const self = all.find(({ address }) => address.startsWith(hostname()));
       await createNode({
         ...self, peers: all.filter((one) => one !== self), machine, data: '/data', insecure: true,
+        machineFile: new URL('./tables.ts', import.meta.url),
         apis: { http: '0.0.0.0:8080' }, httpAddress: '0.0.0.0:7002',
       });`,
     'client.ts': `import { operation } from 'seedraft/programs';

@@ -306,6 +306,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('hard-stops'),
     smoke: '--stops 20 --members 1 --election-timeout 600ms',
   },
+  'bad-rows': {
+    title: 'rows that exhaust the heap, freeze their member or never return',
+    command: program('bad-rows'),
+    smoke: '--members 1 heap',
+  },
   month: {
     title: 'a month in an hour: keys and tables on disk, with small thresholds',
     command: program('month/main'),

@@ -32,6 +32,10 @@ test('hard-stops', async () => {
   expect(Math.min(invoices, liveResults)).toBeGreaterThan(1);
 });
 
+test('bad-rows', async () => {
+  expect((await smoke('bad-rows', '--json')).json().heap.ends).toBe(1);
+});
+
 test('stores', async () => {
   expect((await smoke('stores')).stdout).toMatch(/Tests +2 passed \(2\)/);
 });

@@ -32,6 +32,7 @@ export type { RunningNode } from './running-node.ts';
 export { HostClock } from './runtime/clock.ts';
 export type { NodeEvent } from './runtime/events.ts';
 export type { StopReason } from './runtime/fatal-error.ts';
+export { isInspectorOpen } from './runtime/hard-stop.ts';
 export { hiddenErrorLog } from './runtime/hidden-errors.ts';
 export type { HistogramSnapshot } from './runtime/histogram.ts';
 export { PROBLEMS } from './runtime/problems.ts';

@@ -69,7 +69,7 @@ export class Wiring {
       environment.machine.evaluation,
       environment.settings.credentials,
     );
-    if (environment.supervisor !== null) this.#connect(environment.supervisor, environment);
+    if (environment.supervisor !== null) this.#connect(environment.supervisor, context);
     const { codeTracer, archive, scheduledBackups: backups } = environment.options;
     if (backups) {
       const { problems } = environment;
@@ -88,7 +88,9 @@ export class Wiring {
     environment.onClient = (socket) => this.clients.accept(socket);
   }
 
-  #connect(supervisor: TableSupervisor, { turn }: NodeEnvironment): void {
+  #connect(supervisor: TableSupervisor, { environment, onFatalError }: WiringContext): void {
+    const { turn } = environment;
+    supervisor.stop = onFatalError;
     supervisor.wake = (): void => turn.request();
     supervisor.propose = (command, done): void => {
       const request = {

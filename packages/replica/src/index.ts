@@ -92,6 +92,7 @@ export {
   timeLimitsOf,
   type UserCode,
   type WaitingQuery,
+  type Work,
 } from './contract/evaluation.ts';
 export type { StopOrder, StopStep } from './contract/graceful-stop.ts';
 export {

@@ -71,6 +71,19 @@ export interface CreateNodeOptions {
    */
   readonly machine?: () => StateMachine;
   /**
+   * With tables: the file whose default export is `machine`, as in
+   * `new URL('./bank.ts', import.meta.url)`. After a handler was terminated, the member reloads the
+   * definition and its libraries, as they were at the start. The file's top-level code also runs
+   * once more at the start. A member with peers needs this or `afterHardStop`, and one that is alone
+   * otherwise stops with `RESTART_NEEDED`.
+   */
+  readonly machineFile?: URL | string;
+  /**
+   * With tables, `continue` goes on with modules that a terminated handler may have left half
+   * updated, which can store wrong rows. Default: `reload`.
+   */
+  readonly afterHardStop?: 'reload' | 'continue';
+  /**
    * Ports for clients of other systems, by protocol: `{ redis: '127.0.0.1:6379' }`. Port 0 takes a
    * free one, see `NodeHandle.apis`. They need the built-in key-value store, except for `http`,
    * which serves the operations of `machine` as JSON.
@@ -222,13 +235,11 @@ export async function createNode(options: CreateNodeOptions): Promise<NodeHandle
   if (typeof options !== 'object' || options === null)
     throw invalid('give an object of options, with at least address and data.');
   const { readNodeOptions } = await import('./read-node-options.ts');
-  let read: ReadOptions;
   try {
-    read = readNodeOptions(options);
+    return await start(readNodeOptions(options));
   } catch (error) {
     throw error instanceof UsageError ? invalid(error.message) : error;
   }
-  return start(read);
 }
 
 async function start(options: ReadOptions): Promise<NodeHandle> {
@@ -239,11 +250,40 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
   const { asClient } = await import('./serve/ask-leader.ts');
   await refuseBundle(translated);
 
-  const member = await startMember(translated);
+  const { create, hasTables } = previewMachine(options);
+  const tables = hasTables
+    ? await (await import('./embedded-tables.ts')).embedTables(options)
+    : null;
+  let member: Member | Refusal | undefined;
+  try {
+    member = await startMember({ ...translated, machine: create, ...tables?.options });
+  } finally {
+    if (member?.ok) void member.node.stopped.then(tables?.stop);
+    else await tables?.stop();
+  }
   if (!member.ok) throw errorOf(member);
   await checkTicket(member, options);
   const { node, machine, apis, probes } = member;
   return new NodeHandle(node, machine, apis, () => asClient(translated.credentials), probes);
+}
+
+/** Creates the member's machine early, to see whether it has tables. */
+function previewMachine({ machine, machineFile }: ReadOptions): {
+  readonly create: ReadOptions['machine'];
+  readonly hasTables: boolean;
+} {
+  if (machine === undefined) {
+    if (machineFile === undefined) return { create: undefined, hasTables: false };
+    throw invalid('machineFile needs machine: import the definition, and give both.');
+  }
+  try {
+    const first = [machine()];
+    const create = (): StateMachine => (first.length > 0 ? first.pop()! : machine());
+    return { create, hasTables: first[0]?.evaluation !== undefined };
+  } catch {
+    // The start reports the error.
+    return { create: machine, hasTables: false };
+  }
 }
 
 async function memberOptionsOf(options: ReadOptions): Promise<MemberOptions> {
@@ -268,7 +308,6 @@ async function memberOptionsOf(options: ReadOptions): Promise<MemberOptions> {
   const { state, stateCacheBytes, skipEntries, previousMachine } = options;
   return {
     directory: options.data,
-    machine: options.machine,
     peerListen: listen(options.address),
     clientListen: listen(options.clientAddress),
     httpListen: listen(options.httpAddress),

@@ -103,7 +103,7 @@ export {
   type SettingsFile,
 } from './serve/settings.ts';
 export { listenForStop, type StopRequest } from './serve/stop-request.ts';
-export { LongRuns } from './serve/user-code/long-runs.ts';
+export { alarmsOf, LongRuns, warnOfEnd } from './serve/user-code/long-runs.ts';
 export { Origins, TOP_LEVEL } from './serve/user-code/origins.ts';
 export { StrayErrors } from './serve/user-code/stray-errors.ts';
 export type { TracedMachine } from './serve/user-code/traced-machine.ts';

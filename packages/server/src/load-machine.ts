@@ -34,10 +34,17 @@ const METHODS = ['apply', 'query', 'snapshot', 'restore'] as const;
  * with `machine`. Throws UsageError, also if the first machine cannot be created.
  */
 export async function loadMachine(written: string): Promise<ReloadableMachine> {
-  const bundle = await bundleToImport(written, '--machine');
-  const machine = await importMachine(bundle);
-  // A member runs for months, and may be killed: it keeps neither the compiler nor its output.
+  const machine = await compileMachine(written, '--machine');
+  // A member runs for months, so it does not keep the compiler.
   await (await import('esbuild')).stop();
+  return machine;
+}
+
+/** Like `loadMachine`, inside a program that may be using the compiler too. */
+export async function compileMachine(written: string, option: string): Promise<ReloadableMachine> {
+  const bundle = await bundleToImport(written, option);
+  const machine = await importMachine(bundle);
+  // The process may be killed, and would then leave the bundle behind.
   rmSync(path.dirname(bundle.module), { recursive: true, force: true });
   return machine;
 }

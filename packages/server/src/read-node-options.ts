@@ -198,6 +198,14 @@ const OPTIONS = fields(
       (value) => typeof value === 'function' && !/^class[\s{]/.test(`${value}`),
       'a function that creates the state machine: () => new Machine()',
     ),
+    machineFile: checked(
+      (value) =>
+        value instanceof URL
+          ? value.protocol === 'file:'
+          : typeof value === 'string' && value !== '',
+      "the file of the definition, as in new URL('./machine.ts', import.meta.url)",
+    ),
+    afterHardStop: oneOf('reload', 'continue'),
     apis: fields({}, Object.fromEntries(API_NAMES.map((name) => [name, hostAndPort]))),
     apiOrigins: texts(kinds.origins),
     apiTlsOnly: flag,

@@ -27,10 +27,12 @@ export type FaultGroup =
 
 /** See faults/slow-handlers.ts. */
 export interface HandlerFault {
-  readonly kind: 'duration' | 'pause' | 'deadline' | 'stop';
+  readonly kind: 'duration' | 'pause' | 'deadline' | 'stop' | 'slow-row' | 'fatal-row';
   /** The share of the tasks that it strikes, in ppm. */
   readonly share: number;
   onStruck(member: string): void;
+  /** Ends the member's process after the running step, and starts it again as a supervisor would. */
+  endProcess(member: string): void;
 }
 
 /** See faults/wrong-state.ts. */

@@ -1,23 +1,30 @@
 /**
  * The handlers of a definition with tables take time: within their limit, while the host pauses, up
  * to their deadline, or until a hard stop. Must stay recoverable: only the call that has used up
- * its time fails, no row is lost, and the leader stays.
+ * its time fails, no row is lost, and the leader stays. Or some rows of a timer are always slow, or
+ * end the process of their leader, and the other rows and the commands must go on.
  */
 import { z } from 'zod';
 import { described, type FaultWorld } from '../engine/fault.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { ratio } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
+import { crashEach, restartIfDown } from './crash.ts';
 import { defineFault, together } from './define.ts';
 import { names, resolve, target } from './target.ts';
 
 const KINDS = ['duration', 'pause', 'deadline', 'stop'] as const;
+/** No swarm draws these: with a row that never runs, a correct definition may miss its goals. */
+const BAD_ROWS = ['slow-row', 'fatal-row'] as const;
+const RESTART_AFTER = 1_000_000;
 
 const EFFECTS = {
   duration: 'takes long, within its limit',
   pause: 'is paused beyond its limit',
   deadline: 'reaches its deadline',
   stop: 'is stopped in an endless loop',
+  'slow-row': 'never returns for a row',
+  'fatal-row': 'ends the process for a row',
 };
 
 export const slowHandlers = defineFault({
@@ -25,7 +32,7 @@ export const slowHandlers = defineFault({
   group: 'process',
   summary: 'with tables: handlers take long, are paused, or exceed their time limit',
   schema: z.strictObject({
-    kind: z.enum(KINDS).default('duration'),
+    kind: z.enum([...KINDS, ...BAD_ROWS]).default('duration'),
     target: target().default('all'),
     share: ratio().default(100_000),
   }),
@@ -56,13 +63,22 @@ export const slowHandlers = defineFault({
         ]);
       hasStruck = true;
     });
+    const endProcess = (name: string): void =>
+      world.after(0, () => {
+        const victims = members.filter((member) => member.name === name);
+        crashEach(world, victims, (victim) => {
+          world.crash(victim.id, 'kept');
+          world.after(RESTART_AFTER, () => restartIfDown(world, victim));
+        });
+      });
+    const fault = { kind, share, onStruck, endProcess };
     return {
       ...described(
         msg`${share / 10_000} % of the handlers of ${names(members)} become slow (${kind})`,
       ),
       isPending: true,
       classes: [],
-      heal: together(members.map(({ id }) => world.slowHandlers!(id, { kind, share, onStruck }))),
+      heal: together(members.map(({ id }) => world.slowHandlers!(id, fault))),
     };
   },
 });

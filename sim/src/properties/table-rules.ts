@@ -34,7 +34,7 @@ export const TABLE_RULES: readonly RuleDefinition[] = [
     id: 'S33',
     name: 'A slow handler harms only its own call',
     definition:
-      'Handlers leave a member enough time to run Raft. A handler fails with a timeout only if it has used up its own time.',
+      'Handlers leave a member enough time to run Raft. A handler fails with a timeout only if it has used up its own time. A bad row leaves most of the time to the other rows and to commands.',
     antecedent: 'handlers that took time',
     catches: [],
   },

@@ -339,6 +339,9 @@ const DEFINITIONS = {
   ),
   'S32.work': efficiency('A commit runs only the live queries whose rows or ranges it wrote.'),
   'S33.budget': safety('Handlers never keep a member from its timers for an election timeout.'),
+  'S33.rows': safety(
+    'Rows that are always slow, or that end their process, leave most of the time to the rest.',
+  ),
   'S33.blame': safety('A handler that was only delayed does not fail with a timeout.'),
 
   'S34.state': safety(

@@ -38,6 +38,9 @@ export class Alone {
   proposed = [];
   isRestored = false;
   paused = [];
+  /** The work in which earlier processes have ended, and the keys of what was held back. */
+  ends = [];
+  held = [];
   /** Whether a hard stop strikes at the end of the next job, after its last task. */
   stopsNextJob = false;
 
@@ -52,7 +55,15 @@ export class Alone {
     this.machine = definition();
     this.pending = [];
     if (this.disk !== null) this.machine.disk.open(this.disk);
+    const alone = this;
     this.machine.evaluation.supervise({
+      get ends() {
+        return alone.ends;
+      },
+      setEnds: (ends) => {
+        this.ends = ends;
+      },
+      onHeld: (_, key) => this.held.push(key),
       timeout: 100,
       inTime: (action) => this.inTime(action),
       now: () => this.clock,

@@ -43,6 +43,7 @@ function start(tuning = {}) {
   const alone = new Alone(() => new TableMachine(spec, spec.state(), { ...TUNING, ...tuning }));
   const pass = (milliseconds) => {
     alone.date += milliseconds;
+    alone.clock += milliseconds;
     alone.settle();
     return runs.splice(0);
   };

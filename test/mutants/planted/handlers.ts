@@ -4,8 +4,38 @@ import type { ProgramMutant } from '../mutant.ts';
 const file = 'test/testbed/machine/slow-handlers.sim.test.ts';
 const EVALUATION = 'packages/machine/src/tables/evaluation';
 const PAUSE = { file, name: 'a pause fails no call, and holds nobody back' };
+const SLOW_ROWS = { file, name: 'slow rows leave the time to other rows and to commands' };
+
+/** test/testbed/machine/former-bugs.sim.test.ts finds these in CI. */
+export const BAD_ROW_BUGS: readonly ProgramMutant[] = [
+  {
+    id: 'END-FORGOTTEN',
+    title: 'a restarted member runs the row again that has ended its process (S33.rows)',
+    file: `${EVALUATION}/time/held-work.ts`,
+    find: 'const count = countEnds(ends, work);',
+    replace: 'const count = 0 * countEnds(ends, work);',
+    test: { file, name: 'a row that ends its process does so once for each member' },
+  },
+  {
+    id: 'ROWS-COUNTED-TOGETHER',
+    title: 'each sound row clears the timeouts of a slow one (S33.rows)',
+    file: `${EVALUATION}/time/timeouts.ts`,
+    find: "isWork(task) && task.kind !== 'query' &&",
+    replace: "isWork(task) && task.kind !== 'timer' && task.kind !== 'query' &&",
+    test: SLOW_ROWS,
+  },
+  {
+    id: 'SLOW-ROWS-UNBOUNDED',
+    title: 'slow rows have only their own backoffs (S33.rows)',
+    file: `${EVALUATION}/time/held-work.ts`,
+    find: 'until + charged / SLOW_SHARE',
+    replace: 'until + 0 / SLOW_SHARE',
+    test: SLOW_ROWS,
+  },
+];
 
 export const HANDLERS: readonly ProgramMutant[] = [
+  ...BAD_ROW_BUGS,
   {
     id: 'NO-BUDGET',
     title: 'a member runs all handlers that wait before it looks at its timers (S33.budget)',

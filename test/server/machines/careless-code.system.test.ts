@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import { runSeedraft } from '../../tools/command.ts';
 import { statusAt } from '../../tools/members.ts';
+import { until } from '../../tools/until.ts';
 import { serveMachine } from './serve-machine.ts';
 
 const MACHINE = `
   import { pbkdf2Sync } from 'node:crypto';
-  import { existsSync, writeFileSync } from 'node:fs';
+  import { existsSync } from 'node:fs';
   import { defineMachine, table } from 'seedraft';
 
   const fail = (what) => { throw new Error(what); };
@@ -39,8 +40,6 @@ const MACHINE = `
         open: effect(async () => { await null; setImmediate(fail, 'open'); await never; }, 3_600_000),
         aborted: effect((_, { signal }) => { signal.onabort = () => fail('aborted'); return never; }, 1),
         greedy: effect(async () => {
-          if (existsSync('has-run')) return;
-          writeFileSync('has-run', '');
           await null;
           // On a busy host the sampling thread may get no core for a while.
           while (!existsSync('data/running-handler'));
@@ -54,7 +53,7 @@ const MACHINE = `
     }),
   });`;
 
-const start = (env) => serveMachine(MACHINE, env);
+const start = (env, command) => serveMachine(MACHINE, env, command);
 
 const stray = (handler, error) =>
   new RegExp(`${handler} has caused an error that nothing caught: ${error}`);
@@ -99,8 +98,11 @@ test('a member without tables survives them too, and names a handler that exits'
   expect(member.output).toContain('The command exit has ended this member by process.exit');
 });
 
-test('a member names the code in which it hangs, or has run out of memory', async () => {
-  const { member, call, ready } = await start({ NODE_OPTIONS: '--max-old-space-size=160' });
+test('a member names the code in which it hangs or has run out of memory, and holds an effect back', async () => {
+  const { member, call, ready, http, client, cwd } = await start(
+    { NODE_OPTIONS: '--max-old-space-size=160' },
+    'serve --frozen-timeout 2s',
+  );
   const restart = async (lastHandler) => {
     await member.end('SIGKILL');
     await member.start().said(new RegExp(`${lastHandler} was running when`));
@@ -108,11 +110,19 @@ test('a member names the code in which it hangs, or has run out of memory', asyn
   };
   void call('hash');
   await member.said(/"MACHINE_STUCK".*The command hash has blocked this member/);
+  await member.ended;
+  expect(member.output).toContain('for 2 s, so the member kills its process');
   await restart('The command hash');
 
   await call('emit', 'greedy');
   await member.said(/heap out of memory/);
   await restart('The effect greedy');
+  const [, key] = await until('the key', () => /greedy is held back for (\S+)/.exec(member.output));
+  const { problems } = await statusAt(http);
+  expect(problems).toContainEqual(expect.objectContaining({ code: 'WORK_HELD_BACK' }));
+  expect(JSON.stringify(problems)).not.toContain(key);
+  const { stdout } = await runSeedraft({ cwd }, 'status', '--endpoints', client);
+  expect(stdout).toContain(key);
 
   void call('chain');
   await member.said(/The command chain has blocked this member/);

@@ -2,7 +2,6 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { runSeedraft } from '../../tools/command.ts';
 import { statusAt } from '../../tools/members.ts';
 import { serveMachine } from './serve-machine.ts';
 
@@ -59,20 +58,16 @@ test('each stop is logged, counted and undone, also inside an async scope', asyn
   await expect.poll(() => problemsAt(http)).toContain('NO_TIME_LIMIT');
 });
 
-test('a member whose top level fails or blocks goes on, and asks for a restart', async () => {
-  const { member, call, cwd, client } = await serveMachine(MACHINE);
-  writeFileSync(path.join(cwd, 'blocks'), '');
-  const stopped = call('loop');
-  await member.said(
-    /Reloading the state machine has failed: the top-level code of the state machine's files has not finished within 5 s/,
-  );
-  writeFileSync(path.join(cwd, 'throws'), '');
-  await stopped;
-  await call('scoped');
-  await member.said(/Reloading the state machine has failed: .* no database \(machine.mjs:6:/);
-  await expect.poll(() => call('check')).toBe(500);
-  const { stdout } = await runSeedraft({ cwd }, 'status', '--endpoints', client);
-  expect(stdout).toContain("restart this member's process");
+test.each([
+  ['blocks', /top-level code of the state machine's files has not finished within 5 s/],
+  ['throws', /no database \(machine.mjs:6:/],
+])('a member stops if its top level %s in a reload', async (file, error) => {
+  const { member, call, cwd } = await serveMachine(MACHINE);
+  writeFileSync(path.join(cwd, file), '');
+  call('loop').catch(() => {});
+  expect(await member.ended).toBe(70);
+  expect(member.output).toMatch(error);
+  expect(member.output).toMatch(/RESTART_NEEDED.*restart this member's process/);
 });
 
 test('the reload can be turned off', async () => {

@@ -32,10 +32,15 @@ function fail(reason: unknown): never {
   process.exit(1);
 }
 
+/** 0.10.0 refuses the option that later releases ask for. */
+const withTables = () =>
+  createNode({ ...options, machine }).catch((error) => {
+    if (error.code !== 'INVALID_OPTIONS') throw error;
+    return createNode({ ...options, machine, afterHardStop: 'continue' });
+  });
+
 const hasTables = process.env.SEEDRAFT_CLUSTER_STORE === 'tables';
-const node = await (hasTables ? createNode({ ...options, machine }) : createNode(options)).catch(
-  fail,
-);
+const node = await (hasTables ? withTables() : createNode(options)).catch(fail);
 
 let isStopping = false;
 process.on('SIGTERM', () => {

@@ -8,8 +8,9 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
-import { UPGRADE } from '../../machine/table-scenarios.ts';
+import { badRows, UPGRADE } from '../../machine/table-scenarios.ts';
 import { buildWith } from '../../mutants/build.ts';
+import { BAD_ROW_BUGS } from '../../mutants/planted/handlers.ts';
 import { ROOT } from '../../mutants/root.ts';
 import { switchable } from '../../mutants/switchable.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
@@ -17,6 +18,13 @@ import { withSomeSeed } from '../../tools/seeds.ts';
 const LOG = Array(20).fill(1);
 
 const BUGS = [
+  ...BAD_ROW_BUGS.map((bug) => ({
+    ...bug,
+    machine: 'alarms',
+    scenario: badRows(bug.id === 'END-FORGOTTEN' ? 'fatal-row' : 'slow-row'),
+    seed: 1,
+    sentence: /has spent .* on bad rows|ends the process of .* again/,
+  })),
   {
     id: 'a member that repairs its log and has no snapshot need not take one',
     file: 'sim/src/raft/checkers/member-progress-rules.ts',

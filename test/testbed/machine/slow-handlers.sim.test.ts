@@ -6,8 +6,9 @@ import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
 import { defineScenario, planOptionsOf, run, scenarioToPlan } from '../../../sim/src/index.ts';
+import alarms from '../../machine/alarms.ts';
 import upgraded from '../../machine/box-office.ts';
-import { slowHandlers } from '../../machine/table-scenarios.ts';
+import { badRows, slowHandlers } from '../../machine/table-scenarios.ts';
 import { assertStruck, simulate } from '../../tools/struck.ts';
 
 const boxOffice = systemOf({ machine: upgraded.machine, model: upgraded.model });
@@ -79,6 +80,30 @@ test('a hard stop fails its call, and holds its caller back', () => {
   // The entries before a stop are still pending when the next command runs.
   const slowDisk = { at: '700ms', 'disk-slow': 'leader', factor: 10, for: '1s' };
   expect(watch('stop', '10%', '1', counter, [slowDisk])).toMatchObject(FAILED);
+});
+
+/** Returns what the clients have seen towards the end of the fault. */
+function besideBadRows(kind, seed) {
+  const own = systemOf(alarms);
+  const operations = [];
+  const plan = scenarioToPlan(defineScenario(badRows(kind)), seed, planOptionsOf(own));
+  const result = run(plan, { own, observers: () => [{ onInvoke: (one) => operations.push(one) }] });
+  expect(result).toMatchObject({ verdict: 'pass', sentence: null, reason: null });
+  assertStruck(result);
+  return operations.filter(({ invokedAt }) => invokedAt > 13_000_000 && invokedAt < 15_000_000);
+}
+
+test.each([
+  ['slow rows leave the time to other rows and to commands', 'slow-row'],
+  ['a row that ends its process does so once for each member', 'fatal-row'],
+])('%s', (_, kind) => {
+  for (const seed of ['1', '2', '3']) {
+    const late = besideBadRows(kind, seed);
+    // The command answers how many of the rows have rung in the last second.
+    const rung = late.filter(({ outcome }) => outcome === 'ok').map(({ output }) => output);
+    expect(rung.length).toBeGreaterThan(late.length / 2);
+    expect(JSON.stringify(rung)).toMatch(/[1-9]/);
+  }
 });
 
 test('the check of the indexes and a live query do not meet their hard stops in one turn', () => {

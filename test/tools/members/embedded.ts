@@ -21,6 +21,8 @@ export async function startMember(options, create = createNode) {
     clientAddress: await freeAddress(),
     data: options.data ?? temporaryFolder(),
     log: () => {},
+    // The definitions of tests have no file of their own.
+    ...(create === createNode && !options.machineFile && { afterHardStop: 'continue' }),
     ...options,
   });
   onTestFinished(() => node.stop());

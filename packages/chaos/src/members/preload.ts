@@ -80,6 +80,7 @@ async function startJobs(store: Node) {
     cluster: 'jobs',
     data: '/jobs',
     machine: jobs,
+    afterHardStop: 'continue',
     insecure: true,
     stateCacheBytes: STATE_CACHE,
     apis: { http: `${hostname()}:${JOBS_HTTP_PORT}` },

@@ -87,7 +87,7 @@ export class TableMachine implements StateMachine {
     this.fieldNames = [...Object.keys(initial), ...spec.renamed.keys(), ...spec.removed];
     this.#supervised = new Supervised(this.executor, () => this.#applied.clearCaches());
     const supervisor = (): Supervisor => this.#supervised.supervisor;
-    this.effects = new EffectRunner(() => this.spec, supervisor);
+    this.effects = new EffectRunner(() => this.spec, supervisor, this.#supervised.held);
     this.callers = new Callers(() => this.spec, supervisor);
     this.#live = new LiveQueries(this.#supervised, () => this.#queriedRows());
     this.#queries = new Queries(this.#supervised, this.#live);

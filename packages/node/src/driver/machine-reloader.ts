@@ -1,10 +1,10 @@
 /**
  * A hard stop skips `finally` blocks, so it can leave any module of a definition half updated, and
  * correct code would then store wrong rows. This gives the machine freshly evaluated modules, or
- * else tells the operator that the member needs a restart.
+ * else stops the member. Only by the operator's choice does it go on with the old ones.
  */
 import { messageOf } from '../../../codec/src/index.ts';
-import type { Evaluation, StateMachine } from '../../../replica/src/index.ts';
+import { type Evaluation, MemberStopped, type StateMachine } from '../../../replica/src/index.ts';
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
 import type { Problems } from '../runtime/problems.ts';
@@ -14,67 +14,90 @@ import type { NodeOptions } from '../settings/options.ts';
 
 /** The stop has blocked the member, so it gets these ms for heartbeats before a load blocks it. */
 const HEARTBEAT_PAUSE_MS = 5;
-/** Calls wait for at most this many ms. The manual's page on tables states it. */
+/** A reload may take this many ms. The manual's page on tables states it. */
 const TIMEOUT_MS = 5000;
 /** The timeout is counted in steps, so that a pause of the host uses up only one of them. */
 const TIMEOUT_STEPS = 10;
+const DAMAGED =
+  "A hard stop may have left the variables in the state machine's modules half updated";
+const NO_FILE =
+  "this member cannot reload them. Give createNode the option `machineFile: new URL('./machine.ts', import.meta.url)`, with the file of the definition";
 const TOO_SLOW = `reloading them has taken more than ${TIMEOUT_MS / 1000} s`;
 
 export interface ReloaderContext {
-  readonly options: Pick<NodeOptions, 'codeTracer' | 'reloadMachine' | 'isDev'>;
+  readonly options: Pick<
+    NodeOptions,
+    'codeTracer' | 'reloadMachine' | 'continuesAfterHardStop' | 'isDev'
+  >;
   readonly clock: HostClock;
   readonly problems: Problems;
   readonly log: EventLog;
 }
 
 export class MachineReloader {
-  /** See `Supervisor.reloading`. */
+  /** See `Supervisor.reloading`. It never settles if the member stops instead. */
   pending: Promise<void> | null = null;
   readonly #machine: Evaluation;
   readonly #context: ReloaderContext;
   #limit: TimeLimit | undefined;
-  /** A load goes on after its timeout, and its modules are still used if it ends. */
-  #isLoading = false;
+  readonly #stopMember: (reason: MemberStopped) => void;
 
-  constructor(machine: Evaluation, context: ReloaderContext) {
+  constructor(
+    machine: Evaluation,
+    context: ReloaderContext,
+    stop: (reason: MemberStopped) => void,
+  ) {
+    this.#stopMember = stop;
     this.#machine = machine;
     this.#context = context;
   }
 
-  begin(): void {
-    const { reloadMachine } = this.#context.options;
-    if (reloadMachine === undefined)
-      this.#needsRestart('only `serve` and `dev` with `--after-hard-stop reload` reload them');
-    else if (!this.#isLoading) this.pending = this.#waitFor(this.#load(reloadMachine));
+  /** Call this after a hard stop. Returns whether the modules are reloaded. */
+  begin(wasInUserCode: boolean): boolean {
+    const { options, problems } = this.#context;
+    const { reloadMachine, continuesAfterHardStop } = options;
+    if (reloadMachine !== undefined) this.pending ??= this.#replace(reloadMachine);
+    else if (!wasInUserCode) return false;
+    else if (!continuesAfterHardStop)
+      this.pending ??= this.#pause().then(() => this.#stop(NO_FILE));
+    else
+      problems.raise(
+        'RESTART_NEEDED',
+        '',
+        `${DAMAGED}, and this member is set to continue with them. Handlers may give or store wrong results: restart this member's process.`,
+      );
+    return reloadMachine !== undefined;
   }
 
-  async #waitFor(load: Promise<void>): Promise<void> {
-    for (let step = 0; step < TIMEOUT_STEPS && this.#isLoading; step += 1)
+  #pause(): Promise<void> {
+    return new Promise((resolve) => this.#context.clock.after(HEARTBEAT_PAUSE_MS, resolve));
+  }
+
+  async #replace(reload: () => Promise<StateMachine>): Promise<void> {
+    let failure: string | null = TOO_SLOW;
+    const load = this.#load(reload).then((given) => {
+      failure = given;
+    });
+    for (let step = 0; step < TIMEOUT_STEPS && failure === TOO_SLOW; step += 1)
       await this.#context.clock.waitFor(load, TIMEOUT_MS / TIMEOUT_STEPS);
-    if (this.#isLoading) this.#needsRestart(TOO_SLOW);
+    if (failure !== null) await this.#stop(failure);
     this.pending = null;
   }
 
-  async #load(reload: () => Promise<StateMachine>): Promise<void> {
-    const { clock, problems, log } = this.#context;
-    this.#isLoading = true;
+  /** Returns why it has failed, or null. */
+  async #load(reload: () => Promise<StateMachine>): Promise<string | null> {
     try {
-      await new Promise<void>((resolve) => clock.after(HEARTBEAT_PAUSE_MS, resolve));
+      await this.#pause();
       this.#machine.replaceCode(await this.#inTime(reload));
-      problems.clear('RESTART_NEEDED', '');
+      return null;
     } catch (thrown) {
-      // The error may quote a secret, and problems are shown to anyone.
-      const error = {
-        message: messageOf(thrown),
-        frames: [],
-      };
-      log({
+      // The error may quote a secret, and clients get the reason for a stop.
+      const error = { message: messageOf(thrown), frames: [] };
+      this.#context.log({
         type: 'MachineFailed',
         sentence: describeError('Reloading the state machine has failed', error),
       });
-      this.#needsRestart("reloading them has failed (see the error in this member's log)");
-    } finally {
-      this.#isLoading = false;
+      return "reloading them has failed (see the error in this member's log)";
     }
   }
 
@@ -95,11 +118,9 @@ export class MachineReloader {
     );
   }
 
-  #needsRestart(reason: string): void {
-    this.#context.problems.raise(
-      'RESTART_NEEDED',
-      '',
-      `A hard stop may have left the variables in the state machine's modules half updated, and ${reason}. Handlers may give or store wrong results: restart this member's process.`,
-    );
+  #stop(reason: string): Promise<never> {
+    const message = `${DAMAGED}, and ${reason}. The data is intact: restart this member's process.`;
+    this.#stopMember(new MemberStopped('RESTART_NEEDED', message));
+    return new Promise(() => {});
   }
 }

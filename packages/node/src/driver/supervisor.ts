@@ -1,7 +1,7 @@
 /**
  * Supervises a definition with tables on a real member: it limits the time of user code, reports
- * failures in the log and as problems, and counts runs for the metrics. `wake` and `propose` are
- * set when the driver is created; no live query or effect can call them before that.
+ * failures in the log and as problems, and counts runs for the metrics. `wake`, `propose` and `stop`
+ * are set when the driver is created; no handler can run before that.
  */
 import {
   type Evaluation,
@@ -11,8 +11,10 @@ import {
   type TransactionReport,
   timeLimitsOf,
   type UserCode,
+  type Work,
 } from '../../../replica/src/index.ts';
 import type { HandlerStatus } from '../../../wire/src/index.ts';
+import { HeldWorkReport } from '../health/held-work.ts';
 import type { EventLog } from '../runtime/events.ts';
 import { cheapestWatchdog } from '../runtime/hard-stop.ts';
 import { hiddenErrorLog } from '../runtime/hidden-errors.ts';
@@ -30,6 +32,8 @@ const CONSEQUENCES: Partial<Record<Kind, string>> = {
   caller: 'failed, so a request was refused',
 };
 
+const NO_ENDS: readonly Work[] = [];
+
 const RELOADS =
   " The state machine's files are now reloaded, so their top-level code runs again. Keep connection pools, timers and open files on globalThis, or each hard stop leaks them.";
 
@@ -40,6 +44,7 @@ export class TableSupervisor implements Supervisor {
   readonly hideError: Supervisor['hideError'];
   wake!: Supervisor['wake'];
   propose!: Supervisor['propose'];
+  stop!: (thrown: unknown) => void;
   onMigration?: NonNullable<Supervisor['onMigration']>;
   hardStops = 0;
   readonly #metrics = new Map<string, HandlerMetrics>();
@@ -48,15 +53,18 @@ export class TableSupervisor implements Supervisor {
   readonly #tracer: CodeTracer | undefined;
   readonly #limit: TimeLimit;
   readonly #reloader: MachineReloader;
+  readonly #held: HeldWorkReport | undefined;
 
   constructor(electionTimeout: number, machine: Evaluation, context: ReloaderContext) {
     const { timeout, hardStop } = timeLimitsOf(electionTimeout);
     this.#limit = timeLimit(timeout, hardStop, cheapestWatchdog);
-    this.#reloader = new MachineReloader(machine, context);
+    this.#reloader = new MachineReloader(machine, context, (thrown) => this.stop(thrown));
     this.#problems = context.problems;
     this.#log = context.log;
     this.#tracer = context.options.codeTracer;
     this.around = this.#tracer?.around;
+    const ends = this.#tracer?.ends;
+    this.#held = ends && new HeldWorkReport(context, ends.file);
     this.hideError = context.options.isDev ? undefined : hiddenErrorLog(context.log);
   }
 
@@ -66,6 +74,18 @@ export class TableSupervisor implements Supervisor {
 
   get reloading(): Promise<void> | null {
     return this.#reloader.pending;
+  }
+
+  get ends(): readonly Work[] {
+    return this.#tracer?.ends?.list ?? NO_ENDS;
+  }
+
+  setEnds(ends: readonly Work[]): void {
+    this.#tracer?.ends?.set(ends);
+  }
+
+  onHeld(work: Work, key: string): void {
+    this.#held?.note(work, key);
   }
 
   get metrics(): readonly HandlerStatus[] {
@@ -82,8 +102,8 @@ export class TableSupervisor implements Supervisor {
   onHardStop(code: UserCode | null): void {
     this.hardStops += 1;
     const handler = code === null ? 'Code of the machine' : describeCode(code.kind, code.name);
-    this.#reloader.begin();
-    const sentence = `${handler} was terminated by a hard stop, which skips finally blocks. It ran for too long, or the host paused this member.${this.reloading ? RELOADS : ''}`;
+    const isReloading = this.#reloader.begin(code !== null && code.kind !== 'bookkeeping');
+    const sentence = `${handler} was terminated by a hard stop, which skips finally blocks. It ran for too long, or the host paused this member.${isReloading ? RELOADS : ''}`;
     this.#log({ type: 'HardStop', code: 'HARD_STOP', handler, sentence });
   }
 

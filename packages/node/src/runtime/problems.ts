@@ -130,6 +130,10 @@ export const PROBLEMS = {
     level: 'error',
     meaning: 'the machine still uses modules that a hard stop may have left half updated',
   },
+  WORK_HELD_BACK: {
+    level: 'error',
+    meaning: 'a row, effect or live query is held back, since the process has ended in it',
+  },
   NO_TIME_LIMIT: { level: 'warn', meaning: 'an open inspector lifts the time limit of handlers' },
   STRAY_ERROR: { level: 'warn', meaning: 'the machine has caused an error that nothing caught' },
   MACHINE_OUTDATED: {

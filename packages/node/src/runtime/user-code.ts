@@ -1,7 +1,7 @@
 /** Attributes errors to the user code that caused them, and formats them for the member's log. */
 
 import { ownPath, parseFrame } from '../../../basics/src/index.ts';
-import type { TransactionReport, UserCode } from '../../../replica/src/index.ts';
+import type { TransactionReport, UserCode, Work } from '../../../replica/src/index.ts';
 
 /** @internal */
 export interface CodeTracer {
@@ -12,6 +12,10 @@ export interface CodeTracer {
   begin(): void;
   /** Returns the messages about recent uncaught errors, keyed by the code that caused them. */
   problems(): ReadonlyMap<string, string>;
+  /** See `Supervisor.ends`. They are kept in `file`, and known from `begin` on. */
+  readonly ends?:
+    | { readonly file: string; readonly list: readonly Work[]; set(list: readonly Work[]): void }
+    | undefined;
 }
 
 /** The frames from here downwards are the member's. */

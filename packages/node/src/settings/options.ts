@@ -237,7 +237,7 @@ export interface NodeOptions {
   readonly archive?: NodeArchive | undefined;
   /** @internal `serve --backup` sets this. */
   readonly scheduledBackups?: NodeBackups | undefined;
-  /** @internal `serve` sets this when the machine is a definition. */
+  /** @internal This is set for a definition under `serve`, and for one with tables in a program. */
   readonly codeTracer?: CodeTracer;
   /**
    * @internal `dev` sets this, so that callers and visitors get the text of errors too, and clients
@@ -248,6 +248,8 @@ export interface NodeOptions {
   readonly servesHttp?: boolean;
   /** @internal Evaluates the modules of a definition anew, and returns a machine of those. */
   readonly reloadMachine?: (() => Promise<StateMachine>) | undefined;
+  /** @internal Without this or `reloadMachine`, a hard stop stops the member. */
+  readonly continuesAfterHardStop?: boolean;
   /** @internal Soak tests make these small. */
   readonly thresholds?: StoreThresholds & {
     readonly rows?: Omit<NonNullable<ReplicaOptions['rows']>, 'store' | 'isUsed'>;

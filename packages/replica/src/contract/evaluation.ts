@@ -308,8 +308,19 @@ export interface HiddenError {
 /** @internal Logs the error, and returns the id under which the log has it. */
 export type HideError = (error: HiddenError) => string;
 
+/** @internal A piece of work that the cluster starts by itself, and that a member can hold back. */
+export interface Work extends Pick<TransactionReport, 'kind' | 'name'> {
+  /**
+   * The encoded key of a row, the key of an effect (also for the command that gets its result), or
+   * the hashes of a live query's input and caller. It is '' for a timer without rows.
+   */
+  readonly item: string;
+}
+
 /** @internal One run of a function that the user has written. */
 export interface UserCode extends Pick<TransactionReport, 'kind' | 'name'> {
+  /** See `Work.item`. */
+  readonly item?: string | undefined;
   /** A text that must not appear in the log, such as a token. */
   readonly secret?: string;
   /** Fails the run with an error that has escaped from it, unless the run has ended. */
@@ -335,6 +346,11 @@ export interface Supervisor {
   onHardStop?(code: UserCode | null): void;
   /** This is set while the definition is evaluated anew. None of the user's code may begin then. */
   readonly reloading?: PromiseLike<void> | null;
+  /** The work that was running when an earlier process of this member ended, once for each end. */
+  readonly ends?: readonly Work[];
+  setEnds?(ends: readonly Work[]): void;
+  /** Work among `ends` is held back. This is repeated every few seconds while the work is due. */
+  onHeld?(work: Work, key: string): void;
   /** A monotonic clock, in ms. */
   readonly now: () => number;
   /** The CPU time that was used so far, in ms. */

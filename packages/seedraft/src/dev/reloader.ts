@@ -50,6 +50,12 @@ interface Parts {
 const READY_TIMEOUT = 30_000;
 export const NOT_RUNNING = 'No code is running. The terminal of the development server says why.';
 
+/** Waits for the reload after a hard stop. If that fails, the member stops. */
+export async function untilReloaded(running: Running | null): Promise<void> {
+  const reloading = running?.machine.supervisor.reloading;
+  if (reloading) await Promise.race([reloading, running.node.stopped]);
+}
+
 /** The methods of a Reloader must not be called concurrently. */
 export class Reloader {
   running: Running | null = null;
@@ -260,7 +266,7 @@ export class Reloader {
     if (running === null) return;
     // Without a snapshot, each reload would replay the same log entries.
     await running.node.request({ type: 'Snapshot' });
-    await running.machine.supervisor.reloading;
+    await untilReloaded(running);
     await running.node.stop();
     this.#parts.data.version = running.machine.rows.head.version;
   }
@@ -272,6 +278,7 @@ export class Reloader {
       ...options,
       machine: isImported ? () => this.#createForImport(definition) : definition.create,
       reloadMachine: definition.reload,
+      continuesAfterHardStop: definition.reload === undefined,
       log: memberLog(logger),
     };
     let member = await startMember(own);

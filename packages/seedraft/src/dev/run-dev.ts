@@ -4,6 +4,7 @@ import path from 'node:path';
 import { ReloadableApi } from '../../../api/src/dev.ts';
 import { type Address, formatAddress } from '../../../node/src/index.ts';
 import {
+  alarmsOf,
   CLUSTER_FILE,
   freePorts,
   type Logger,
@@ -16,6 +17,7 @@ import {
   type ServeSettings,
   StrayErrors,
   TOP_LEVEL,
+  warnOfEnd,
   writeClusterFile,
 } from '../../../server/src/index.ts';
 import { UsageError } from '../../../support/src/index.ts';
@@ -134,9 +136,15 @@ function traceUserCode(settings: ServeSettings, logger: Logger): Origins {
   new StrayErrors(origins, logger);
   // A breakpoint would look like a hang, and so would the load of a large bundle.
   if (debuggerUrl() !== undefined) return origins;
-  const longRuns = new LongRuns(settings, logger);
+  // Nothing would restart the process, and the next save may correct the code. So `dev` neither
+  // kills itself nor holds work back.
+  const longRuns = new LongRuns(settings.data, { ...alarmsOf(settings), killAfter: Infinity });
+  warnOfEnd(longRuns.begin(), logger);
   origins.observer = {
-    onSwitch: (origin) => longRuns.onSwitch(origin === TOP_LEVEL ? undefined : origin),
+    onSwitch: (origin) =>
+      longRuns.onSwitch(
+        origin && origin !== TOP_LEVEL ? { kind: origin.kind, name: origin.name } : undefined,
+      ),
     onProgress: () => longRuns.onProgress(),
   };
   return origins;

@@ -13,7 +13,7 @@ import { recordReads } from './file-reads.ts';
 import type { Fuzzer } from './fuzzer.ts';
 import { loadProblem, type Problem } from './problems.ts';
 import type { Project } from './project.ts';
-import type { Definition, Reloader, Running } from './reloader.ts';
+import { type Definition, type Reloader, type Running, untilReloaded } from './reloader.ts';
 
 interface Parts {
   readonly project: Project;
@@ -64,7 +64,7 @@ export class Session {
   async running(): Promise<Running | null> {
     const { reloader } = this.#parts;
     await this.#reloads;
-    await reloader.running?.machine.supervisor.reloading;
+    await untilReloaded(reloader.running);
     return reloader.running;
   }
 
@@ -95,7 +95,7 @@ export class Session {
     for (let pause = CHECK_INTERVAL; !signal.aborted;) {
       await sleep(pause, undefined, { ref: false });
       const check = this.#reloads.then(async () => {
-        await reloader.running?.machine.supervisor.reloading;
+        await untilReloaded(reloader.running);
         const began = performance.now();
         const found = signal.aborted ? undefined : reloader.checkChangedRows();
         pause = Math.max(CHECK_INTERVAL, PAUSE_FACTOR * (performance.now() - began));

@@ -64,6 +64,11 @@ const TABLE = {
     'reload',
     'with tables, after a handler was terminated: reload the modules of --machine, or continue with them as they are',
   ),
+  'frozen-timeout': setting(
+    duration,
+    20_000,
+    'with tables: kill this process once your code has blocked it for this long, and for an election timeout, so that a supervisor can restart it',
+  ),
   bootstrap: setting(
     toggle,
     false,

@@ -54,8 +54,8 @@ export function advice(
         ...problems
           .filter(isNew)
           .map(
-            ({ sentence, rowKey }) =>
-              `${name} reports: ${sentence}${rowKey === undefined ? '' : ` The row that failed last is ${rowKey}.`}`,
+            ({ code, sentence, rowKey }) =>
+              `${name} reports: ${sentence}${rowKey === undefined ? '' : ` ${code === 'WORK_HELD_BACK' ? 'It is held back for' : 'The row that failed last is'} ${rowKey}.`}`,
           ),
       );
     }

@@ -16,7 +16,7 @@ export const RECORDS_DIRECTORY = 'records';
 export const DATABASE_FOLDER = /^((store|rows)-\d{6,}|records)$/;
 
 const OWN_FILES =
-  /^(store-\d{6,}(\.new|\.kept|\.old)?|rows-\d{6,}(\.old)?|last-stop(-before)?\.json|last-commit\.json(\.new)?|replay-hashes(\.new)?|running-handler|restored(-[0-9a-f]{8}){2}|machine-files|machine-identity(\.new)?|promised-\d+|state-[a-z]+-[0-9a-f]{8}|joined-[0-9a-f]{32}|directory(-\d+){4}|machine-[\w.-]+\.mark)$/;
+  /^(store-\d{6,}(\.new|\.kept|\.old)?|rows-\d{6,}(\.old)?|last-stop(-before)?\.json|last-commit\.json(\.new)?|replay-hashes(\.new)?|running-handler|held-work|restored(-[0-9a-f]{8}){2}|machine-files|machine-identity(\.new)?|promised-\d+|state-[a-z]+-[0-9a-f]{8}|joined-[0-9a-f]{32}|directory(-\d+){4}|machine-[\w.-]+\.mark)$/;
 /** Created by ext4, by network storage with snapshots, and by desktops. */
 const VOLUME_FILES =
   /^(lost\+found|\.snapshots?|\.zfs|\.Trash.*|\.fseventsd|\.Spotlight-V100|\$RECYCLE\.BIN|System Volume Information)$/;

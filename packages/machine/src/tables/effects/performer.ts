@@ -53,7 +53,7 @@ export class Performer {
       end({ thrown });
       abort(thrown);
     };
-    const code: UserCode = { kind: 'effect', name: run.name, fail };
+    const code: UserCode = { kind: 'effect', name: run.name, item: run.key, fail };
     const onTimeout = (): void =>
       fail(new DOMException(`it has not ended within ${timeout} ms`, 'TimeoutError'));
     this.#running.add(stop);

@@ -27,6 +27,7 @@ import {
 import { arePaused } from '../built-in/pause.ts';
 import { reading } from '../built-in/tables.ts';
 import { errorOf } from '../evaluation/supervised.ts';
+import type { HeldWork } from '../evaluation/time/held-work.ts';
 import type { EffectProgress } from '../operations.ts';
 import type { RowView } from '../rows/layout.ts';
 import type { Transaction } from '../transactions/transaction.ts';
@@ -41,6 +42,7 @@ import {
 import { DueEffects } from './due-effects.ts';
 import { KeptResults } from './kept-results.ts';
 import { type Abort, type Ending, Performer, type Run } from './performer.ts';
+import { SetAside } from './set-aside.ts';
 
 /** A result whose proposal has failed is proposed again after this many ms. */
 const PROPOSE_AGAIN = 100;
@@ -72,6 +74,7 @@ export class EffectRunner {
   readonly #spec: () => Spec;
   readonly #supervisor: () => Supervisor;
   readonly #performer: Performer;
+  readonly #setAside: SetAside;
   readonly #started = new Map<string, Started>();
   readonly #kept = new KeptResults();
   #areRowsReplaced = false;
@@ -83,7 +86,8 @@ export class EffectRunner {
   /** The date of the last `start`. */
   #date = 0;
 
-  constructor(spec: () => Spec, supervisor: () => Supervisor) {
+  constructor(spec: () => Spec, supervisor: () => Supervisor, held: HeldWork) {
+    this.#setAside = new SetAside(held, supervisor);
     this.#spec = spec;
     this.#supervisor = supervisor;
     this.#performer = new Performer(spec, supervisor);
@@ -167,7 +171,12 @@ export class EffectRunner {
       due?.delete(entry);
       due?.add(entry);
     }
+    for (const [key, { name }] of this.#setAside.release(date)) {
+      const row = effectsIn(transaction).get(key);
+      if (row !== undefined) this.#due.get(name)?.add(dueEntryOf(key, row));
+    }
     for (const name of loaded) this.#startDue(name, transaction);
+    this.dueAt = Math.min(this.dueAt, this.#setAside.dueAt);
   }
 
   #proposeExpiries(rows: RowView): void {
@@ -226,7 +235,7 @@ export class EffectRunner {
         if (entry === undefined) return;
         const { key, owner } = decodeDueEntry(entry);
         // An effect that is active lines up again when it ends.
-        if (this.#started.has(key)) continue;
+        if (this.#started.has(key) || this.#setAside.takes(key, name, this.#date)) continue;
         this.#attempt(key, owner, effectsIn(transaction).get(key)!);
         left -= 1;
       }

@@ -12,6 +12,10 @@ const INDEX_RETRY = 250;
 
 export const isPostponed = ({ failure }: Outcome): boolean => failure?.kind === 'postponed';
 
+/** The ms for which the task is held back, or 0. */
+export const holdOf = ({ failure }: Outcome): number =>
+  failure?.kind === 'postponed' ? failure.thrown.delay : 0;
+
 /** A command that does not fit into the current log entry is deferred to a later one. */
 export const ENTRY_FULL = new Postponed('the leader is busy');
 

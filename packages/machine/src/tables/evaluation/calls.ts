@@ -26,6 +26,7 @@ import { inputOfResult } from './effect-input.ts';
 import { Emitter } from './emitter.ts';
 import { BuiltInAnswer, type Task } from './executor.ts';
 import { type Context, queryContext, withTime } from './query-context.ts';
+import { itemOfCall } from './time/work.ts';
 
 export function callTask(
   spec: Spec,
@@ -45,6 +46,7 @@ export function callTask(
     kind,
     name: isKnown ? given : '',
     subject: request,
+    item: itemOfCall(kind, call),
     mode: isCommand ? 'write' : 'read',
     call,
     record,

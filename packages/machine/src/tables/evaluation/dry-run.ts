@@ -108,6 +108,7 @@ export class DryRun {
         if (this.status === 'running' && !this.#hasRowsToTest) return;
       }
     });
+    // A row that is held back fails the dry run too, which begins again later.
     const outcome = timeout === null || isPostponed(timeout.outcome) ? last : timeout.outcome;
 
     if (outcome?.failure) {
@@ -173,7 +174,7 @@ export class DryRun {
     }
     const id = name.slice(table.layout.rows.length);
     const run: Task['run'] = (_, transaction) => this.#try(table, transaction, id, position);
-    return { kind: 'dry run', name: table.name, subject: id, time, mode: 'read', run };
+    return { kind: 'dry run', name: table.name, subject: id, item: id, time, mode: 'read', run };
   }
 
   #try(

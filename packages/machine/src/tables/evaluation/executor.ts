@@ -27,6 +27,8 @@ export interface Task {
   readonly name: string;
   /** The request of a command or query, or the encoded key of a migration's or timer's row. */
   readonly subject?: unknown;
+  /** This is set for work that the cluster starts by itself. See `Work.item`. */
+  readonly item?: string | undefined;
   /** The date that the handler sees as `time`. */
   readonly time: number;
   readonly mode: TransactionContext['mode'];

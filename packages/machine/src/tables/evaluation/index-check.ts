@@ -288,6 +288,7 @@ export class IndexCheck {
       kind: 'dry run',
       name: table.name,
       subject: id,
+      item: id,
       time: 0,
       mode: 'read',
       run,
@@ -299,7 +300,8 @@ export class IndexCheck {
         catalog,
       ),
     );
-    // If `migrate` throws, the migration reports the row, and indexes it anew once it can.
+    // If `migrate` throws, the migration reports the row, and indexes it anew once it can. A row
+    // that is held back is passed over too.
     if (outcome.failure === null || !isDecoded) return true;
     this.#markEdited(...this.#current!);
     return this.#check(job, table, row);

@@ -7,9 +7,9 @@ import { STAYS_DUE } from '../../stays-due.ts';
 import { nextExpiry } from '../built-in/idempotency-keys.ts';
 import type { Overlay } from '../rows/overlay.ts';
 import { recordOf } from '../transactions/catalog.ts';
-import { isPostponed } from './answers.ts';
+import { holdOf, isPostponed } from './answers.ts';
 import type { Draft, DraftStep } from './draft.ts';
-import { failed, type Task } from './executor.ts';
+import { failed, type Outcome, type Task } from './executor.ts';
 import type { Supervised } from './supervised.ts';
 import { type Backoff, nextBackoff } from './timers/backoff.ts';
 import { DueTimers } from './timers/due-timers.ts';
@@ -91,7 +91,7 @@ export class Scheduler {
 
   #note({ task, outcome, milliseconds = 0 }: DraftStep, time: number): void {
     const needsIndex = outcome!.failure?.kind === 'index not built';
-    if (isPostponed(outcome!)) return;
+    if (isRetriedAtOnce(outcome!)) return;
     if (!needsIndex) this.#supervised.report(task, outcome!, milliseconds);
     if (task.kind === 'command') return;
     if (failsAlone(task, outcome!)) {
@@ -108,7 +108,7 @@ export class Scheduler {
       return;
     }
     const before = needsIndex ? undefined : this.#retries.get(key);
-    this.#retries.set(key, { task, ...nextBackoff(time, before) });
+    this.#retries.set(key, { task, ...nextBackoff(time, before, holdOf(outcome!)) });
   }
 
   #staysDue({ task, outcome }: DraftStep, time: number): boolean {
@@ -146,7 +146,7 @@ export class Scheduler {
     for (const { task, outcome } of steps) {
       if (outcome!.failure === null || task.kind === 'command' || task.kind === 'migration')
         continue;
-      if (isPostponed(outcome!) || failsAlone(task, outcome!)) continue;
+      if (isRetriedAtOnce(outcome!) || failsAlone(task, outcome!)) continue;
       // No timer runs until the catalog is written, so only the catalog's retry is scheduled.
       at = task.kind === 'catalog' ? this.retryAt(task) : Math.min(at, this.retryAt(task));
     }
@@ -176,6 +176,9 @@ export class Scheduler {
     this.#lateJobs = 0;
   }
 }
+
+const isRetriedAtOnce = (outcome: Outcome): boolean =>
+  isPostponed(outcome) && holdOf(outcome) === 0;
 
 const isBookkeeping = ({ task }: DraftStep): boolean => task.kind === 'bookkeeping';
 

@@ -8,6 +8,7 @@ import { decodeKey } from '../rows/keys.ts';
 import { describeThrown } from './answers.ts';
 import { BuiltInAnswer, type Executor, type Outcome, type Task } from './executor.ts';
 import type { FairShare } from './time/fair-share.ts';
+import { HeldWork } from './time/held-work.ts';
 import { Job, type Timed } from './time/job.ts';
 import { Timeouts } from './time/timeouts.ts';
 
@@ -34,8 +35,9 @@ export function errorOf(thrown: unknown, prefix = ''): NonNullable<TransactionRe
 export class Supervised {
   readonly executor: Executor;
   supervisor = UNSUPERVISED;
+  readonly held = new HeldWork(() => this.supervisor);
   readonly #clearCaches: () => void;
-  readonly #timeouts = new Timeouts();
+  readonly #timeouts = new Timeouts(this.held);
 
   constructor(executor: Executor, clearCaches: () => void) {
     this.executor = executor;

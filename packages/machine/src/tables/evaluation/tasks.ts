@@ -33,7 +33,7 @@ export function deadlineTask(name: string, { at }: TimerSpec, time: number): Tas
     if (typeof deadline === 'number' && !Number.isNaN(deadline)) return deadline;
     throw new TypeError(`timers.${name}.at must return milliseconds or undefined, not ${deadline}`);
   };
-  return { kind: 'deadline', name, time, mode: 'read', run };
+  return { kind: 'deadline', name, item: '', time, mode: 'read', run };
 }
 
 export function timerTask(
@@ -49,7 +49,16 @@ export function timerTask(
       if (row === undefined) return timer.run(state, context);
       return timer.run(state, argumentFor(timer, row, state), context);
     });
-  return { kind: 'timer', name, subject: row?.id, time, mode: 'write', row, run };
+  return {
+    kind: 'timer',
+    name,
+    subject: row?.id,
+    item: row?.id ?? '',
+    time,
+    mode: 'write',
+    row,
+    run,
+  };
 }
 
 function argumentFor({ rows }: TimerSpec, { id, deadline }: TimerRow, state: object): object {
@@ -69,7 +78,7 @@ export function migrationTask(table: TableDeclaration, id: string, time: number)
     const rows = transaction.table(table);
     rows.rewrite(rows.cellAt(id));
   };
-  return { kind: 'migration', name: table.name, subject: id, time, mode: 'write', run };
+  return { kind: 'migration', name: table.name, subject: id, item: id, time, mode: 'write', run };
 }
 
 type Unchecked = ReadonlySet<string> | undefined;

@@ -44,7 +44,12 @@ export class Origins {
       this.#lastEnded = this.#current;
       this.#switchTo(this.#outer.pop());
     },
-  }).enable();
+  });
+
+  /** Without `followsCallbacks`, only the code that `around` calls directly has an origin. */
+  constructor({ followsCallbacks = true } = {}) {
+    if (followsCallbacks) this.#hook.enable();
+  }
 
   get current(): Origin | undefined {
     return this.#current;
@@ -77,6 +82,7 @@ export class Origins {
   readonly leave = (): void => {
     this.#lastEnded = undefined;
     this.#switchTo(undefined);
+    this.observer?.onProgress();
   };
 
   stop(): void {

@@ -8,12 +8,12 @@ import type { StateMachine } from '../../../../replica/src/index.ts';
 import { loadMachine } from '../../load-machine.ts';
 import type { Logger } from '../log.ts';
 import type { ServeSettings } from '../settings.ts';
-import { LongRuns } from './long-runs.ts';
+import { alarmsOf, LongRuns, warnOfEnd } from './long-runs.ts';
 import { describeOrigin, Origins, TOP_LEVEL } from './origins.ts';
 import { StrayErrors } from './stray-errors.ts';
 
 export interface TracedMachine {
-  readonly options: Pick<NodeOptions, 'codeTracer' | 'reloadMachine'> & {
+  readonly options: Pick<NodeOptions, 'codeTracer' | 'reloadMachine' | 'continuesAfterHardStop'> & {
     readonly machine: () => StateMachine;
   };
   stop(): Promise<void>;
@@ -52,16 +52,19 @@ export async function loadTraced(settings: ServeSettings, logger: Logger): Promi
     // where code takes no time.
     const isSimulated = process.env.SEEDRAFT_SIMULATION !== undefined;
     if (form === 'tables' && !isSimulated && debuggerUrl() === undefined) {
-      longRuns = new LongRuns(settings, logger);
+      longRuns = new LongRuns(settings.data, alarmsOf(settings));
       await longRuns.ready;
     }
     const begin = (): void => {
+      warnOfEnd(longRuns?.begin(), logger);
       origins.observer = longRuns;
     };
-    const codeTracer = { around, leave, begin, problems: () => strayErrors.problems() };
-    const reloadMachine =
-      settings['after-hard-stop'] === 'reload' ? () => around(TOP_LEVEL, reload) : undefined;
-    return { options: { machine: create, codeTracer, reloadMachine }, stop };
+    const problems = (): ReadonlyMap<string, string> => strayErrors.problems();
+    const codeTracer = { around, leave, begin, problems, ends: longRuns?.ends };
+    const continuesAfterHardStop = settings['after-hard-stop'] === 'continue';
+    const reloadMachine = continuesAfterHardStop ? undefined : () => around(TOP_LEVEL, reload);
+    const options = { machine: create, codeTracer, reloadMachine, continuesAfterHardStop };
+    return { options, stop };
   } catch (thrown) {
     await stop();
     throw thrown;

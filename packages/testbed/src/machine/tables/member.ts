@@ -41,7 +41,7 @@ import type { QueryReadings } from './query-readings.ts';
 import type { TableReference } from './reference.ts';
 import { wrongRow } from './rows-audit.ts';
 import { clocksAt, withReading } from './seeded.ts';
-import { SlowHandlers } from './slow-handlers.ts';
+import { SlowHandlers, type SlowTasks } from './slow-handlers.ts';
 import { Subscribers } from './subscribers.ts';
 import { checkUniqueIndexes } from './unique-indexes.ts';
 import { NO_CONDITIONS, type Version } from './version.ts';
@@ -60,7 +60,7 @@ interface Parts {
   readonly readings: QueryReadings;
   readonly isWithoutSkew: boolean;
   /** Counts the tasks, on all members, that a fault has slowed down. */
-  readonly slowTasks: { checks: number };
+  readonly slowTasks: SlowTasks;
 }
 
 const CHECK_OF_FIELDS: Task = { kind: 'catalog', name: '', time: 0, mode: 'read', run() {} };
@@ -367,6 +367,8 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   #numbered(entry: EntryWithSteps): EntryWithSteps {
     this.#due.evaluated(entry);
     const [date] = entry.change as [number];
+    if (entry.steps.some(({ task }) => this.#slowTasks.badRows.has(task)))
+      this.#retriesUntil = date + RETRY.failure;
     const number = this.#reference.evaluated({
       version: this.#version,
       steps: entry.steps.map(({ task, outcome }) => ({

@@ -4,6 +4,7 @@ import type { CheckedRun, RunSetting } from '../../../../../sim/src/index.ts';
 import { Randomness } from '../../../../../sim/src/index.ts';
 import type { Workload } from '../workload.ts';
 import type { TableApplication } from './application.ts';
+import { BadRows } from './bad-rows.ts';
 import { Effects } from './effects.ts';
 import { GuidedCalls } from './guided-calls.ts';
 import { Keys } from './keys.ts';
@@ -36,7 +37,7 @@ export function tableRuns(
     const readings = new QueryReadings();
     const timeline = new Timeline(application.spec, seeds, readings);
     const guided = new GuidedCalls(application, parts, randomness.stream('guide'));
-    const slowTasks = { checks: 0 };
+    const slowTasks = { checks: 0, badRows: new BadRows() };
     const keys = new Keys();
     const effects: Effects = new Effects({
       randomness,

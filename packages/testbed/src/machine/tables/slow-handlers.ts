@@ -23,6 +23,7 @@ import {
   type TransactionReport,
   timeLimitsOf,
 } from '../../../../replica/src/index.ts';
+import { type BadRows, isAboutRows, Losses } from './bad-rows.ts';
 
 const HARD_STOP = new Error('a simulated hard stop');
 const TIMED_OUT = 'it has not returned within';
@@ -46,22 +47,34 @@ export function hadNoTime(returned: unknown): boolean {
 export const isTimeout = (answer: Answer): boolean =>
   answer[1] !== undefined && hadNoTime(decodeAnswer(answer));
 
+/** What all members of a run share. */
+export interface SlowTasks {
+  checks: number;
+  readonly badRows: BadRows;
+}
+
 export class SlowHandlers {
-  readonly supervisor: Pick<Supervisor, 'timeout' | 'inTime' | 'now' | 'cpuTime' | 'onTransaction'>;
+  readonly supervisor: Pick<
+    Supervisor,
+    'timeout' | 'inTime' | 'now' | 'cpuTime' | 'onTransaction' | 'ends'
+  >;
   readonly #member: string;
   readonly #time: HandlerTime;
-  readonly #counts: { checks: number };
+  readonly #counts: SlowTasks;
+  readonly #losses: Losses;
   readonly #pauses = new Map<string, number>();
   #cpuTime = 0;
   /** The running job: when its hard stop is due, and whether it had a pause or an overlong task. */
   #job = { stopAt: -Infinity, wasPaused: false, hasOverlongTask: false };
 
-  constructor(member: string, time: HandlerTime, counts: { checks: number }) {
+  constructor(member: string, time: HandlerTime, counts: SlowTasks) {
     const { timeout, hardStop } = timeLimitsOf(time.electionTimeout);
     this.#member = member;
     this.#time = time;
     this.#counts = counts;
+    this.#losses = new Losses(member, time, counts.badRows);
     this.supervisor = {
+      ends: counts.badRows.endsOf(member),
       timeout,
       now: () => time.now(),
       cpuTime: () => this.#cpuTime,
@@ -88,14 +101,19 @@ export class SlowHandlers {
     const time = this.#time;
     if (time.faults.size === 0) return run();
     const left = this.#job.stopAt - time.now();
-    const fault = [...time.faults].find(({ share }) => time.random.chance(share));
+    const fault = [...time.faults].find((one) =>
+      isAboutRows(one)
+        ? this.#counts.badRows.isBad(task, one, time)
+        : time.random.chance(one.share),
+    );
     const milliseconds = fault === undefined || left <= 0 ? 0 : this.#draw(fault.kind, task, left);
     if (fault === undefined || milliseconds === 0) return run();
 
     this.#counts.checks += 1;
     fault.onStruck(this.#member);
     time.spend(Math.min(milliseconds, left));
-    if (fault.kind !== 'pause') this.#cpuTime += milliseconds;
+    if (isAboutRows(fault)) this.#cpuTime += milliseconds * this.#losses.note(task, fault, left);
+    else if (fault.kind !== 'pause') this.#cpuTime += milliseconds;
     if (milliseconds >= left) throw HARD_STOP;
     return run();
   }
@@ -105,6 +123,10 @@ export class SlowHandlers {
     const job = this.#job;
     const percent = (low: number, high: number): number =>
       (this.supervisor.timeout * this.#time.random.between(low, high)) / 100;
+    if (isAboutRows({ kind })) {
+      job.hasOverlongTask = true;
+      return left;
+    }
     if (kind === 'pause') {
       const handler = `${task.kind} ${task.name}`;
       const count = (this.#pauses.get(handler) ?? 0) + 1;

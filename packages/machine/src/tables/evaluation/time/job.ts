@@ -142,7 +142,8 @@ export class Job {
       0,
       this.#supervisor.cpuTime() - this.#cpuTimeBefore - (began - this.#began),
     );
-    const thrown = this.#timeouts.judge({ task, operation, limit: this.#limit, cpuTime, now });
-    return { outcome: failed(thrown), milliseconds: now - began };
+    const [limit, milliseconds] = [this.#limit, now - began];
+    const thrown = this.#timeouts.judge({ task, operation, limit, milliseconds, cpuTime, now });
+    return { outcome: failed(thrown), milliseconds };
   }
 }

@@ -9,7 +9,9 @@ export interface Backoff {
   readonly delay: number;
 }
 
-export function nextBackoff(time: number, before: Backoff | undefined): Backoff {
+/** Work that is held back for `hold` ms has not run, so its delay does not grow. */
+export function nextBackoff(time: number, before: Backoff | undefined, hold: number): Backoff {
+  if (hold > 0) return { at: time + Math.min(hold, LONGEST_DELAY), delay: before?.delay ?? 0 };
   const delay = Math.min(Math.max(FIRST_DELAY, 2 * (before?.delay ?? 0)), LONGEST_DELAY);
   return { at: time + delay, delay };
 }

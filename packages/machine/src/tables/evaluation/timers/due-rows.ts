@@ -126,14 +126,17 @@ export class DueRows {
     else if (name < this.#searchFrom) this.#lateEntries.add(name);
   }
 
-  /** Call this when a row has run, before its writes are noted. A second call changes nothing. */
-  noteRun({ entry }: DueRow, time: number, hasFailed: boolean): void {
+  /**
+   * Call this when a row has run, or is held back for `hold` ms, before its writes are noted. A
+   * second call changes nothing.
+   */
+  noteRun({ entry }: DueRow, time: number, hasFailed: boolean, hold: number): void {
     const before = this.#retries.get(entry);
     this.#firstAttempts = before === undefined ? this.#firstAttempts + 1 : 0;
     if (!hasFailed || (before !== undefined && before.at > time)) return;
 
     if (before !== undefined || this.#retries.size < this.#maxRetries) {
-      const retry = { entry, ...nextBackoff(time, before) };
+      const retry = { entry, ...nextBackoff(time, before, hold) };
       this.#retries.set(entry, retry);
       this.#retriesByDate.add(retry);
       return;

@@ -1,5 +1,6 @@
 /** The leader's side of the timers that run row by row: one `DueRows` for each of them. */
 import type { Write } from '../../rows/layout.ts';
+import { holdOf } from '../answers.ts';
 import type { Executor, Outcome, Task } from '../executor.ts';
 import { type DueRow, DueRows } from './due-rows.ts';
 
@@ -10,8 +11,8 @@ export interface TimerRow extends DueRow {
 }
 
 /** Whether only the task's row has to wait. An index that is not built holds the whole timer. */
-export const failsAlone = ({ row }: Task, { failure }: Outcome): boolean =>
-  row !== undefined && failure?.kind === 'error';
+export const failsAlone = ({ row }: Task, outcome: Outcome): boolean =>
+  row !== undefined && (outcome.failure?.kind === 'error' || holdOf(outcome) > 0);
 
 export class RowTimers {
   readonly byName = new Map<string, DueRows>();
@@ -38,7 +39,9 @@ export class RowTimers {
   /** Call this for each step of the leader, when the step has ended. */
   noteStep(task: Task, outcome: Outcome): void {
     if (task.row !== undefined)
-      this.byName.get(task.name)!.noteRun(task.row, task.time, failsAlone(task, outcome));
+      this.byName
+        .get(task.name)!
+        .noteRun(task.row, task.time, failsAlone(task, outcome), holdOf(outcome));
     for (const rows of this.byName.values())
       for (const write of outcome.writes) rows.noteWrite(write);
   }
