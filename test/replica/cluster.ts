@@ -59,6 +59,7 @@ export interface ClusterOptions {
   readonly tracer?: (id: number) => Tracer;
   readonly seed?: number;
   readonly raiseLevelAfter?: number;
+  readonly effectGrace?: number;
   /** The feature level of the build on which members start. Lower ones run `earlier`. */
   readonly build?: number;
   /** Options in which members differ. */
@@ -216,6 +217,7 @@ export class TestCluster {
       skipEntries: [],
       highestLevel: member.build,
       raiseLevelAfter: this.options.raiseLevelAfter ?? Infinity,
+      effectGrace: this.options.effectGrace ?? 50,
     };
     const { earlier = Replica, build = HIGHEST_LEVEL } = this.options;
     member.replica = new (member.build < build ? earlier : Replica)({

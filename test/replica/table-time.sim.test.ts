@@ -165,6 +165,22 @@ describe('an effect', () => {
     expect(cluster.evaluation(3).effects.status().waiting).toBe(0);
   });
 
+  test.each([true, false])(
+    'delays a later version until it ends, or the grace does: %s',
+    (ends) => {
+      const { cluster, runs } = withRunningEffect({ effectGrace: 3000 });
+      cluster.deploy(alarms(2), 2, 3);
+      cluster.run(2000);
+      cluster.command('pay');
+      cluster.run(100);
+      expect([cluster.evaluation(1).head().version, runs.length]).toEqual([1, 1]);
+      if (ends) runs[0].done({ result: 1 });
+      const later = watchRuns(cluster);
+      cluster.run(ends ? 500 : 2500);
+      expect(later).toMatchObject(Array(ends ? 1 : 2).fill({ version: 2 }));
+    },
+  );
+
   test('that has failed runs again at its date', () => {
     const { cluster, runs } = withRunningEffect();
     runs[0].done({ thrown: new Error('the bank is down') });

@@ -27,6 +27,7 @@ const SMALLER = [
   'rows.fewestPrefetched',
   'rows.slowCheckBytes',
   'raiseLevelAfter',
+  'effectGrace',
 ];
 const SYSTEMS = {
   'the store': {},

@@ -334,6 +334,11 @@ export interface PeerDown extends Local {
 export interface Fitness extends Local {
   readonly type: 'Fitness';
   readonly isFit: boolean;
+  /**
+   * @internal Whether a handover would interrupt work. A busy leader does not yet yield to a
+   * preferred voter, and notes that in `deferredOfferAt`.
+   */
+  readonly isBusy?: boolean;
 }
 /** The persist effect numbered `seq`, and every one before it, is durable. */
 export interface Persisted extends Local {

@@ -45,6 +45,10 @@ export function considerPreferredLeader(raft: RaftState): void {
     const priority = priorityOf(raft, progress.id);
     if (preferred === null || priority > priorityOf(raft, preferred.id)) preferred = progress;
   }
+  if (preferred !== null && raft.isBusy) {
+    raft.deferredOfferAt = raft.now;
+    return;
+  }
   if (higher.length === 0 || preferred !== null)
     raft.nextPreferenceAt = raft.now + raft.config.electionTimeoutMax;
   if (preferred === null) return;

@@ -161,6 +161,23 @@ export class Raft {
     return tracker.configurationAt(this.#raft, index);
   }
 
+  /** @internal Whether `TransferLeadership` to this target would begin a transfer now. */
+  wouldTransfer(target: MemberId): boolean {
+    return transfer.wouldTransfer(this.#raft, target);
+  }
+  /** @internal */
+  get isTransferring(): boolean {
+    return this.#raft.transfer !== null;
+  }
+  /** @internal See `Fitness.isBusy`. */
+  get deferredOfferAt(): number {
+    return this.#raft.deferredOfferAt;
+  }
+  /** @internal */
+  get isDiskFull(): boolean {
+    return this.#raft.diskFull;
+  }
+
   /** The metadata for `Compact` of a snapshot with `size` bytes, taken at `lastApplied`. */
   snapshotMetadata(size: number): SnapshotMetadata {
     return snapshot.metadataOfApplied(this.#raft, size);
@@ -244,6 +261,7 @@ function dispatch(raft: RaftState, message: Message): void {
       break;
     case 'Fitness':
       raft.isStateFit = message.isFit;
+      raft.isBusy = message.isBusy === true;
       break;
     case 'Arriving':
       handleArriving(raft, message);

@@ -144,6 +144,7 @@ export class RaftState {
   lastApplied: Index = 0;
   /** See `Fitness`. */
   isStateFit = true;
+  isBusy = false;
 
   // ---- role.ts: the term, the role, and the election timer
   /** Figure 2, persistent state. */
@@ -276,6 +277,8 @@ export class RaftState {
   // ---- preference.ts: voters with a higher priority
   /** When the leader next looks for a preferred voter. */
   nextPreferenceAt = 0;
+  /** When this leader last put off a handover to a preferred voter, because it was busy. */
+  deferredOfferAt: number = -Infinity;
   offers: Offer[] = [];
   /** Where the log ended at the leader's latest heartbeat. */
   lastIndexAtBeat: Index = 0;

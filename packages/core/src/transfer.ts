@@ -27,7 +27,7 @@ export function handleTransferLeadership(raft: RaftState, order: TransferLeaders
     rejectTransfer(raft, order.id, raft.leader === 0 ? 'NO_LEADER' : 'NOT_LEADER');
     return;
   }
-  const target = order.target === 0 ? (bestSuccessor(raft)?.id ?? 0) : order.target;
+  const target = targetOf(raft, order.target);
   const refusal = target === raft.id ? null : checkTarget(raft, target);
   if (refusal !== null) {
     rejectTransfer(raft, order.id, refusal);
@@ -39,6 +39,13 @@ export function handleTransferLeadership(raft: RaftState, order: TransferLeaders
   if (target === raft.id) confirmTransfer(raft, order.id, target);
   else beginTransfer(raft, order.id, target, order.target === 0);
 }
+
+const targetOf = (raft: RaftState, asked: MemberId): MemberId =>
+  asked === 0 ? (bestSuccessor(raft)?.id ?? 0) : asked;
+
+/** Whether an order for this target would begin a transfer now. */
+export const wouldTransfer = (raft: RaftState, asked: MemberId): boolean =>
+  raft.role === 'leader' && asked !== raft.id && checkTarget(raft, targetOf(raft, asked)) === null;
 
 /** A transfer blocks all writes, so it only begins if the target can take over soon. */
 export function checkTarget(raft: RaftState, target: MemberId): RefusalCode | null {

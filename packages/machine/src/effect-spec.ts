@@ -22,7 +22,7 @@ export interface TimerContext<Effects = unknown> extends HandlerContext {
 }
 
 /** Why an effect has ended without a result. */
-export type AbandonReason = 'cancelled' | 'maxAttempts' | 'maxAge';
+export type AbandonReason = 'cancelled' | 'maxAttempts' | 'maxAge' | 'final';
 
 /** The context that an effect's `run` receives. */
 export interface EffectContext {
@@ -38,7 +38,7 @@ export interface EffectContext {
 export interface Effect<S = unknown, Command = string> {
   /** Any Standard Schema. Default: the effect takes no input. */
   readonly input?: S;
-  /** If it throws, it is run again after a back-off. */
+  /** If it throws, it is run again after a back-off, or as an `EffectError` says. */
   readonly run: (input: OutputOf<S>, context: EffectContext) => unknown;
   /** Owners take turns. Default, also for undefined: the caller on whose behalf it is emitted. */
   readonly owner?: (input: OutputOf<S>) => string | number | undefined;
@@ -57,8 +57,10 @@ export interface Effect<S = unknown, Command = string> {
   readonly onAbandoned?: Command;
   /** The timeout of one run, in milliseconds. Default 30,000. */
   readonly timeout?: number;
-  /** The most runs at a time. Default 16. */
+  /** The most runs at a time. Default: 16, and up to 16 more for owners that have no other run. */
   readonly concurrency?: number;
+  /** The most runs of one owner at a time. Default: as many as `concurrency` allows. */
+  readonly concurrencyPerOwner?: number;
   /** A second run does no harm, even though `run` does not use `key`. */
   readonly idempotent?: boolean;
 }
@@ -78,13 +80,17 @@ export interface EffectSpec {
   readonly onAbandoned: string | undefined;
   readonly timeout: number;
   readonly concurrency: number;
+  readonly concurrencyPerOwner: number;
+  /** The further runs that owners without another run may start. */
+  readonly spareSlots: number;
   readonly isIdempotent: boolean;
 }
 
-const DEFAULT_EFFECT = { timeout: 30_000, concurrency: 16 };
+const DEFAULT_EFFECT = { timeout: 30_000, concurrency: 16, spareSlots: 16 };
 const MAX_EFFECT = {
   timeout: 86_400_000,
   concurrency: 1000,
+  concurrencyPerOwner: 1000,
   maxAttempts: 1_000_000,
   maxAge: 1_000_000_000_000,
 };
@@ -92,6 +98,7 @@ const MAX_EFFECT = {
 const ABANDONING = ['maxAttempts', 'maxAge', 'cancelBy'];
 const KEYS = [
   ...['input', 'run', 'owner', 'onResult', 'timeout', 'concurrency', 'idempotent'],
+  'concurrencyPerOwner',
   ...ABANDONING,
   'onAbandoned',
 ];
@@ -106,6 +113,13 @@ export function effectOf(path: string, value: unknown): EffectSpec {
   };
   const ofInput = (key: string): EffectSpec['owner'] =>
     fields[key] === undefined ? undefined : functionOf(`${path}.${key}`, fields[key]);
+  const stated = limit('concurrency');
+  const concurrency = stated ?? DEFAULT_EFFECT.concurrency;
+  const concurrencyPerOwner = limit('concurrencyPerOwner') ?? concurrency;
+  if (concurrencyPerOwner > concurrency)
+    fail(
+      `${path}.concurrencyPerOwner is ${concurrencyPerOwner}, but all owners together have a concurrency of ${concurrency}: lower it, or raise ${path}.concurrency`,
+    );
   const effect: EffectSpec = {
     input: fields.input === undefined ? undefined : schemaOf(`${path}.input`, fields.input),
     run: anyFunctionOf(`${path}.run`, fields.run),
@@ -116,7 +130,9 @@ export function effectOf(path: string, value: unknown): EffectSpec {
     cancelBy: ofInput('cancelBy'),
     onAbandoned: fields.onAbandoned as string | undefined,
     timeout: limit('timeout') ?? DEFAULT_EFFECT.timeout,
-    concurrency: limit('concurrency') ?? DEFAULT_EFFECT.concurrency,
+    concurrency,
+    concurrencyPerOwner,
+    spareSlots: stated === undefined ? DEFAULT_EFFECT.spareSlots : 0,
     isIdempotent: fields.idempotent === true,
   };
   const abandoning = ABANDONING.find((key) => fields[key] !== undefined);

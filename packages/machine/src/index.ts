@@ -23,6 +23,12 @@ export {
   type MachineOf,
   type TableDefinition,
 } from './define.ts';
+export {
+  adviceOf,
+  EffectError,
+  type EffectErrorOptions,
+  type RetryAdvice,
+} from './effect-error.ts';
 export type { EffectContext, EffectSpec, TimerContext } from './effect-spec.ts';
 export { hiddenErrorMessage } from './hidden-errors.ts';
 export {
@@ -61,6 +67,7 @@ export {
   specOf,
 } from './spec.ts';
 export { STAYS_DUE } from './stays-due.ts';
+export { abandonmentOf } from './tables/built-in/abandonment.ts';
 export { type EffectRow, type Owner, SHARED_OWNER } from './tables/built-in/effects.ts';
 export { nextExpiry } from './tables/built-in/idempotency-keys.ts';
 export { isBuiltInName } from './tables/built-in/tables.ts';

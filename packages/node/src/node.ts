@@ -16,6 +16,7 @@ import {
   LeasePromise,
   MemberStopped,
   ownsDirectory,
+  PRODUCTION,
   type Replica,
   recordOf,
   refusalMessage,
@@ -55,6 +56,7 @@ import { Wiring } from './wiring.ts';
 const CLOSE_TIMEOUT_MS = 2000;
 
 const STOP_STEPS: Readonly<Record<Exclude<StopStep, 'close'>, string>> = {
+  effects: 'waiting for running effects',
   move: 'saving the state that has moved into memory',
   handover: 'transferring leadership',
   drain: 'waiting for open requests of clients',
@@ -371,7 +373,8 @@ export class Member implements RunningNode {
   async #stop(): Promise<void> {
     if (this.#isStopped) return;
     const { log, clock, settings } = this.#environment;
-    const deadline = clock.now() + settings.limits.stop;
+    const longerGrace = Math.max(0, settings.effectGrace - PRODUCTION.effectGrace);
+    const deadline = clock.now() + settings.limits.stop + longerGrace;
     const remaining = () => Math.max(deadline - clock.now(), 0);
 
     const mayClose = Promise.withResolvers<void>();

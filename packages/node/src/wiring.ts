@@ -14,7 +14,7 @@ import type { MemberStatus, PeerRefusal } from '../../wire/src/index.ts';
 import { ClientConnections } from './clients/clients.ts';
 import { archiveOptions, watchArchive } from './driver/archive-driver.ts';
 import { type Requests, withCallers } from './driver/callers.ts';
-import { type Asker, ReplicaDriver, type ReplicaDriverOptions } from './driver/driver.ts';
+import { ReplicaDriver, type ReplicaDriverOptions } from './driver/driver.ts';
 import { servedMachine } from './driver/served-machine.ts';
 import type { TableSupervisor } from './driver/supervisor.ts';
 import { describeOtherResults, stuckWatch } from './health/machine-guards.ts';
@@ -92,18 +92,7 @@ export class Wiring {
     const { turn } = environment;
     supervisor.stop = onFatalError;
     supervisor.wake = (): void => turn.request();
-    supervisor.propose = (command, done): void => {
-      const request = {
-        type: 'Command',
-        sessionId: 0,
-        sequence: 0,
-        firstIncomplete: 0,
-        command,
-      } as const;
-      const answered: Asker['answered'] = (_, reply) =>
-        done(reply.type === 'Ok' ? reply.value : undefined);
-      this.driver.request(request, { answered }, 0);
-    };
+    supervisor.propose = (command, done): void => this.driver.propose(command, done);
   }
 
   #createPeers({ environment, storage, onRefused }: WiringContext): Peers {
@@ -260,6 +249,7 @@ function replicaOptions(
     capacity: stateCapacity(),
     maxOpenRequests: settings.maxOpenRequests,
     raiseLevelAfter: settings.raiseLevelAfter,
+    effectGrace: settings.effectGrace,
     facts: (configuration) => ({
       process: randomBytes(16).toString('hex'),
       version: VERSION,

@@ -125,7 +125,7 @@ export interface Components {
 }
 
 export function settingsIn(options: ReplicaOptions): ReplicaSettings {
-  const { raft, snapshot, maxOpenRequests, raiseLevelAfter } = options;
+  const { raft, snapshot, maxOpenRequests, raiseLevelAfter, effectGrace } = options;
   const { store: _, isUsed: __, ...rows }: Partial<RowsOptions> = options.rows ?? {};
   return {
     raft,
@@ -133,6 +133,7 @@ export function settingsIn(options: ReplicaOptions): ReplicaSettings {
     rows: { ...PRODUCTION.rows, ...rows },
     maxOpenRequests,
     raiseLevelAfter,
+    effectGrace,
   };
 }
 
@@ -206,7 +207,7 @@ export function createComponents(options: ReplicaOptions): Components {
     acceptOrder: new AcceptOrder(member, options.verdicts, comparison, repair),
     archiver,
     lag: new Lag(member, () => clients.onLag()),
-    stop: new GracefulStop({ member, peers, snapshots, clients, archiver, jump }, machine),
+    stop: new GracefulStop({ member, peers, snapshots, clients, archiver, jump, tables }, machine),
   };
 }
 
@@ -261,7 +262,7 @@ function createMember(options: ReplicaOptions, raft: Raft, highestLevel: number)
 }
 
 function createTables(
-  { machine: { evaluation: machine, machineInfo: info }, wallClock }: ReplicaOptions,
+  { machine: { evaluation: machine, machineInfo: info }, wallClock, effectGrace }: ReplicaOptions,
   {
     member,
     peers,
@@ -282,6 +283,7 @@ function createTables(
     jump,
     raiseLevel,
     wallClock,
+    effectGrace,
     isFull,
     freeBytes,
   });

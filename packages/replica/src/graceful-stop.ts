@@ -10,13 +10,18 @@ import type { StateMachine } from './contract/ports.ts';
 
 /** The share of the remaining time that each step may take. The rest is for closing the files. */
 const STEP_SHARE = 0.4;
+/** Effects leave half of the time to the other steps, or this many ms if that is less. */
+const AFTER_EFFECTS = 5000;
 /** The last snapshot may join one that began earlier, and entries may still wait to be applied. */
 const SNAPSHOT_ATTEMPTS = 3;
 
-type Parts = Pick<Components, 'member' | 'peers' | 'snapshots' | 'clients' | 'archiver' | 'jump'>;
+type Parts = Pick<
+  Components,
+  'member' | 'peers' | 'snapshots' | 'clients' | 'archiver' | 'jump' | 'tables'
+>;
 
-/** A step that has begun, and the condition that ends it. */
-type Waiting = readonly [step: StopStep, isOver: () => boolean];
+/** A step that has begun, the condition that ends it, and its ms if they are not the usual share. */
+type Waiting = readonly [step: StopStep, isOver: () => boolean, time?: number];
 
 export class GracefulStop {
   /** When the current step is given up, on the local clock. */
@@ -67,13 +72,20 @@ export class GracefulStop {
         return;
       }
       this.#isStepOver = next[1];
-      this.dueAt = member.now + Math.floor((order.deadline - member.now) * STEP_SHARE);
+      this.dueAt = member.now + Math.floor(next[2] ?? (order.deadline - member.now) * STEP_SHARE);
       order.onStep(next[0]);
     }
   }
 
   *#sequence(): Generator<Waiting, void> {
-    const { member, snapshots, archiver, jump } = this.#parts;
+    const { member, snapshots, archiver, jump, tables } = this.#parts;
+    const grace = tables?.grace;
+    grace?.hold();
+    if (grace?.hasWork) {
+      const left = this.#order!.deadline - member.now;
+      const time = Math.min(grace.length, Math.max(left / 2, left - AFTER_EFFECTS));
+      yield ['effects', () => !grace.hasWork || this.#isAlone, time];
+    }
     if (snapshots.isEndingMove) yield ['move', () => !snapshots.isEndingMove];
     if (member.isLeader && !jump.isPending && this.#otherVoters().length > 0)
       yield ['handover', this.#handOver()];
@@ -99,9 +111,10 @@ export class GracefulStop {
   #handOver(): () => boolean {
     const { member, clients } = this.#parts;
     let isAnswered = false;
-    clients.admin.handOver(member.now, 0, () => {
+    const onAnswer = (): void => {
       isAnswered = true;
-    });
+    };
+    clients.admin.handOver(member.now, 0, onAnswer, null);
     return () => isAnswered || this.#isAlone;
   }
 

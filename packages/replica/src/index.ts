@@ -159,6 +159,7 @@ export {
   TEMPORARY_STATES,
   type TemporaryStateName,
 } from './contract/temporary-states.ts';
+export { OwnCommands, type OwnRequest } from './evaluation/own-commands.ts';
 export { LeasePromise, type PromiseStore } from './lease-promise.ts';
 export type { BootstrapStatus } from './membership/bootstrap.ts';
 export { MIN_JUMP } from './membership/index-jump.ts';

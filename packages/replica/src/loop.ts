@@ -32,6 +32,7 @@ export class Loop {
   #isBusy = false;
   /** What the core was last told. */
   #isFit = true;
+  #isBusyWithEffects = false;
   /** The error that ended the loop, which then stays busy for ever. */
   #fatalError: unknown = null;
 
@@ -160,13 +161,15 @@ export class Loop {
    * the lead. A leader's backlog does not count, since its load would follow it to the next leader.
    */
   #reportFitness(at: number): void {
-    const { member, snapshots, jump, lag } = this.#components;
+    const { member, snapshots, jump, lag, tables } = this.#components;
     // A jump installs a snapshot of the state that the member has already.
     const isRestoring = !snapshots.isReady && !jump.isPending;
     const isFit = !member.state.isWrong && !isRestoring && (member.isLeader || !lag.hasBacklog);
-    if (isFit === this.#isFit) return;
+    const isBusy = tables?.grace.isBusy === true;
+    if (isFit === this.#isFit && isBusy === this.#isBusyWithEffects) return;
     this.#isFit = isFit;
-    this.#step({ type: 'Fitness', at, isFit });
+    this.#isBusyWithEffects = isBusy;
+    this.#step({ type: 'Fitness', at, isFit, ...(isBusy && { isBusy }) });
   }
 
   /** Tells those who wait for a follower how far it has got. */

@@ -44,6 +44,8 @@ export {
   defineBase,
   defineMachine,
   type EffectContext,
+  EffectError,
+  type EffectErrorOptions,
   type Guarded,
   type HandlerFactory,
   type Index,

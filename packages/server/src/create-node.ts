@@ -156,6 +156,11 @@ export interface CreateNodeOptions {
    */
   readonly raiseLevelAfter?: number | string;
   /**
+   * How long a leader waits for its running effects before it stops or hands over, in ms or as
+   * `30s`. More than the default of `5s` lengthens the time limit of a stop by the difference.
+   */
+  readonly effectGrace?: number | string;
+  /**
    * Entries whose commands are not run, as the message of a member that stopped at one names them.
    * Every member needs the same list.
    */
@@ -305,7 +310,7 @@ async function memberOptionsOf(options: ReadOptions): Promise<MemberOptions> {
   }
 
   const { config, snapshot, durability, maxStateBytes, raiseLevelAfter } = options;
-  const { state, stateCacheBytes, skipEntries, previousMachine } = options;
+  const { state, stateCacheBytes, skipEntries, previousMachine, effectGrace } = options;
   return {
     directory: options.data,
     peerListen: listen(options.address),
@@ -329,6 +334,7 @@ async function memberOptionsOf(options: ReadOptions): Promise<MemberOptions> {
     ...(stateCacheBytes !== undefined && { stateCacheBytes }),
     ...(maxStateBytes !== undefined && { maxStateBytes }),
     ...(raiseLevelAfter !== undefined && { raiseLevelAfter }),
+    ...(effectGrace !== undefined && { effectGrace }),
     ...(skipEntries && { skipEntries }),
     ...(previousMachine && { previousMachine }),
   };

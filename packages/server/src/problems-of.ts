@@ -17,8 +17,20 @@ export const wrongStateIn = (status: MemberStatus): Problem | undefined =>
 export const blocksWrites = ({ code }: Problem): boolean =>
   code === 'DISK_FULL' || code === 'DISK_SLOW' || code === 'COMMITS_STALLED';
 
-/** For the port for monitoring, which needs no token. A key may be a secret, such as a session's. */
-export const withoutRowKeys = (status: MemberStatus): MemberStatus => ({
+/**
+ * For the port for monitoring, which needs no token. A row's key may be a secret, such as a
+ * session's, and the owner of an effect may be an email address.
+ */
+export const withoutKeysAndOwners = (status: MemberStatus): MemberStatus => ({
   ...status,
   problems: status.problems.map(({ rowKey: _, ...problem }) => problem),
+  ...(status.rows?.builtIn && {
+    rows: {
+      ...status.rows,
+      builtIn: {
+        ...status.rows.builtIn,
+        backlogs: status.rows.builtIn.backlogs.map(({ failingOwners: _, ...backlog }) => backlog),
+      },
+    },
+  }),
 });

@@ -20,7 +20,7 @@ type Readers = Readonly<Record<string, Reader>>;
 
 /** The options, with sizes and times as numbers. */
 export type ReadOptions = Omit<CreateNodeOptions, Amount> & { readonly [Name in Amount]?: number };
-type Amount = 'stateCacheBytes' | 'maxStateBytes' | 'raiseLevelAfter';
+type Amount = 'stateCacheBytes' | 'maxStateBytes' | 'raiseLevelAfter' | 'effectGrace';
 
 /** Throws UsageError for an unknown option or an invalid value. Null stands for the default. */
 export const readNodeOptions = (options: CreateNodeOptions): ReadOptions =>
@@ -246,6 +246,7 @@ const OPTIONS = fields(
     stateCacheBytes: bytes,
     maxStateBytes: bytes,
     raiseLevelAfter: amount(kinds.duration, kinds.wholeOrZero),
+    effectGrace: amount(kinds.duration, kinds.wholeOrZero),
     secret,
     tokens,
     security: fields(

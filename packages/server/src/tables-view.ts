@@ -97,8 +97,17 @@ function effectsLines({ effects, builtIn }: Rows): string[] {
   const size = builtIn ? `, ${number(builtIn.effectBytes)} bytes` : '';
   return [
     `effects: ${number(waiting)} waiting, ${number(failing)} failing repeatedly${isPaused ? ', paused' : ''}${size}`,
-    ...backlogs.map(describeBacklog),
+    ...backlogs.flatMap((backlog) => [describeBacklog(backlog), ...ownerLines(backlog)]),
   ];
+}
+
+const lastRuns = (count: number): string => (count === 1 ? 'run' : `${number(count)} runs`);
+
+function ownerLines({ name, failingOwners = [] }: BuiltInStatus['backlogs'][number]): string[] {
+  return failingOwners.map(
+    ({ owner, failedRuns, waiting }) =>
+      `effect ${name}, owner ${JSON.stringify(owner)}: the last ${lastRuns(failedRuns)} failed; the owner has ${number(waiting)} waiting`,
+  );
 }
 
 function describeBacklog({
@@ -111,8 +120,7 @@ function describeBacklog({
   const seconds = Math.floor((Date.now() - dueAt) / 1000);
   const parts = [`${number(waiting)} waiting`];
   if (seconds > 0) parts.push(`the oldest due for ${number(seconds)} s`);
-  if (failedRuns > 0)
-    parts.push(`the last ${failedRuns === 1 ? 'run' : `${number(failedRuns)} runs`} failed`);
+  if (failedRuns > 0) parts.push(`the last ${lastRuns(failedRuns)} failed`);
   if (abandoned !== undefined && Date.now() < abandoned.until)
     parts.push(`${number(abandoned.effects)} lately abandoned after failed attempts`);
   return `effect ${name}: ${parts.join(', ')}`;

@@ -13,7 +13,7 @@ import type { Observers } from '../plan/observers.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import { isSame } from '../values/compare.ts';
-import { clusterTimes, historyOf, type Invocation } from '../workloads/history.ts';
+import { clusterTimes, historyOf, type Invocation, positionOf } from '../workloads/history.ts';
 import type { Subject } from '../workloads/kv.ts';
 import type { Mutable } from './client.ts';
 
@@ -140,12 +140,12 @@ export abstract class Invocations implements Observer {
     // No client knows when these began or ended, so only the log places them.
     const internal = this.subject.application?.internalCommands ?? [];
     return history.concat(
-      internal.map(({ index, ...command }, at) => ({
+      internal.map(({ index, trailing, ...command }, at) => ({
         ...command,
         process: -1 - at,
         invoked: -1 - at,
         returned: Infinity,
-        witness: { read: false, index },
+        witness: { read: false, index: positionOf(index, trailing) },
       })),
     );
   }

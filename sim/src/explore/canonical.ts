@@ -67,6 +67,8 @@ const DERIVED: ReadonlySet<string> = new Set([
   'seed',
   'nextRequest',
   'isStateFit',
+  'isBusy',
+  'deferredOfferAt',
   'configurations',
   'incomingVoters',
   'outgoingVoters',

@@ -36,6 +36,8 @@ export interface MachineHost {
   readonly paused?: readonly string[] | undefined;
   /** Without a cluster, handlers take no time. */
   readonly time?: HandlerTime;
+  /** How long a planned handover waits for running effects, in ms. It is absent without a cluster. */
+  readonly effectGrace?: number;
   /** Absent if the host runs no handlers. */
   readClocks?(): ClockReading;
   /** Runs `action` as an input of the member, after these ms of its clock. */
@@ -56,6 +58,8 @@ export interface HostedMachine {
   runnable(index: number, servesQueries: boolean): string | null;
   /** Whether the machine surely lets a leader run commands. An idle one has applied its log. */
   mayEvaluate(isIdle: boolean): boolean;
+  /** Whether a handover may be waiting for running effects. */
+  isFinishingEffects(): boolean;
   /** Like `runnable`, for a leader that may evaluate. Timers count only with `mayTick`. */
   runnableAsLeader(mayTick: boolean): string | null;
 }
@@ -90,6 +94,8 @@ export interface Backlog {
 /** A command that a member has proposed: the result of an effect. */
 export interface InternalCommand extends Pick<Operation, 'f' | 'input' | 'output'> {
   readonly index: number;
+  /** The number of commands after it in its entry. */
+  readonly trailing: number;
 }
 
 export interface Application {

@@ -22,6 +22,8 @@ export type PlannedCall = {
       readonly effect: string;
       readonly result?: unknown;
       readonly fails?: true | undefined;
+      readonly retryAfter?: number | undefined;
+      readonly final?: boolean | undefined;
       readonly abandons?: true | undefined;
     }
   | { readonly wait: number }

@@ -1,6 +1,6 @@
 /** The timers and proposals of a member's machine, in one boot. They run in its ticks. */
 import { isVoterIn, type MemberId } from '../../../packages/core/src/index.ts';
-import type { About } from '../../../packages/replica/src/index.ts';
+import { type About, OwnCommands } from '../../../packages/replica/src/index.ts';
 import { CLOCK_READ, type ClockReading, type MachineHost } from '../machine/application.ts';
 import { allVoters } from '../properties/quorum.ts';
 import { MemberHandlerTime } from './handler-time.ts';
@@ -21,6 +21,7 @@ export class MemberHost implements MachineHost {
   readonly #bootedAt: number;
   /** In the order in which they are due. */
   readonly #timers: Timer[] = [];
+  readonly #ownCommands: OwnCommands;
   /** The members from which an announcement has arrived. */
   readonly #heard = new Set<MemberId>();
 
@@ -31,6 +32,7 @@ export class MemberHost implements MachineHost {
     this.#world = world;
     this.#epoch = member.epoch;
     this.#bootedAt = member.clock();
+    this.#ownCommands = new OwnCommands(member.settings.maxEntryBytes);
   }
 
   get isUp(): boolean {
@@ -39,6 +41,10 @@ export class MemberHost implements MachineHost {
 
   get deadline(): number {
     return this.#timers[0]?.at ?? Infinity;
+  }
+
+  get effectGrace(): number {
+    return this.#member.replica!.settings.effectGrace;
   }
 
   get paused(): readonly string[] | undefined {
@@ -64,7 +70,11 @@ export class MemberHost implements MachineHost {
 
   /** The machine may call this in the middle of the replica's step. */
   propose(command: unknown, done: (answer: unknown) => void): void {
-    this.after(0, () => this.#member.propose(command, done));
+    if (this.#ownCommands.isEmpty)
+      this.after(0, () => {
+        for (const own of this.#ownCommands.take()) this.#member.propose(own);
+      });
+    this.#ownCommands.add(command, done);
   }
 
   /** A member sets its tick by itself at the end of each input. */

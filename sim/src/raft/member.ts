@@ -21,6 +21,7 @@ import {
   type ClientRequest,
   HIGHEST_LEVEL,
   type MemberMessage,
+  type OwnRequest,
   type ReadMode,
   type RecoveredMember,
   type ReplayRecord,
@@ -409,13 +410,9 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
     }
   }
 
-  /** See `MachineHost.propose`. */
-  propose(command: unknown, done: (answer: unknown) => void): void {
-    const { requestId, request } = this.#open({
-      request: { type: 'Command', sessionId: 0, sequence: 0, firstIncomplete: 0, command },
-      answer: (reply) => done(reply.type === 'Ok' ? reply.value : undefined),
-      isOwn: true,
-    })!;
+  /** Sends a request of the member's own machine. */
+  propose(own: OwnRequest): void {
+    const { requestId, request } = this.#open({ ...own, isOwn: true })!;
     this.replica!.request(this.clock(), requestId, request);
   }
 

@@ -291,6 +291,7 @@ export class Roster {
       ...member.limits,
       highestLevel: member.level,
       raiseLevelAfter: SIMULATED.raiseLevelAfter,
+      effectGrace: member.settings.electionTimeoutMax,
       ...guardsOf(member),
     });
     this.#world.acting = null;

@@ -300,6 +300,8 @@ const callSchema = z.union(
       effect: z.string(),
       result: json,
       fails: z.literal(true).optional(),
+      retryAfter: z.number().optional(),
+      final: z.boolean().optional(),
       abandons: z.literal(true).optional(),
       ...ambient,
     }),

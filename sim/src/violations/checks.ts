@@ -306,10 +306,10 @@ const DEFINITIONS = {
     'A member runs an effect only if the effect is pending in the rows that it has applied, and runs it with the key and input of its commit.',
   ),
   'S30.concurrency': safety(
-    "A member runs no more effects at once than the effect's `concurrency`, and never two with the same key.",
+    "A member runs no more effects at once than the effect's definition allows, in all and for one owner, and never two with the same key.",
   ),
-  'S30.turn': safety(
-    'No owner gets a second slot for running its effects while another owner has an effect that is due and no slot.',
+  'S30.wait': safety(
+    'An owner whose attempts hang delays no other owner, or for one `timeout` if the definition lets it have all slots.',
   ),
   'S30.paused': safety(
     'No effect, command or timer begins to run while it is paused, and no command is refused outside a pause.',
@@ -321,8 +321,15 @@ const DEFINITIONS = {
     'No attempt starts or goes on after its effect was abandoned, none starts beyond `maxAttempts` or `maxAge`, and no two have the same number.',
   ),
   'S30.abandon': safety(
-    'An effect is abandoned only for a true reason, `mayHaveRun` is false only if no attempt has started, and no member abandons an effect whose result it knows.',
+    'An effect is abandoned only for a true reason, `mayHaveRun` is false only if no attempt has started, and no member abandons an effect whose result it knows, unless that was refused up to a bound.',
   ),
+  'S30.handover': safety(
+    'If leaders change only by plan, no effect whose run succeeds in time is repeated or abandoned.',
+  ),
+  'S30.share': safety(
+    'A backlog of timers leaves a share of the leader to the results of effects.',
+  ),
+  'S30.age': safety('An effect ends soon after its `maxAge`, even if its result is refused.'),
   'S30.end': safety('Within the time limit, the healed majority runs every effect that is due.'),
 
   'S31.once': safety('A command with an idempotency key runs once, even if it is rejected.'),

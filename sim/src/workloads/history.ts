@@ -47,8 +47,7 @@ export function historyOf(
     if (!belongsInHistory(operation, plan)) continue;
     const known = operation.outcome === 'ok';
     const index = known ? operation.index : claimOf(operation);
-    const { trailing } = operation;
-    const position = trailing === 0 ? index : index - trailing / 64;
+    const position = positionOf(index, operation.trailing);
     const order: ClaimedOrder | null = index > 0 ? orderAt(position, operation.readOnly) : null;
 
     if (timed !== null) {
@@ -61,6 +60,10 @@ export function historyOf(
   }
   return history;
 }
+
+/** The commands of one entry get positions up to its index. `trailing` commands follow this one. */
+export const positionOf = (index: number, trailing: number): number =>
+  trailing === 0 ? index : index - trailing / 64;
 
 /**
  * Drops the operations that follow the last answered one in the log. No answer depends on these

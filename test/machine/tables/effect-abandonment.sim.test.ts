@@ -1,6 +1,7 @@
 /** Proves: an effect that is cancelled or reaches a bound stops, and exactly one command is told. */
-import { defineMachine, reject, table } from 'seedraft';
+import { defineMachine, EffectError, reject, table } from 'seedraft';
 import { afterEach, expect, test, vi } from 'vitest';
+import { z } from 'zod';
 import { describeFailingEffects } from '../../../packages/node/src/health/tables.ts';
 import { anything, handlers, START } from './alone.ts';
 import { Leading } from './leading.ts';
@@ -13,7 +14,7 @@ const CANCELLABLE = { cancelBy: (input) => input, onAbandoned: 'abandoned' };
 function definitionOf(effect = CANCELLABLE, outside = {}) {
   const taking = (name) => ({
     internal: true,
-    input: anything,
+    input: outside.schema ?? anything,
     run({ outcomes }, { input, ...outcome }, { cancel }) {
       if (outside.broken === name) throw new Error('a bug');
       outcomes.set(outcomes.size, outside.cancelsOwn ? cancel.call(input) : outcome);
@@ -149,16 +150,98 @@ test.each(['on its way', 'refused'])('a result that is %s wins over a cancellati
   expect([outcomesOf(leader), leader.aborted]).toEqual([[{ result: 'paid' }], []]);
 });
 
-test('a result that wins over maxAge is not counted as an abandonment after failures', () => {
-  const outside = {};
-  const leader = emitted({ maxAge: 60_000, onAbandoned: 'called' }, outside);
+test.each([
+  ['maxAge', { maxAge: 3000 }, 0],
+  ['maxAttempts', { maxAttempts: 2 }, 0],
+  ['cancelled', { maxAge: 3000 }, 1],
+  ['cancelled', { maxAttempts: 2 }, 1],
+])('a result that stays refused ends as %s with %j', (reason, bound, cancelled) => {
+  const leader = emitted({ ...CANCELLABLE, ...bound }, { broken: 'called' });
+  leader.end(settle(leader)[0], { result: 'odd' });
+  expect(leader.command('cancel', cancelled)).toBe(cancelled);
+  expect([settle(leader, 1000), settle(leader, 2000)]).toEqual([[], []]);
+  expect(outcomesOf(leader)).toEqual(ended(reason, true));
+});
+
+const failing = (options) => ({ thrown: new EffectError('busy', options) });
+
+test.each([
+  [30_000, 30_000],
+  [0.5, 100],
+  [1e13, 86_400_000],
+  [Infinity, 86_400_000],
+  ...[Number.NaN, -5, 0, '7000', null].map((nonsense) => [nonsense, expect.closeTo(875, -3)]),
+])('retryAfter %s delays the next attempt, also on another leader', (retryAfter, delay) => {
+  const leader = emitted({});
+  leader.end(settle(leader)[0], failing({ retryAfter }));
+  leader.restart();
+  const wait = leader.listed[0].dueAt - leader.date;
+  expect([wait, settle(leader, wait - 1), settle(leader, 1).length]).toEqual([delay, [], 1]);
+});
+
+test('maxAge comes before retryAfter', () => {
+  const leader = emitted({ maxAge: 5000, onAbandoned: 'abandoned' });
+  leader.end(settle(leader)[0], failing({ retryAfter: 60_000 }));
+  leader.date += 5000;
+  expect(outcomesOf(leader)).toEqual(ended('maxAge', true));
+});
+
+test('a final error ends its effect, also if another copy of the package has made it', () => {
+  const thrown = Object.assign(new Error('gone', { cause: new Error('410') }), { final: true });
+  thrown[Symbol.for('seedraft.EffectError')] = true;
+  const leader = emitted();
+  leader.end(settle(leader)[0], { thrown });
+  expect(leader.listed).toMatchObject([
+    { abandoned: { reason: 'final' }, error: 'Error: gone (Error: 410)' },
+  ]);
+  leader.restart();
+  expect(outcomesOf(leader)).toEqual(ended('final', true));
+});
+
+test('a final error without onAbandoned ends its effect, and counts as a loss', () => {
+  const leader = emitted({});
+  leader.end(settle(leader)[0], failing({ final: true }));
+  expect(outcomesOf(leader)).toEqual([]);
+  expect(leader.machine.evaluation.builtIn().backlogs).toMatchObject([
+    { abandoned: { effects: 1 } },
+  ]);
+});
+
+test('a schema that lacks the reason final gets maxAttempts', () => {
+  const reason = z.enum(['cancelled', 'maxAttempts', 'maxAge']);
+  const leader = emitted(CANCELLABLE, { schema: z.looseObject({ reason }) });
+  leader.end(settle(leader)[0], failing({ final: true }));
+  expect(outcomesOf(leader)).toEqual(ended('maxAttempts', true));
+});
+
+test('an attempt that is granted during a handover is given back', () => {
+  const leader = emitted({ maxAttempts: 1, onAbandoned: 'abandoned' });
+  const { effects } = leader.machine.evaluation;
+  leader.begin();
+  effects.hold(true);
+  expect([effects.areRunning(), settle(leader), effects.areRunning()]).toEqual([true, [], false]);
+  leader.restart();
+  expect(settle(leader)).toMatchObject([{ attempt: 1 }]);
+});
+
+test('a result that waits for a pause wins over maxAge, and is no abandonment after failures', () => {
+  const leader = emitted({ maxAge: 60_000, onAbandoned: 'called' });
   leader.end(settle(leader)[0], DOWN);
   const [second] = settle(leader, 5000);
-  outside.broken = 'called';
-  leader.end(second, { result: 'paid' });
-  settle(leader, 60_000);
+  leader.paused = ['commands'];
+  second.done({ result: 'paid' });
+  for (const wait of [0, 60_000]) {
+    leader.date += wait;
+    leader.begin();
+    for (const { command, done } of leader.proposed.splice(0)) {
+      leader.evaluate([command]);
+      const [answer] = leader.pending[0].results;
+      leader.apply();
+      done(answer);
+    }
+  }
   expect(leader.listed).toMatchObject([{ abandoned: { reason: 'maxAge' } }]);
-  outside.broken = null;
+  leader.paused = [];
   leader.date += 60_000;
   expect(outcomesOf(leader)).toEqual([{ result: 'paid' }]);
   expect(leader.machine.evaluation.builtIn().backlogs[0]?.abandoned).toBeUndefined();

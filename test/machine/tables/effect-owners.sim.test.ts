@@ -8,6 +8,7 @@ import {
   encodeRequest,
   layoutOf,
 } from '../../../packages/machine/src/index.ts';
+import { withoutKeysAndOwners } from '../../../packages/server/src/problems-of.ts';
 import { anything, handlers } from './alone.ts';
 import { Leading } from './leading.ts';
 
@@ -77,6 +78,46 @@ test('beside 10,000 hanging effects, another owner gets the next slot, or a free
   leader.end(started[0], { result: [] });
   emitAs(leader, 'third');
   expect(inputsOf(leader.begin())).toEqual(['third']);
+});
+
+test('without a stated concurrency, 16 more slots serve owners that have no running effect', () => {
+  const leader = leaderWith({ concurrency: undefined, owner: (input) => input });
+  leader.command('emit', Array(40).fill('hangs'));
+  expect(leader.begin()).toHaveLength(16);
+  leader.command('emit', ['quiet', 'quiet']);
+  expect(inputsOf(leader.begin())).toEqual(['quiet']);
+  leader.command('emit', [...Array(30).keys()]);
+  expect([leader.begin().length, leader.begin().length]).toEqual([15, 0]);
+});
+
+test('concurrencyPerOwner limits each owner, and cannot exceed concurrency', () => {
+  const leader = leaderWith({ concurrency: 5, concurrencyPerOwner: 2, owner: (input) => input });
+  leader.command('emit', [...'aaaabbbb']);
+  const runs = leader.begin();
+  expect(inputsOf(runs).sort()).toEqual([...'aabb']);
+  leader.end(runs[0], { result: [] });
+  expect(inputsOf(leader.begin())).toEqual([runs[0].input]);
+  expect(() => leaderWith({ concurrencyPerOwner: 3 })).toThrow('raise effects.call.concurrency');
+});
+
+test('the status names an owner while its runs fail, and counts no others', () => {
+  const leader = leaderWith({ concurrency: 6, owner: (input) => input });
+  const owners = () => leader.machine.evaluation.builtIn().backlogs[0].failingOwners;
+  leader.command('emit', Array(7).fill('down'));
+  for (const run of leader.begin()) leader.end(run, DOWN);
+  leader.date += 3000;
+  leader.command('emit', Array(50).fill('sound'));
+  expect([leader.status.failing, owners()]).toEqual([
+    0,
+    [{ owner: 'down', failedRuns: 6, waiting: 7 }],
+  ]);
+  const { down, sound } = Object.groupBy(leader.begin(), ({ input }) => input);
+  leader.end(sound[0], { result: [] });
+  expect(owners()).toHaveLength(1);
+  const rows = { builtIn: leader.machine.evaluation.builtIn() };
+  expect(JSON.stringify(withoutKeysAndOwners({ problems: [], rows }))).not.toContain('down');
+  leader.end(down[0], { result: [] });
+  expect(owners()).toBeUndefined();
 });
 
 test('an owner with quick effects keeps its share of the slots beside one whose attempts hang', () => {

@@ -225,7 +225,7 @@ test('a backlog is failing while all its runs fail, although no effect has faile
   failAll();
   leader.command('other');
   leader.restart();
-  expect(leader.status).toMatchObject({ waiting: 21, failing: 20 });
+  expect(leader.status).toMatchObject({ waiting: 21, failing: 0 });
   expect(leader.machine.evaluation.builtIn().backlogs).toEqual([
     { name: 'call', waiting: 20, dueAt: START, failedRuns: 6, isFailing: true },
     { name: 'other', waiting: 1, dueAt: leader.date, failedRuns: 0, isFailing: false },

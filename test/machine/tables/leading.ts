@@ -56,7 +56,9 @@ export class Leading extends Alone {
   /** Adds an effect as a leader below feature level 6 did: without an owner, bounds or a handle. */
   emitBelowLevel6(name, input) {
     const emitted = { name, input: encodeValue(input, 'input') };
-    this.writeDirectly((transaction) => addEffects(transaction, [emitted], this.date, false));
+    this.writeDirectly((transaction) =>
+      addEffects(transaction, [emitted], this.date, false, [crypto.randomUUID()]),
+    );
   }
 
   /** The keys of the attempts that were aborted. */

@@ -21,6 +21,8 @@ const ABANDONING = {
   name: 'effects are cancelled and reach their bounds while leaders change',
 };
 
+const harsh = (name: string) => ({ file: 'test/testbed/machine/harsh-effects.sim.test.ts', name });
+
 const TABLES = 'packages/machine/src/tables';
 const RUNNER = `${TABLES}/effects/runner.ts`;
 const ABANDONMENT = `${TABLES}/built-in/abandonment.ts`;
@@ -81,11 +83,75 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
   },
   {
     id: 'BUSY-OWNER-FIRST',
-    title: 'an owner whose effects are running goes before one that waits for a slot (S30.turn)',
+    title: 'an owner whose effects are running goes before one that waits for a slot (S30.wait)',
     file: `${TABLES}/effects/turns.ts`,
     find: 'this.#idle.shift() ?? this.#leastBusy()',
     replace: 'this.#leastBusy() ?? this.#idle.shift()',
-    test: CROWDED,
+    test: harsh('a hanging owner leaves room for the others'),
+  },
+  {
+    id: 'NO-SPARE-SLOTS',
+    title: 'a hanging owner takes every slot of the default concurrency (S30.wait)',
+    file: RUNNER,
+    find: 'startSome(spareSlots + Math.min(free, 0),',
+    replace: 'startSome(0 * spareSlots,',
+    test: harsh('a hanging owner leaves room for the others'),
+  },
+  {
+    id: 'OWNER-UNLIMITED',
+    title: 'an owner gets more slots than its share (S30.concurrency)',
+    file: `${TABLES}/effects/turns.ts`,
+    find: 'share.running < this.#maxRunning',
+    replace: 'share.running < 99 * this.#maxRunning',
+    test: harsh('a hanging owner leaves room for the others'),
+  },
+  {
+    id: 'STOP-CUTS-EFFECTS',
+    title: 'a graceful stop does not wait for running effects (S30.handover)',
+    file: 'packages/replica/src/graceful-stop.ts',
+    find: '() => !grace.hasWork || this.#isAlone',
+    replace: '() => grace.hasWork || !grace.hasWork',
+    test: harsh('lets running effects finish'),
+  },
+  {
+    id: 'TRANSFER-CUTS-EFFECTS',
+    title: 'a transfer does not wait for running effects (S30.handover)',
+    file: 'packages/replica/src/evaluation/effect-grace.ts',
+    find: 'this.finishThen(order);',
+    replace: 'order(this.hold());',
+    test: harsh('lets running effects finish'),
+  },
+  {
+    id: 'PRIORITY-CUTS-EFFECTS',
+    title: 'a leader yields to a preferred voter while its effects run (S30.handover)',
+    file: 'packages/core/src/preference.ts',
+    find: 'preferred !== null && raft.isBusy',
+    replace: 'preferred !== null && raft.isBusy && raft.now < 0',
+    test: harsh('lets running effects finish'),
+  },
+  {
+    id: 'GRANT-KEPT',
+    title: 'an attempt that a handover keeps from starting still counts (S30.handover)',
+    file: ABANDONMENT,
+    find: 'row.attempts = attempt - 1;',
+    replace: 'row.attempts = attempt - 0;',
+    test: harsh('lets running effects finish'),
+  },
+  {
+    id: 'TIMERS-STARVE-RESULTS',
+    title: 'every entry runs a full portion of a backlog of timers (S30.share)',
+    file: `${TABLES}/evaluation/leader.ts`,
+    find: 'isBehind = draft.leavesTimers;',
+    replace: 'isBehind = draft.leavesTimers && at < 0;',
+    test: harsh('a backlog of timers leaves a share to results'),
+  },
+  {
+    id: 'REFUSED-RESULT-STAYS',
+    title: 'a refused result keeps its effect beyond its bounds (S30.age)',
+    file: RUNNER,
+    find: 'isPastBound(row, this.#date)',
+    replace: '(isPastBound(row, this.#date) && this.#date < 0)',
+    test: harsh('an effect whose result is refused ends by its maxAge'),
   },
   {
     id: 'PAUSE-IGNORED',

@@ -3,7 +3,7 @@
  * model follows that, and the mistakes that it invites are found.
  */
 import * as fc from 'fast-check';
-import { defineMachine, reject, table, testMachine } from 'seedraft';
+import { defineMachine, EffectError, reject, table, testMachine } from 'seedraft';
 import { machineCommands, runCommands } from 'seedraft/fast-check';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
@@ -70,7 +70,7 @@ function shop({ seen = new Set(), reason = anyReason, isHasty = false, effect = 
 
 test('effects are cancelled and reach their bounds while leaders change', () => {
   const seen = new Set();
-  withSomeSeed('every reason', 1, (seed) => {
+  withSomeSeed('every reason', 5, (seed) => {
     expect(simulate(shop({ seen }), CHANGES, seed)).toMatchObject(PASS);
     return ['cancelled false', 'cancelled true', 'maxAttempts true', 'maxAge false'].every((kind) =>
       seen.has(kind),
@@ -113,9 +113,36 @@ test('a schema that refuses a reason is found, with and without a cluster', () =
   expect(found.sentence).toContain('can never be delivered');
   expect(found.source).toContain('?.abandon()');
   expect(() => found.test(config)).toThrow('can never be delivered');
-  withSomeSeed('maxAttempts', 3, (seed) =>
+  withSomeSeed('maxAttempts', 24, (seed) =>
     simulate(config, CHANGES, seed).sentence?.includes('can never be delivered'),
   );
+});
+
+test('a final error is drawn only for a definition that expects one', () => {
+  const seen = new Set();
+  expect(search(shop({ seen, reason: z.string() }), { size: 100 })).toMatchObject(PASS);
+  expect(seen).not.toContain('final true');
+
+  const config = shop({ seen, reason: z.enum([...anyReason.options, 'final']) });
+  for (const run of [
+    (seed) => search(config, { size: 100, seed }),
+    (seed) => simulate(config, CHANGES, seed),
+  ]) {
+    seen.clear();
+    withSomeSeed('a final error', 2, (seed) => {
+      expect(run(seed)).toMatchObject(PASS);
+      return seen.has('final true');
+    });
+  }
+
+  const run = (_, { key }) => Promise.reject(new EffectError(key, { final: true }));
+  const unprepared = shop({ effect: { run } });
+  const found = search(unprepared, { size: 1000 });
+  expect([found.sentence, found.source]).toEqual([
+    expect.stringContaining('can never be delivered'),
+    expect.stringContaining('fail({ final: true })'),
+  ]);
+  expect(() => found.test(unprepared)).toThrow('can never be delivered');
 });
 
 test('a unit test cancels an effect, fails it up to its bound, and lets it expire', () => {

@@ -198,7 +198,9 @@ export class TableMachine implements StateMachine {
       effects: {
         dueAt: () => this.effects.dueAt,
         start: (date) => this.effects.start(this.#applied, date),
-        status: () => statusOfEffects(reading(this.#applied), this.#applied.head.date),
+        hold: (isHeld) => this.effects.hold(isHeld),
+        areRunning: () => this.effects.areRunning,
+        status: () => statusOfEffects(reading(this.#applied)),
         stop: () => this.effects.stop(),
       },
       builtIn: () => builtInStatus(this.#applied),

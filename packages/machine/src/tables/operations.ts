@@ -4,6 +4,7 @@
  */
 import type { Sender } from '../../../replica/src/index.ts';
 import type { Requester } from '../access.ts';
+import type { RetryAdvice } from '../effect-error.ts';
 import { type Import, importedBy, isImport, isRequest, type Request } from '../protocol.ts';
 import { Rejection } from '../rejection.ts';
 
@@ -42,7 +43,7 @@ export interface KeyedRequest extends Pick<User, 'token' | 'isVisitor'> {
 }
 
 /** Reports that a run of an effect has failed, or has succeeded and has no `onResult` command. */
-export interface EndOfRun {
+export interface EndOfRun extends RetryAdvice {
   readonly effect: string;
   /** The number of failures before this run, and its error. */
   readonly failure?: readonly [failures: number, message: string];
@@ -51,11 +52,13 @@ export interface EndOfRun {
 }
 
 /**
- * Asks for an attempt of an effect that can be abandoned, or reports that the effect has reached its
- * `maxAge`.
+ * Asks for an attempt of an effect that can be abandoned, gives back one that has not started, or
+ * reports that the effect has reached its `maxAge`. To a leader of 0.10.0, giving back is a request
+ * for attempt 0, which it refuses.
  */
 export type EffectProgress =
   | { readonly effect: string; readonly begin: number }
+  | { readonly effect: string; readonly begin: 0; readonly giveBack: number }
   | { readonly effect: string; readonly expire: true };
 
 /** An operator's query (`list`) or command. */
@@ -80,7 +83,8 @@ interface DropRequest {
 
 export const dropRequest = (table: string): DropRequest => ({ drop: table, import: null });
 
-type OfEffects = EndOfRun & EffectsRequest & { readonly begin: number; readonly expire: true };
+type OfEffects = EndOfRun &
+  EffectsRequest & { readonly begin: number; readonly giveBack: number; readonly expire: true };
 type Any = Partial<DropRequest & Call & OfEffects & LiveRequest & KeyedRequest>;
 
 export const fieldsOf = (operation: unknown): Any =>
@@ -92,7 +96,7 @@ export const isCall = (operation: unknown): operation is Call =>
 /** An operation that runs no handler of the application. */
 export type BuiltInOperation =
   | { readonly kind: 'effects'; readonly request: EffectsRequest['effects'] }
-  | { readonly kind: 'begin'; readonly effect: string; readonly attempt: number }
+  | { readonly kind: 'begin' | 'give back'; readonly effect: string; readonly attempt: number }
   | { readonly kind: 'end of run'; readonly end: EndOfRun }
   | { readonly kind: 'expire'; readonly effect: string }
   | { readonly kind: 'drop'; readonly table: string }
@@ -105,10 +109,11 @@ export function decodeBuiltIn(
   operation: unknown,
 ): BuiltInOperation | undefined {
   if (Array.isArray(operation)) return undefined;
-  const { effects, effect, begin, expire, drop } = fieldsOf(operation);
+  const { effects, effect, begin, giveBack, expire, drop } = fieldsOf(operation);
   if (effects !== undefined) return { kind: 'effects', request: effects };
   if (sentAs === 'query') return undefined;
   if (effect !== undefined) {
+    if (giveBack !== undefined) return { kind: 'give back', effect, attempt: giveBack };
     if (begin !== undefined) return { kind: 'begin', effect, attempt: begin };
     return expire ? { kind: 'expire', effect } : { kind: 'end of run', end: operation as EndOfRun };
   }

@@ -10,6 +10,7 @@ import {
   type AskedRequest,
   type ClientReply,
   type MemberMessage,
+  OwnCommands,
   Replica,
   type ReplicaOptions,
   type StopOrder,
@@ -146,6 +147,7 @@ export class ReplicaDriver implements Transport, Tracer {
   /** What the last turn has left of its messages. */
   #leftMessages: Input[] = [];
   readonly #requests = new RequestQueue();
+  readonly #ownCommands: OwnCommands;
   #lastRequest = 0;
   #resumesReads = false;
   #leader: MemberId = 0;
@@ -167,6 +169,7 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#log = log;
     this.#wake = wake;
     this.#watched = options.watched;
+    this.#ownCommands = new OwnCommands(options.raft.maxEntryBytes);
 
     const { electionTimeoutMin, electionTimeoutMax } = options.raft;
     const configuration = () => this.replica.raft.configuration;
@@ -256,6 +259,12 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#wake();
   }
 
+  /** See `Supervisor.propose`. The commands of one turn share their requests. */
+  propose(command: unknown, done: (answer: unknown) => void): void {
+    this.#ownCommands.add(command, done);
+    this.#wake();
+  }
+
   /** See `Replica.resumeReads`. */
   resumeReads(): void {
     this.#resumesReads = true;
@@ -278,6 +287,9 @@ export class ReplicaDriver implements Transport, Tracer {
       this.#notePersisted(this.#inbox.persistedSeq);
       if (this.#messages.length + this.#leftMessages.length > 0)
         this.replica.receiveTogether(() => this.#deliverMessages());
+      if (!this.#ownCommands.isEmpty)
+        for (const { request, answer } of this.#ownCommands.take())
+          this.request(request, { answered: (_, reply) => answer(reply) }, 0);
       this.#deliverRequests();
       const mayTick = this.#leftMessages.length === 0 || this.#leader === this.replica.id;
       if (mayTick && this.replica.deadline <= this.#clock.now())

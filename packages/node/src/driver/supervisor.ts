@@ -138,13 +138,14 @@ export class TableSupervisor implements Supervisor {
       this.#problems.raise(...problem, describeProblem(kind, subject, row), row);
   }
 
-  onAbandoned(name: string, effect: ReportedEffect, bound: string): void {
+  onAbandoned(name: string, effect: ReportedEffect, reason: string): void {
+    const cause = reason === 'final' ? 'failed for good' : `reached its ${reason}`;
     const subject = describeCode('effect', name);
     this.#log({
       type: 'MachineFailed',
       // The log is throttled by handler, and the failed attempts must not crowd out this line.
       handler: `${subject}, abandoned`,
-      sentence: `${subject}${describeEffect(effect)} has reached its ${bound}, and is abandoned: it will not be tried again.`,
+      sentence: `${subject}${describeEffect(effect)} has ${cause}, and is abandoned: it will not be tried again.`,
     });
   }
 

@@ -69,7 +69,7 @@ export function describeFailingEffects({ machine }: NodeEnvironment): string | n
 
 /** `failing` counts the effects that fail repeatedly, and all runs under `names` fail. */
 function describeRetried(failing: number, names: readonly string[]): string | null {
-  if (failing === 0) return null;
+  if (failing === 0 && names.length === 0) return null;
   const some = failing === 1 ? 'An effect keeps' : `${failing} effects keep`;
   const subject = names.length > 0 ? `All runs of ${names.join(' and ')} keep` : some;
   return `${subject} failing, and the leader keeps trying. \`npx seedraft effects list --failing\` shows the errors: fix their cause, or drop the effects.`;

@@ -158,7 +158,7 @@ export interface NodeLimits {
   /** Largest payload of a frame from a client, and from a peer, in bytes. */
   readonly maxClientFrame: number;
   readonly maxPeerFrame: number;
-  /** Time limit for a graceful stop, ms. */
+  /** Time limit for a graceful stop, ms. An `effectGrace` above its default adds the difference. */
   readonly stop: number;
 }
 
@@ -226,6 +226,8 @@ export interface NodeOptions {
    * level for this many ms. Default: ten minutes.
    */
   readonly raiseLevelAfter?: number;
+  /** How long a planned handover waits for running effects, in ms. Default 5000. */
+  readonly effectGrace?: number;
   /**
    * Entries whose commands are not run, as `INDEX:CHECKSUM`. A member that stops at an entry names
    * it so. Every member needs the same list.
@@ -280,6 +282,7 @@ export interface Settings {
   readonly stateCacheBytes: number;
   readonly maxOpenRequests: number;
   readonly raiseLevelAfter: number;
+  readonly effectGrace: number;
 }
 
 const ENTRY_ID = /^[1-9]\d*:[0-9a-f]{8}$/;
@@ -319,6 +322,7 @@ export function resolveOptions(options: NodeOptions): Settings | readonly string
     maxHeapBytes,
     maxOpenRequests,
     raiseLevelAfter,
+    effectGrace: options.effectGrace ?? PRODUCTION.effectGrace,
     stateCacheBytes,
   };
 }

@@ -3,15 +3,17 @@
  * and feature levels. A method that begins one returns its reply, or null if that is sent later.
  */
 import { crc32c } from '../../../codec/src/index.ts';
-import type {
-  MemberChange,
-  MemberId,
-  Proposal,
-  RefusalCode,
-  SnapshotMetadata,
-  TransferOutcome,
+import {
+  type MemberChange,
+  type MemberId,
+  memberOf,
+  type Proposal,
+  type RefusalCode,
+  type SnapshotMetadata,
+  type TransferOutcome,
 } from '../../../core/src/index.ts';
 import type { AskedRequest, ClientReply, SwitchRequest } from '../contract/request.ts';
+import type { EffectGrace, Release } from '../evaluation/effect-grace.ts';
 import type { Member } from '../member.ts';
 import { MajorityGuard } from '../membership/majority-guard.ts';
 import type { RaiseLevel } from '../membership/raise-level.ts';
@@ -38,8 +40,10 @@ export class AdminRequests {
   readonly #raiseLevel: RaiseLevel;
   readonly #checksReplay: boolean;
   readonly #answer: SendReply;
+  /** Only a definition with tables has effects. */
+  readonly #grace: EffectGrace | null;
   /** Requested membership changes, by proposal id. */
-  readonly #changes = new Map<number, readonly MemberChange[]>();
+  readonly #changes = new Map<number, { changes: readonly MemberChange[]; release: Release }>();
   /** Requests to transfer leadership, by their id in the core. */
   readonly #transfers = new Map<number, { target: MemberId; answer: Answer }>();
   /** Requests that wait for the snapshot being taken. */
@@ -52,7 +56,9 @@ export class AdminRequests {
     raiseLevel: RaiseLevel,
     checksReplay: boolean,
     answer: SendReply,
+    grace: EffectGrace | null,
   ) {
+    this.#grace = grace;
     this.guard = new MajorityGuard(member);
     this.#member = member;
     this.#proposals = proposals;
@@ -65,23 +71,42 @@ export class AdminRequests {
   changeMembership(at: number, requestId: number, request: ChangeRequest): ClientReply | null {
     const reason = whyMalformed(request.changes, request.mode);
     if (reason !== null) return { type: 'Refused', code: 'BAD_REQUEST', leader: 0, reason };
-    if (request.force === true) this.#propose(at, requestId, request);
-    else {
-      this.guard.check(at, request.changes, (refused) => {
-        if (refused === null) this.#propose(this.#member.now, requestId, request);
-        else this.#answer(requestId, refused);
-      });
-    }
+    if (this.#grace === null || !this.#endsLead(request))
+      this.#change(at, requestId, request, () => {});
+    else
+      this.#grace.finishThen((release) =>
+        this.#change(this.#member.now, requestId, request, release),
+      );
     return null;
   }
 
-  #propose(at: number, requestId: number, request: ChangeRequest): void {
+  /** A change may also leave the joint configuration that has removed this member. */
+  #endsLead({ changes }: ChangeRequest): boolean {
+    const { id, raft, isLeader } = this.#member;
+    const isOwn = (change: MemberChange): boolean =>
+      (change.type === 'remove' || change.type === 'demote') && change.id === id;
+    const staysVoter = memberOf(raft.configuration, id)?.role === 'voter';
+    return isLeader && (changes.some(isOwn) || !staysVoter);
+  }
+
+  #change(at: number, requestId: number, request: ChangeRequest, release: Release): void {
+    if (request.force === true) this.#propose(at, requestId, request, release);
+    else {
+      this.guard.check(at, request.changes, (refused) => {
+        if (refused === null) return this.#propose(this.#member.now, requestId, request, release);
+        release();
+        this.#answer(requestId, refused);
+      });
+    }
+  }
+
+  #propose(at: number, requestId: number, request: ChangeRequest, release: Release): void {
     const changes = request.changes.map((change) =>
       change.type === 'demote' ? { ...change, lasting: true } : change,
     );
     const id = this.#member.nextId();
     this.#proposals.open(id, requestId, -1);
-    this.#changes.set(id, changes);
+    this.#changes.set(id, { changes, release });
     this.#member.put({ type: 'ChangeMembership', at, id, changes, mode: request.mode });
   }
 
@@ -90,25 +115,27 @@ export class AdminRequests {
    * members, returns that refusal with the reason added. Otherwise returns null.
    */
   onDecided(id: number, reply: ClientReply | undefined): ClientReply | null {
-    const changes = this.#changes.get(id);
+    const { changes, release } = this.#changes.get(id) ?? {};
     this.#changes.delete(id);
+    release?.();
     if (reply?.type !== 'Refused' || reply.code !== 'INVALID_CHANGE') return null;
     return { ...reply, ...whyInvalid(this.#member.raft.configuration, changes!) };
   }
 
   transfer(at: number, requestId: number, target: MemberId): null {
-    this.handOver(at, target, (reply) => this.#answer(requestId, reply));
+    this.handOver(at, target, (reply) => this.#answer(requestId, reply), this.#grace);
     return null;
   }
 
   /**
-   * Every planned handover begins here: that of an operator, and that of a graceful stop. A `target`
-   * of 0 means the best successor.
+   * Transfers the lead for an operator or a graceful stop. A `target` of 0 means the best successor.
+   * `grace` is null if running effects are not to be waited for.
    */
-  handOver(at: number, target: MemberId, answer: Answer): void {
+  handOver(at: number, target: MemberId, answer: Answer, grace: EffectGrace | null): void {
     const id = this.#member.nextId();
     this.#transfers.set(id, { target, answer });
-    this.#member.put({ type: 'TransferLeadership', at, id, target });
+    if (grace === null) this.#member.put({ type: 'TransferLeadership', at, id, target });
+    else grace.transfer(id, target);
   }
 
   onTransferReply(id: number, result: TransferOutcome): void {

@@ -70,7 +70,15 @@ export class Clients {
     const answer: SendReply = (requestId, reply) => this.#answer(requestId, reply);
     const checksReplay = replaysUsersCode(options.machine);
     this.queries = new Queries(member, snapshots, jump, answer, tables, options.stopwatch);
-    this.admin = new AdminRequests(member, proposals, snapshots, raiseLevel, checksReplay, answer);
+    this.admin = new AdminRequests(
+      member,
+      proposals,
+      snapshots,
+      raiseLevel,
+      checksReplay,
+      answer,
+      tables?.grace ?? null,
+    );
     this.#commands = new Commands(member, proposals, stateLimits, peers);
     const { definition, boundsCommands } = member.state;
     this.window =

@@ -132,6 +132,10 @@ export interface Effects {
   dueAt(): number;
   /** For a leader with the current rows. The endings go to `Supervisor.propose`. */
   start(date: number): void;
+  /** While effects are held, `start` only finishes those that have started. */
+  hold(isHeld: boolean): void;
+  /** Whether an effect has started here, and its outcome is not committed yet. */
+  areRunning(): boolean;
   status(): EffectsStatus;
   stop(): void;
 }
@@ -139,9 +143,7 @@ export interface Effects {
 /** The effects of a definition that have been emitted, and have no result yet. */
 export interface EffectsStatus {
   readonly waiting: number;
-  /**
-   * The number of effects that have failed at least three times, or under whose name all runs fail.
-   */
+  /** The number of effects that have failed at least three times. */
   readonly failing: number;
   /** An operator, a restore or a forced configuration pauses effects. */
   readonly isPaused: boolean;
@@ -168,6 +170,12 @@ export interface BuiltInStatus {
     readonly isFailing: boolean;
     /** After such an abandonment: the date at which the failures cease to count. */
     readonly failsUntil?: number;
+    /** Some of the owners whose last runs have failed, the latest first. */
+    readonly failingOwners?: readonly {
+      readonly owner: string | number;
+      readonly failedRuns: number;
+      readonly waiting: number;
+    }[];
     /** The effects that were lately abandoned at a bound, after failed attempts. */
     readonly abandoned?: {
       readonly effects: number;
@@ -359,8 +367,8 @@ export interface Supervisor {
   readonly around?: (<T>(code: UserCode, run: () => T) => T) | undefined;
   /** A transaction may be evaluated more than once, and is reported each time. */
   onTransaction(report: TransactionReport): void;
-  /** An effect has reached a bound. It is reported each time that the leader calls its command. */
-  onAbandoned?(name: string, effect: ReportedEffect, bound: string): void;
+  /** An effect has reached a bound, or has failed for good. It is reported each time that the leader calls its command. */
+  onAbandoned?(name: string, effect: ReportedEffect, reason: string): void;
   /** Without this, as in tests and under `dev`, callers and visitors get the text of errors. */
   readonly hideError?: HideError | undefined;
   /** A timer, a migration or the catalog has succeeded after a failure. */

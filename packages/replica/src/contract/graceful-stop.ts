@@ -3,6 +3,7 @@
 /**
  * The steps of a graceful stop, in their order. A step that has nothing to do is not announced.
  *
+ * - `effects`: the leader finishes its running effects
  * - `move`: the snapshot that ends a move of the state into memory
  * - `handover`: another voter takes the lead
  * - `drain`: the driver refuses new requests, and calls `clientsDrained` when none is open
@@ -10,7 +11,7 @@
  * - `archive`: the upload of the entries that the archive lacks
  * - `close`: the driver stops using the replica, and closes its sockets and files
  */
-export type StopStep = 'move' | 'handover' | 'drain' | 'snapshot' | 'archive' | 'close';
+export type StopStep = 'effects' | 'move' | 'handover' | 'drain' | 'snapshot' | 'archive' | 'close';
 
 export interface StopOrder {
   /** When the member must have stopped, on the local clock in ms. */

@@ -58,6 +58,8 @@ export interface ReplicaSettings {
   readonly maxOpenRequests: number;
   /** How long all members must have supported a level above the floor before it is raised, in ms. */
   readonly raiseLevelAfter: number;
+  /** How long a planned handover waits for running effects, in ms. */
+  readonly effectGrace: number;
 }
 
 const MIB = 1024 * 1024;
@@ -86,6 +88,7 @@ export const PRODUCTION: ReplicaSettings = Object.freeze({
   }),
   maxOpenRequests: 65_536,
   raiseLevelAfter: 600_000,
+  effectGrace: 5000,
 });
 
 /** The timeouts that follow from the shortest election timeout, in production's proportions. */

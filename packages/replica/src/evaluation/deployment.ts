@@ -9,6 +9,7 @@ import type { Evaluation } from '../contract/evaluation.ts';
 import type { TableFacts } from '../contract/messages.ts';
 import type { Member } from '../member.ts';
 import type { Announcements, Voter } from './announcements.ts';
+import type { EffectGrace } from './effect-grace.ts';
 import { UniqueIndexes } from './unique-indexes.ts';
 
 /** A failed dry run is retried after this many ms, since commands may have fixed the rows. */
@@ -30,6 +31,7 @@ export class Deployment {
   readonly #version: number;
   readonly #announcements: Announcements;
   readonly #uniqueIndexes: UniqueIndexes;
+  readonly #grace: EffectGrace;
   #appliedTerm = 0;
   #checkedAt = -INDEX_CHECK_INTERVAL;
   #dryRunAt = 0;
@@ -39,7 +41,14 @@ export class Deployment {
   #hasTransferFailed = false;
   readonly #rechecks = new Map<string, { readonly at: number; readonly delay: number }>();
 
-  constructor(member: Member, machine: Evaluation, version: number, announcements: Announcements) {
+  constructor(
+    member: Member,
+    machine: Evaluation,
+    version: number,
+    announcements: Announcements,
+    grace: EffectGrace,
+  ) {
+    this.#grace = grace;
     this.#member = member;
     this.#machine = machine;
     this.#version = version;
@@ -162,7 +171,7 @@ export class Deployment {
     const target: MemberId = successors[this.#transfers++ % successors.length]!.id;
     this.#transferAt = at + config.heartbeatInterval;
     this.#transferId = member.nextId();
-    member.put({ type: 'TransferLeadership', at, id: this.#transferId, target });
+    this.#grace.transfer(this.#transferId, target);
   }
 
   /** Ends a request to the core, and returns whether it was this class's. */

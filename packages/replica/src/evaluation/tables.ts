@@ -15,6 +15,7 @@ import type { Snapshots } from '../snapshots/snapshots.ts';
 import { Announcements } from './announcements.ts';
 import { Budget, type Work } from './budget.ts';
 import { Deployment } from './deployment.ts';
+import { EffectGrace } from './effect-grace.ts';
 import { Evaluator, type Output } from './evaluator.ts';
 import { LiveSchedule } from './live-schedule.ts';
 import { proposeTick } from './tick.ts';
@@ -27,6 +28,7 @@ export interface TablesOptions {
   readonly jump: IndexJump;
   readonly raiseLevel: RaiseLevel;
   readonly wallClock: () => number;
+  readonly effectGrace: number;
   isFull(): boolean;
   freeBytes(): number;
 }
@@ -42,6 +44,7 @@ const TICK_INTERVAL = 10;
 
 export class Tables {
   readonly machine: Evaluation;
+  readonly grace: EffectGrace;
   readonly #member: Member;
   readonly #options: TablesOptions;
   readonly #announcements: Announcements;
@@ -73,7 +76,15 @@ export class Tables {
     this.#member = member;
     this.#options = options;
     this.#announcements = new Announcements(member, peers, wallClock);
-    this.#deployment = new Deployment(member, machine, info.version, this.#announcements);
+    const mayCommit = (): boolean => !member.raft.isDiskFull && this.#dateForEffects() !== null;
+    this.grace = new EffectGrace(member, () => machine.effects, mayCommit, options.effectGrace);
+    this.#deployment = new Deployment(
+      member,
+      machine,
+      info.version,
+      this.#announcements,
+      this.grace,
+    );
     this.machine = machine;
     this.#budget = new Budget(member.config, machine);
     this.#evaluator = new Evaluator(member, machine, this.#budget, {
@@ -201,7 +212,7 @@ export class Tables {
   get dueAt(): number {
     const userCodeAt = Math.min(this.#budget.dueAt, this.#live.dueAt, this.#dryRunAt);
     const leaderAt = Math.min(this.#evaluator.dueAt, this.#tickAt, this.#effectsAt);
-    return Math.min(this.#announcements.dueAt, leaderAt, userCodeAt);
+    return Math.min(this.#announcements.dueAt, this.grace.dueAt, leaderAt, userCodeAt);
   }
 
   runDue(at: number): void {
@@ -263,6 +274,7 @@ export class Tables {
   afterInput(): void {
     this.#evaluator.afterInput(this.#output);
     this.#live.afterInput();
+    this.grace.afterInput();
     this.#tickAt = Infinity;
     this.#effectsAt = Infinity;
     if (!this.#isCurrentLeader) return;

@@ -42,6 +42,8 @@ export interface DevOptions {
 }
 
 const CLUSTER = 'dev';
+/** A reload waits this many ms for running effects. */
+const EFFECT_GRACE = 1000;
 
 /** This takes over the process's listeners and output, so the process must exit afterwards. */
 export async function runDev({ file, port, ...given }: DevOptions): Promise<void> {
@@ -92,7 +94,13 @@ export async function runDev({ file, port, ...given }: DevOptions): Promise<void
     begin: () => {},
     problems: () => new Map(),
   };
-  const options = { ...served, peerListen: null, codeTracer, isDev: true };
+  const options = {
+    ...served,
+    peerListen: null,
+    codeTracer,
+    isDev: true,
+    effectGrace: EFFECT_GRACE,
+  };
   const reloader = new Reloader({ options, data, api, logger });
   const reloadsAfterStop = merged.settings['after-hard-stop'] === 'reload';
   const parts = { project, reloader, fuzzer, origins, logger, signal, reloadsAfterStop };

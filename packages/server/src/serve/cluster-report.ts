@@ -12,7 +12,7 @@ import {
   parseAddress,
 } from '../../../node/src/net/address.ts';
 import type { ClusterReport, ReportedMember } from '../../../viewer/src/index.ts';
-import { withoutRowKeys } from '../problems-of.ts';
+import { withoutKeysAndOwners } from '../problems-of.ts';
 import { advice } from '../status/advice.ts';
 import { ask, STATUS_TIMEOUT_MS } from '../status/ask.ts';
 import {
@@ -85,7 +85,7 @@ export class ClusterReporter {
     // Requests can arrive after the member has stopped. An open client would keep the process up.
     if (this.#isStopped) this.#disconnect();
     const all = [{ address: this.#node.clientAddress, status: own }, ...answers].map((one) =>
-      one.status === null ? one : { ...one, status: withoutRowKeys(one.status) },
+      one.status === null ? one : { ...one, status: withoutKeysAndOwners(one.status) },
     );
     return combineAnswers(all, own);
   }

@@ -16,7 +16,7 @@ import {
 import type { BackupMetrics } from '../../../replica/src/index.ts';
 import { withLocalCommands } from '../../../support/src/index.ts';
 import type { ClusterReport } from '../../../viewer/src/index.ts';
-import { withoutRowKeys } from '../problems-of.ts';
+import { withoutKeysAndOwners } from '../problems-of.ts';
 import type { Answer, FromThread, MonitoringPort, ToThread } from './http-thread.ts';
 import type { MonitoredMember } from './monitored-member.ts';
 import { whyNotReady } from './readiness.ts';
@@ -149,7 +149,7 @@ function pageText({ title, members, advice }: ClusterReport): string {
 }
 
 function statusOf(node: RunningNode, backups: BackupMetrics | null) {
-  const status = withoutRowKeys(node.status());
+  const status = withoutKeysAndOwners(node.status());
   if (backups === null) return status;
   const { lastSuccess, ...rest } = backups;
   const last = lastSuccess === 0 ? null : new Date(lastSuccess).toISOString();

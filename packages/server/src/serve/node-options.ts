@@ -73,6 +73,7 @@ export function nodeOptions(settings: ServeSettings, given: Given): Omit<MemberO
     },
     ...(settings['max-state'] !== 0 && { maxStateBytes: settings['max-state'] }),
     raiseLevelAfter: settings['raise-level-after'],
+    effectGrace: settings['effect-grace'],
     ...(given.has('skip-entries') && { skipEntries: settings['skip-entries'] }),
     ...(settings['previous-machine'] !== '' && { previousMachine: settings['previous-machine'] }),
     credentials: new Credentials(security),

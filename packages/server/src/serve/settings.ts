@@ -193,6 +193,11 @@ const TABLE = {
     PRODUCTION.raiseLevelAfter,
     'after an upgrade, raise the feature level beyond 6 once all members have supported the higher level for this long; after that, members can no longer be downgraded',
   ),
+  'effect-grace': setting(
+    duration,
+    PRODUCTION.effectGrace,
+    'how long the leader waits for running effects before it stops or hands over; more than 5s lengthens the 10s limit of a stop by the difference',
+  ),
   'previous-machine': setting(
     text,
     '',

@@ -79,8 +79,8 @@ export interface RuledEffect {
   /** The input as it was emitted. */
   readonly input: Any;
   readonly key: string;
-  /** This is set once the effect was cancelled, or has reached a bound. */
-  readonly abandoned: 'cancelled' | 'maxAttempts' | 'maxAge' | undefined;
+  /** This is set once the effect was cancelled, has reached a bound, or has failed for good. */
+  readonly abandoned: 'cancelled' | 'maxAttempts' | 'maxAge' | 'final' | undefined;
 }
 
 /** What a rule gets: a command, a query or a run of a timer. */

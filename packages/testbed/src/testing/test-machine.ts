@@ -5,6 +5,7 @@ import { assertOptions } from '../../../basics/src/index.ts';
 import { isError } from '../../../codec/src/index.ts';
 import {
   assertMayCall,
+  type EffectErrorOptions,
   type Group,
   type Input,
   type MachineDefinition,
@@ -52,10 +53,10 @@ export interface TestEffect {
   readonly key: string;
   /** Ends it, and passes the result to its `onResult` command. A second result is ignored. */
   resolve(result?: unknown): void;
-  /** Lets one run throw, so that the effect goes on waiting. */
-  fail(): void;
-  /** This is set once the effect was cancelled, or has reached a bound. */
-  readonly abandoned: 'cancelled' | 'maxAttempts' | 'maxAge' | undefined;
+  /** Lets one run throw. The options are those of an `EffectError`, or that error itself. */
+  fail(options?: EffectErrorOptions): void;
+  /** This is set once the effect was cancelled, has reached a bound, or has failed for good. */
+  readonly abandoned: 'cancelled' | 'maxAttempts' | 'maxAge' | 'final' | undefined;
   /** Ends an effect that is `abandoned`, and runs its `onAbandoned` command. */
   abandon(): void;
 }
@@ -150,7 +151,8 @@ export function testMachine(
       key,
       input: structuredClone(input),
       resolve: (result) => void take({ effect: key, result }),
-      fail: () => void take({ effect: key, fails: true }),
+      fail: ({ retryAfter, final } = {}) =>
+        void take({ effect: key, fails: true, retryAfter, final }),
       get abandoned() {
         return now()?.abandoned?.reason;
       },

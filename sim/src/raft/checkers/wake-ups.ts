@@ -31,6 +31,9 @@ interface OpenRead {
   index: Index;
 }
 
+/** These requests may wait for running effects. */
+const HANDOVERS: readonly string[] = ['TransferLeadership', 'ChangeMembership'];
+
 /** Checks one boot. Times are on the member's clock. */
 export class WakeUps {
   readonly #member: SimMember;
@@ -221,6 +224,10 @@ export class WakeUps {
     // A change of members waits for the answers to a heartbeat.
     const isTimed = this.#replica.deadline <= now + this.#member.settings.heartbeatInterval;
     if (isTimed && this.#writes.size <= underWay + this.#changes.held) return null;
+    if (this.#tables?.isFinishingEffects?.()) {
+      const others = [...this.#writes.values()].filter(({ type }) => !HANDOVERS.includes(type));
+      if (others.length <= underWay) return null;
+    }
     const { raft } = this.#replica;
     const isBusy = underWay > 0 || (raft.role === 'leader' && raft.log.lastIndex > appliedIndex);
     return isBusy && this.#member.checks.mayLackMemory(this.#writes.values())

@@ -94,6 +94,10 @@ test('the list shows the owner of an effect, and that it is abandoned', async ()
   expect((await json('effects list --json')).effects).toMatchObject([
     { owner: 'acme', attempts: 0, expiresAt: expect.stringMatching(/Z$/) },
   ]);
+  expect(await text('effects list --owner other')).toContain('No waiting effect matches');
+  expect(await text('effects retry --owner acme')).toBe('Retrying 1 effect.\n');
+  expect(await text('effects drop --owner other')).toBe('Dropped 0 effects.\n');
+  expect(await text('effects drop --owner acme')).toBe('Dropped 1 effect.\n');
 });
 
 test('an unknown key is an error, and the other keys are still dropped', async () => {

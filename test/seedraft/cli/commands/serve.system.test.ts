@@ -80,6 +80,7 @@ test.each([
     'serve --snapshot-entries 5 --snapshot-bytes 1KiB --snapshot-bytes-max 2KiB',
     { snapshot: { everyEntries: 5, everyBytes: 1024, mostBytes: 2048 } },
   ],
+  ['serve --effect-grace 30s', { effectGrace: 30_000 }],
   ['serve --raise-level-after 1m', { raiseLevelAfter: 60_000 }],
   ['serve --skip-entries 17:9f3a11c2', { skipEntries: ['17:9f3a11c2'] }],
   ['compat raftnode --ip a:2 --peers a:1,a:3', { id: 2, listen: at(2), others: ['a:1', 'a:3'] }],

@@ -1,6 +1,6 @@
 /**
- * How an effect ends without a result: it is cancelled, or reaches a bound. That only marks its
- * row. The effect waits on until a command has taken the abandonment, or a result that was already
+ * How an effect ends without a result: it is cancelled, reaches a bound, or fails for good. That
+ * only marks its row. The effect waits on until a command has taken the abandonment, or a result that was already
  * on its way. Both delete the row, so exactly one of them takes effect.
  *
  * Each attempt of such an effect is counted in its row before it starts. So no change of the leader
@@ -13,9 +13,12 @@ import type { Transaction } from '../transactions/transaction.ts';
 import {
   type Bounds,
   countFailedRun,
+  countLoss,
   type EffectRow,
+  type Emitted,
   effectsIn,
   failuresOf,
+  removeEffect,
   SHARED_OWNER,
 } from './effects.ts';
 import { isInDoubt } from './pause.ts';
@@ -40,9 +43,20 @@ function abandon(
 ): void {
   const mayHaveRun =
     row.attempts !== 0 || isInDoubt(transaction, row.possibleSince ?? row.emittedAt);
-  row.abandoned = { reason, mayHaveRun };
+  row.abandoned = { reason: reason === 'final' ? 'maxAttempts' : reason, mayHaveRun };
+  if (reason === 'final') row.isFinal = true;
   row.dueAt = time;
 }
+
+/** What the `onAbandoned` command gets besides the input, if the effect is abandoned. */
+export const abandonmentOf = ({ abandoned, isFinal }: Emitted): Emitted['abandoned'] =>
+  abandoned && isFinal ? { ...abandoned, reason: 'final' } : abandoned;
+
+/** Whether an abandoned effect has ceased to wait for a result that its command has refused. */
+export const isPastBound = (row: EffectRow, date: number): boolean =>
+  row.abandoned?.reason !== 'cancelled' ||
+  failuresOf(row) >= (row.maxAttempts ?? Infinity) ||
+  date >= (row.expiresAt ?? Infinity);
 
 const hasNoAttemptLeft = ({ attempts = 0, maxAttempts = Infinity }: EffectRow): boolean =>
   attempts >= maxAttempts;
@@ -115,19 +129,33 @@ export function beginAttempt(
   return row.abandoned === undefined;
 }
 
+/** Uncounts the last attempt, which its leader has not started and never will. */
+export function giveBackAttempt(transaction: Transaction, key: string, attempt: number): void {
+  const row = effectsIn(transaction).get(key);
+  if (row?.attempts === attempt && row.abandoned === undefined) row.attempts = attempt - 1;
+}
+
 /**
- * Call this after a failed attempt is recorded. An effect that was emitted without `onAbandoned`
- * comes under the bounds of `effect` here, so that a deployment can end an effect that is stuck.
+ * Call this after a failure is recorded. An effect that was emitted without `onAbandoned` comes
+ * under the bounds of `effect` here, so that a deployment can end an effect that is stuck.
  */
-export function applyBounds(
+export function adoptBounds(row: EffectRow, effect: EffectSpec | undefined): void {
+  if (row.attempts !== undefined || effect?.onAbandoned === undefined) return;
+  const { owner = SHARED_OWNER, emittedAt } = row;
+  Object.assign(row, { owner, attempts: failuresOf(row) }, boundsOf(effect, emittedAt));
+}
+
+/** Abandons an effect whose last attempt has failed. Without `onAbandoned`, it then ends at once. */
+export function abandonIfOver(
   transaction: Transaction,
-  row: EffectRow,
-  effect: EffectSpec | undefined,
+  key: string,
+  isFinal: boolean,
   time: number,
 ): void {
-  if (row.attempts === undefined && effect?.onAbandoned !== undefined) {
-    const { owner = SHARED_OWNER, emittedAt } = row;
-    Object.assign(row, { owner, attempts: failuresOf(row) }, boundsOf(effect, emittedAt));
-  }
-  if (hasNoAttemptLeft(row)) abandon(transaction, row, 'maxAttempts', time);
+  const row = effectsIn(transaction).get(key)!;
+  if (!isFinal && !hasNoAttemptLeft(row)) return;
+  abandon(transaction, row, isFinal ? 'final' : 'maxAttempts', time);
+  if (row.attempts !== undefined) return;
+  countLoss(transaction, { ...row, attempts: failuresOf(row) });
+  removeEffect(transaction, key);
 }

@@ -1,7 +1,6 @@
 /**
  * The table of waiting effects. An effect waits from the commit of the transaction that emits it
- * until its outcome is committed. Keys are random, since a counter would repeat the keys of writes
- * that a restore has lost.
+ * until its outcome is committed. effect-keys.ts chooses its key.
  */
 import { hash64 } from '../../../../codec/src/index.ts';
 import type { BuiltInStatus, EffectsStatus } from '../../../../replica/src/index.ts';
@@ -12,6 +11,7 @@ import { AFTER, decodeKey, encodeKey, encodePrefix, endOfKey, type KeyPart } fro
 import { layoutOf, type RowView } from '../rows/layout.ts';
 import { table } from '../table.ts';
 import type { Transaction } from '../transactions/transaction.ts';
+import { countFailureOfOwner, failingOwners, forgetFailuresOfOwner } from './failing-owners.ts';
 import { arePaused, PAUSE_ROW } from './pause.ts';
 import { addToCount, builtIn, countersIn, countOf } from './tables.ts';
 
@@ -68,6 +68,8 @@ export interface Emitted extends Bounds {
   readonly possibleSince?: number;
   /** Once this is set, no further attempt starts; see abandonment.ts. */
   abandoned?: { readonly reason: AbandonReason; readonly mayHaveRun: boolean };
+  /** The reason is `final`. It is stored as `maxAttempts`, which the code of every release accepts. */
+  isFinal?: true;
 }
 
 export interface EffectRow extends Emitted {
@@ -232,6 +234,7 @@ export function addEffects(
   emitted: readonly Emitted[],
   time: number,
   isLimited: boolean,
+  keys: readonly string[],
 ): void {
   const effects = effectsIn(transaction);
   const backlogs = new Map<string, Backlog>();
@@ -242,8 +245,8 @@ export function addEffects(
   }
 
   for (const [name, backlog] of backlogs) storeBacklog(transaction, name, backlog);
-  for (const one of emitted) {
-    effects.set(crypto.randomUUID(), {
+  for (const [at, one] of emitted.entries()) {
+    effects.set(keys[at]!, {
       emittedAt: time,
       dueAt: time,
       failures: 0,
@@ -268,6 +271,7 @@ export function removeEffect(transaction: Transaction, key: string): boolean {
     row.failures = 0;
     effectsIn(transaction).delete(key);
     addToOwner(transaction, row, -1);
+    if (row.abandoned === undefined) forgetFailuresOfOwner(transaction, row);
     const { waiting = 1, failed = null } = storedBacklog(transaction, row.name) ?? {};
     storeBacklog(transaction, row.name, {
       waiting: waiting - 1,
@@ -317,13 +321,14 @@ export function retryEffect(transaction: Transaction, key: string, time: number)
 export function postponeEffect(
   transaction: Transaction,
   key: string,
-  { error, time }: { error: string; time: number },
+  { error, time, retryAfter }: { error: string; time: number; retryAfter?: number | undefined },
 ): void {
   change(transaction, key, (row) => {
     const delay = Math.min(FIRST_RETRY * 2 ** row.failures, LAST_RETRY);
     // Jitter keeps effects that have failed together from being retried together.
     const jitter = (hash64(`${key} ${row.failures}`).lo >>> 0) % (delay / 4);
-    Object.assign(row, { failures: row.failures + 1, dueAt: time + delay - jitter, error });
+    const dueAt = time + (retryAfter ?? delay - jitter);
+    Object.assign(row, { failures: row.failures + 1, dueAt, error });
     countFailedRun(transaction, key, row, time);
   });
 }
@@ -331,9 +336,11 @@ export function postponeEffect(
 export function countFailedRun(
   transaction: Transaction,
   key: string,
-  { name }: EffectRow,
+  row: EffectRow,
   time: number,
 ): void {
+  const { name } = row;
+  countFailureOfOwner(transaction, row, time);
   const { waiting, failed } = currentBacklog(transaction, name);
   const { runs = 0, since = time } = failed ?? {};
   storeBacklog(transaction, name, { waiting, failed: { runs: runs + 1, since, key } });
@@ -371,6 +378,11 @@ export function statusOfBacklogs(
 
     // A short outage matters too if it has cost an effect for good.
     const isLasting = abandonedAt === undefined ? date - since >= FAILING_TIME : date < failsUntil;
+    const owners = failingOwners(transaction, name, date).map(({ owner, failedRuns }) => ({
+      owner,
+      failedRuns,
+      waiting: countOfOwner(transaction, owner),
+    }));
     return {
       name,
       waiting: first === undefined ? 0 : waiting,
@@ -378,6 +390,7 @@ export function statusOfBacklogs(
       failedRuns: runs,
       isFailing: runs >= FAILING && isLasting,
       ...(abandonedAt !== undefined && { failsUntil }),
+      ...(owners.length > 0 && { failingOwners: owners }),
       ...(losses !== undefined && {
         abandoned: {
           effects: losses.effects,
@@ -389,15 +402,10 @@ export function statusOfBacklogs(
   });
 }
 
-export function statusOfEffects(transaction: Transaction, date: number): EffectsStatus {
-  const waiting = effectsIn(transaction).size;
-  // A failing name counts with its whole backlog, since in a long backlog hours can pass before any
-  // single effect has failed often enough.
-  let blocked = 0;
-  for (const one of statusOfBacklogs(transaction, date)) if (one.isFailing) blocked += one.waiting;
+export function statusOfEffects(transaction: Transaction): EffectsStatus {
   return {
-    waiting,
-    failing: Math.max(countOf(transaction, FAILING_COUNT), Math.min(blocked, waiting)),
+    waiting: effectsIn(transaction).size,
+    failing: countOf(transaction, FAILING_COUNT),
     isPaused: arePaused(transaction),
   };
 }

@@ -1,8 +1,10 @@
 /** Builds the commands that tell the state machine how an attempt or an effect has ended. */
+import { adviceOf, EffectError } from '../../effect-error.ts';
 import { formatBytes } from '../../format-limit.ts';
 import { encodeRequest, type Request } from '../../protocol.ts';
 import type { Spec } from '../../spec.ts';
 import { decodeWritten } from '../../values/cbor.ts';
+import { abandonmentOf } from '../built-in/abandonment.ts';
 import type { EffectRow } from '../built-in/effects.ts';
 import { describeThrown } from '../evaluation/answers.ts';
 import { shortened } from '../evaluation/bookkeeping.ts';
@@ -31,13 +33,18 @@ export function resultDelivery(spec: Spec, key: string, row: EffectRow, result: 
 
 export function failureDelivery(key: string, row: EffectRow, thrown: unknown): EndOfRun {
   const { failures, attempts, abandoned } = row;
-  const failure = [failures, shortened(describeThrown(thrown))] as const;
+  const failure = [failures, shortened(describeThrown(thrown) + describeCause(thrown))] as const;
   const isCounted = attempts !== undefined && abandoned === undefined;
-  return { effect: key, failure, ...(isCounted && { attempt: attempts }) };
+  return { effect: key, failure, ...(isCounted && { attempt: attempts }), ...adviceOf(thrown) };
 }
 
+const describeCause = (thrown: unknown): string =>
+  thrown instanceof EffectError && thrown.cause !== undefined
+    ? ` (${describeThrown(thrown.cause)})`
+    : '';
+
 export function abandonmentDelivery(spec: Spec, key: string, row: EffectRow): Delivery {
-  const { name, input, abandoned } = row;
+  const { name, input } = row;
   const onAbandoned = spec.effects.get(name)?.onAbandoned;
   if (onAbandoned === undefined)
     return failureDelivery(
@@ -49,7 +56,7 @@ export function abandonmentDelivery(spec: Spec, key: string, row: EffectRow): De
     return callFor(
       key,
       row,
-      encodeRequest(onAbandoned, { input: decodeWritten(input), ...abandoned }),
+      encodeRequest(onAbandoned, { input: decodeWritten(input), ...abandonmentOf(row) }),
     );
   } catch (thrown) {
     // An effect that was emitted without `onAbandoned` may have an input that is nested too deeply.

@@ -24,8 +24,8 @@ export class DueEffects {
   /** The entries before this name have been read. */
   #unread: string;
 
-  constructor(name: string, kept: KeptResults) {
-    this.turns = new Turns((owner) => kept.isFullFor(name, owner));
+  constructor(name: string, concurrencyPerOwner: number, kept: KeptResults) {
+    this.turns = new Turns(concurrencyPerOwner, (owner) => kept.isFullFor(name, owner));
     this.#name = name;
     this.#kept = kept;
     this.#unread = dueEntriesOf(name).from;

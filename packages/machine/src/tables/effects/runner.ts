@@ -11,7 +11,7 @@ import type { Supervisor } from '../../../../replica/src/index.ts';
 import { decodeAnswer, retryDelayOf } from '../../protocol.ts';
 import type { Spec } from '../../spec.ts';
 import { decodeWritten } from '../../values/cbor.ts';
-import { inOrderOfExpiry } from '../built-in/abandonment.ts';
+import { abandonmentOf, inOrderOfExpiry, isPastBound } from '../built-in/abandonment.ts';
 import {
   concernsEffects,
   decodeDueEntry,
@@ -83,6 +83,7 @@ export class EffectRunner {
   #ended: (readonly [key: string, started: Started])[] = [];
   /** The effects whose expiry has been proposed. */
   readonly #expiring = new Set<string>();
+  #isHeld = false;
   /** The date of the last `start`. */
   #date = 0;
 
@@ -136,6 +137,17 @@ export class EffectRunner {
     this.#ended = [];
   }
 
+  /** See `Effects.hold`. */
+  hold(isHeld: boolean): void {
+    this.#isHeld = isHeld;
+    this.dueAt = -Infinity;
+  }
+
+  get areRunning(): boolean {
+    for (const { isGone } of this.#started.values()) if (!isGone) return true;
+    return false;
+  }
+
   start(rows: RowView, date: number): void {
     this.#date = date;
     this.dueAt = Infinity;
@@ -150,8 +162,10 @@ export class EffectRunner {
         else if (row.abandoned !== undefined) this.#abort(key);
       }
     this.#areRowsReplaced = false;
+    if (this.#isHeld) this.#giveBackGranted();
     if (arePaused(transaction)) return;
     this.#proposeExpiries(rows);
+    if (this.#isHeld) return;
     this.#runGranted(transaction);
 
     const loaded: string[] = [];
@@ -191,6 +205,16 @@ export class EffectRunner {
     }
   }
 
+  /** This is proposed only once, since a repeat could give back the attempt of the next leader. */
+  #giveBackGranted(): void {
+    for (const [key, started] of this.#started) {
+      const { granted } = started;
+      if (granted === undefined) continue;
+      started.granted = undefined;
+      this.#send({ effect: key, begin: 0, giveBack: granted }, () => this.#end(key, started));
+    }
+  }
+
   /** The effect may have been abandoned since the grant, or another leader may have gone on. */
   #runGranted(transaction: Transaction): void {
     for (const [key, started] of this.#started) {
@@ -210,7 +234,8 @@ export class EffectRunner {
   #dueOf(name: string): DueEffects {
     let due = this.#due.get(name);
     if (due !== undefined) return due;
-    due = new DueEffects(name, this.#kept);
+    const perOwner = this.#spec().effects.get(name)?.concurrencyPerOwner ?? 1;
+    due = new DueEffects(name, perOwner, this.#kept);
     this.#due.set(name, due);
     for (const [, started] of [...this.#started, ...this.#ended])
       if (started.name === name && started.hasSlot) due.turns.countRunning(started.owner, 1);
@@ -221,7 +246,8 @@ export class EffectRunner {
     const { turns, deliveries } = this.#dueOf(name);
     // An effect that this version does not define is still started, so that its failure shows in
     // the status.
-    let free = this.#spec().effects.get(name)?.concurrency ?? 1;
+    const { concurrency = 1, spareSlots = 0 } = this.#spec().effects.get(name) ?? {};
+    let free = concurrency;
     let freeDeliveries = MAX_DELIVERIES;
     for (const started of this.#started.values()) {
       if (started.name !== name) continue;
@@ -241,26 +267,30 @@ export class EffectRunner {
       }
     };
     startSome(freeDeliveries, () => deliveries.shift());
-    if (!this.#kept.isFull(name)) startSome(free, () => turns.take());
+    if (this.#kept.isFull(name)) return;
+    startSome(free, () => turns.take());
+    startSome(spareSlots + Math.min(free, 0), () =>
+      turns.hasIdleOwner ? turns.take() : undefined,
+    );
   }
 
   #attempt(key: string, owner: Owner, row: EffectRow): void {
     const { name, attempts, abandoned } = row;
     let kept = this.#kept.get(key);
-    // A result wins over an abandonment, unless it could never be sent.
-    if (abandoned && kept && isFailure(kept)) kept = undefined;
+    // A refused result wins over a cancellation, but not over a bound, nor if it could never be sent.
+    if (abandoned && kept && (isFailure(kept) || isPastBound(row, this.#date))) kept = undefined;
     const hasReturned = kept !== undefined;
     const hasSlot = !hasReturned && !abandoned;
     const started: Started = { name, owner, hasSlot, unsent: null, hasReturned, isGone: false };
     this.#started.set(key, started);
     if (hasSlot) this.#dueOf(name).turns.countRunning(owner, 1);
 
-    // A result that cannot be sent uses up the attempts, although `run` is not called again.
-    const isCounted = kept !== undefined && isFailure(kept) && attempts !== undefined;
+    // The retries of a refused result use up the attempts, although `run` is not called again.
+    const isCounted = attempts !== undefined && !abandoned;
     if (kept !== undefined && !isCounted) this.#propose(key, started, repeated(kept, row));
     else if (abandoned) {
       if (abandoned.reason !== 'cancelled')
-        this.#supervisor().onAbandoned?.(name, { key, owner }, abandoned.reason);
+        this.#supervisor().onAbandoned?.(name, { key, owner }, abandonmentOf(row)!.reason);
       this.#propose(key, started, abandonmentDelivery(this.#spec(), key, row));
     } else if (attempts === undefined) this.#run(key, row, started);
     else this.#propose(key, started, { effect: key, begin: attempts + 1 });
@@ -280,7 +310,8 @@ export class EffectRunner {
         name,
         milliseconds: this.#supervisor().now() - began,
       } as const;
-      const effect = { key, owner: started.owner, isLastAttempt: attempt >= maxAttempts };
+      const isLastAttempt = attempt >= maxAttempts || 'isFinal' in command;
+      const effect = { key, owner: started.owner, isLastAttempt };
       this.#supervisor().onTransaction(
         failure === null
           ? { ...report, outcome: 'ok' }

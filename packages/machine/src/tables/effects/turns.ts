@@ -23,10 +23,15 @@ export class Turns<Item> {
   /** The owners that have due items: those without a running attempt, and the others. */
   readonly #idle = new Line<Share<Item>>();
   readonly #busy = new Set<Share<Item>>();
+  readonly #maxRunning: number;
   readonly #isHeld: (owner: Owner) => boolean;
 
-  /** An owner gets no turn while `isHeld`. Call `reconsider` when that changes. */
-  constructor(isHeld: (owner: Owner) => boolean = () => false) {
+  /**
+   * An owner gets no turn while it has `maxRunning` attempts, or while `isHeld`. Call `reconsider`
+   * when the latter changes.
+   */
+  constructor(maxRunning: number, isHeld: (owner: Owner) => boolean) {
+    this.#maxRunning = maxRunning;
     this.#isHeld = isHeld;
   }
 
@@ -48,6 +53,11 @@ export class Turns<Item> {
     share.firstAttempts?.delete(item);
     share.retries?.delete(item);
     this.#place(share);
+  }
+
+  /** Whether an owner without a running attempt has a due item. Its turn is then the next. */
+  get hasIdleOwner(): boolean {
+    return this.#idle.size > 0;
   }
 
   /** Removes and returns the item whose turn it is. */
@@ -87,7 +97,7 @@ export class Turns<Item> {
 
   #place(share: Share<Item>): void {
     const isWaiting = Boolean(share.firstAttempts?.size || share.retries?.size);
-    const mayStart = isWaiting && !this.#isHeld(share.owner);
+    const mayStart = isWaiting && share.running < this.#maxRunning && !this.#isHeld(share.owner);
     if (mayStart && share.running === 0) this.#idle.add(share);
     else this.#idle.delete(share);
     if (mayStart && share.running > 0) this.#busy.add(share);

@@ -39,6 +39,9 @@ export const COMMANDS_PAUSED = reject('COMMANDS_PAUSED', refusalMessage('COMMAND
 /** The leader keeps the result of an effect, and proposes it again until commands are resumed. */
 export const RESULT_WAITS = new Postponed('commands are paused', 1000);
 
+/** Begins the error if the schema of a command refuses the outcome of an effect. */
+export const MISFIT = 'the result of an effect does not fit';
+
 /** A caller gets the message of an exception, but not its stack. */
 export function answerOf({ answer, failure }: Outcome): Answer {
   if (failure === null) return answer!;

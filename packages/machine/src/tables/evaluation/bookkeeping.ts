@@ -4,7 +4,8 @@ import { reject } from '../../rejection.ts';
 import type { Spec } from '../../spec.ts';
 import type { HandlerContext } from '../../types.ts';
 import { decodeWritten } from '../../values/cbor.ts';
-import { applyBounds } from '../built-in/abandonment.ts';
+import { abandonIfOver, abandonmentOf, adoptBounds } from '../built-in/abandonment.ts';
+import { addSalt } from '../built-in/effect-keys.ts';
 import {
   countLoss,
   type EffectRow,
@@ -29,6 +30,7 @@ import {
   answerOf,
   describeThrown,
   MAX_MESSAGE_LENGTH,
+  MISFIT,
   RetriesExhausted,
   STATE_LIMIT,
 } from './answers.ts';
@@ -46,7 +48,7 @@ const EFFECT_BYTES = 2048;
 const PAGE = { rows: 1000, bytes: 1 << 20 };
 
 function task(
-  name: 'record' | 'expiry' | 'pause',
+  name: 'record' | 'expiry' | 'pause' | 'salt',
   time: number,
   run: (transaction: Transaction) => unknown,
 ): Task {
@@ -71,11 +73,13 @@ export const pauseTask = ({ effects }: Spec, time: number): Task =>
     if (effects.size > 0 || effectsIn(transaction).size > 0) pauseAfterRestore(transaction);
   });
 
+export const saltTask = (time: number): Task => task('salt', time, addSalt);
+
 /**
  * Describes how the outcome of a call is recorded. Returns undefined unless the call has an
  * idempotency key or delivers the result of an effect.
  */
-export function recordingOf(call: Call, time: number): Recording | undefined {
+export function recordingOf(spec: Spec, call: Call, time: number): Recording | undefined {
   const recording = (
     bytes: number,
     write: (transaction: Transaction, outcome: Outcome) => unknown,
@@ -96,10 +100,22 @@ export function recordingOf(call: Call, time: number): Recording | undefined {
     if (failure === null) {
       const row = effectsIn(transaction).get(effect);
       if (row?.abandoned && hasReason(request[1])) countLoss(transaction, row);
-      return removeEffect(transaction, effect);
+      removeEffect(transaction, effect);
+      return;
     }
     const error = shortened(`the command ${request[0]} failed: ${describeThrown(failure.thrown)}`);
-    return postponeEffect(transaction, effect, { error, time });
+    const row = effectsIn(transaction).get(effect);
+    if (row === undefined) return;
+    postponeEffect(transaction, effect, { error, time });
+    if (row.abandoned === undefined) adoptBounds(row, spec.effects.get(row.name));
+    else if (!hasReason(request[1])) {
+      // An abandoned effect does not expire again, and its result must not outlast `maxAge`.
+      row.dueAt = Math.min(row.dueAt, Math.max(time, row.expiresAt ?? Infinity));
+    } else if (row.isFinal && error.includes(MISFIT)) {
+      // A schema that does not know the reason `final` gets `maxAttempts`.
+      delete row.isFinal;
+      row.dueAt = time;
+    }
   });
 }
 
@@ -120,7 +136,7 @@ export const shortened = (message: string): string => cutText(message, MAX_MESSA
 export function endRun(
   { effects }: Spec,
   transaction: Transaction,
-  { effect: key, failure, attempt }: EndOfRun,
+  { effect: key, failure, attempt, retryAfter, isFinal }: EndOfRun,
   time: number,
 ): void {
   if (failure === undefined) {
@@ -131,13 +147,18 @@ export function endRun(
   const row = effectsIn(transaction).get(key);
   if (row?.failures !== failure[0]) return;
   if (attempt !== (row.abandoned ? undefined : row.attempts)) return;
-  postponeEffect(transaction, key, { error: failure[1], time });
-  if (row.abandoned === undefined) applyBounds(transaction, row, effects.get(row.name), time);
+  postponeEffect(transaction, key, { error: failure[1], time, retryAfter });
+  if (row.abandoned !== undefined) return;
+  adoptBounds(row, effects.get(row.name));
+  abandonIfOver(transaction, key, isFinal === true, time);
 }
 
 /** A waiting effect, as an operator's `list` returns it. */
 export interface ListedEffect
-  extends Omit<EffectRow, 'input' | 'computed' | 'handle' | 'earlierFailures' | 'possibleSince'> {
+  extends Omit<
+    EffectRow,
+    'input' | 'computed' | 'handle' | 'earlierFailures' | 'possibleSince' | 'isFinal'
+  > {
   readonly key: string;
   readonly input: unknown;
 }
@@ -171,9 +192,11 @@ function pageAfter(transaction: Transaction, after: string): ListedEffect[] {
       handle: _1,
       earlierFailures: _2,
       possibleSince: _3,
+      isFinal: _4,
       ...effect
     } = row;
-    page.push({ key, ...effect, input: decodeWritten(input) });
+    const abandoned = abandonmentOf(row);
+    page.push({ key, ...effect, ...(abandoned && { abandoned }), input: decodeWritten(input) });
     if (transaction.bytesRead > PAGE.bytes) break;
   }
   return page;

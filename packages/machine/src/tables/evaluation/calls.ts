@@ -7,7 +7,7 @@ import type { Spec } from '../../spec.ts';
 import { callOf } from '../../validation.ts';
 import { decodeWritten } from '../../values/cbor.ts';
 import { ownCopy } from '../../values/own-copy.ts';
-import { beginAttempt, expireEffect } from '../built-in/abandonment.ts';
+import { beginAttempt, expireEffect, giveBackAttempt } from '../built-in/abandonment.ts';
 import { effectsIn } from '../built-in/effects.ts';
 import { answerForKey } from '../built-in/idempotency-keys.ts';
 import { hasKey, withScopeOf } from '../keyed-calls.ts';
@@ -19,7 +19,7 @@ import {
   requesterOf,
 } from '../operations.ts';
 import type { Transaction } from '../transactions/transaction.ts';
-import { COMMANDS_PAUSED, RESULT_WAITS } from './answers.ts';
+import { COMMANDS_PAUSED, MISFIT, RESULT_WAITS } from './answers.ts';
 import { administerEffects, endRun, recordingOf } from './bookkeeping.ts';
 import { dropRows } from './drop-table.ts';
 import { inputOfResult } from './effect-input.ts';
@@ -41,7 +41,8 @@ export function callTask(
   const given: unknown = Array.isArray(request) ? request[0] : undefined;
   const isKnown =
     typeof given === 'string' && (isCommand ? spec.commands : spec.queries).has(given);
-  const record = isCommand && call !== undefined ? recordingOf(call, context.time) : undefined;
+  const record =
+    isCommand && call !== undefined ? recordingOf(spec, call, context.time) : undefined;
   const task: Omit<Task, 'time'> = {
     kind,
     name: isKnown ? given : '',
@@ -85,8 +86,7 @@ function runCommand(
   const refusal = effect === undefined ? refusalOfRequest(spec, 'commands', request, call) : null;
   const found = refusal ?? callOf(spec.commands, request);
   if (found instanceof Rejection) {
-    if (effect !== undefined)
-      throw new TypeError(`the result of an effect does not fit: ${found.details}`);
+    if (effect !== undefined) throw new TypeError(`${MISFIT}: ${found.details}`);
     // This rejection is not stored, so that a corrected request can reuse the idempotency key.
     return hasKey(call) ? new BuiltInAnswer(encodeAnswer(found)) : found;
   }
@@ -141,6 +141,8 @@ function runBuiltIn(
       return answered(administerEffects(sentAs, operation.request, transaction, context));
     case 'begin':
       return answered(beginAttempt(transaction, operation.effect, operation.attempt, context.time));
+    case 'give back':
+      return answered(giveBackAttempt(transaction, operation.effect, operation.attempt));
     case 'end of run':
       return answered(endRun(spec, transaction, operation.end, context.time));
     case 'expire':

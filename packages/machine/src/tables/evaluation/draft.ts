@@ -12,6 +12,7 @@ import type { EvaluatedEntry, Switch } from '../../../../replica/src/index.ts';
 import { isRequest, tryAgain } from '../../protocol.ts';
 import { Rejection } from '../../rejection.ts';
 import { ROW_STAYS_DUE, STAYS_DUE } from '../../stays-due.ts';
+import { lacksSalt } from '../built-in/effect-keys.ts';
 import { isWrittenByEmit } from '../built-in/effects.ts';
 import { answerForKey } from '../built-in/idempotency-keys.ts';
 import { reading } from '../built-in/tables.ts';
@@ -24,7 +25,7 @@ import type { Overlay } from '../rows/overlay.ts';
 import { type Catalog, recordOf, type TableRecord } from '../transactions/catalog.ts';
 import { changesTooMuch } from '../transactions/limits.ts';
 import { answerOf, ENTRY_FULL, isPostponed, MAX_MESSAGE_LENGTH } from './answers.ts';
-import { expiryTask, pauseTask } from './bookkeeping.ts';
+import { expiryTask, pauseTask, saltTask } from './bookkeeping.ts';
 import { callTask } from './calls.ts';
 import { type Executor, failed, type Outcome, type Task, type TaskContext } from './executor.ts';
 import type { Quota } from './quota.ts';
@@ -53,6 +54,8 @@ export interface DraftContext extends TaskContext {
   readonly quota: Pick<Quota, 'refusalFor'>;
   /** Whether the state comes from a backup or a forced configuration, and is unchanged since. */
   isRestored: boolean;
+  /** Whether the state is that of a cluster, of which a backup may be restored. */
+  readonly mayBeRestored?: boolean;
   /** The date at which the oldest idempotency key expires. */
   readonly keysAt: number;
   /** Returns the earliest date at which a failed timer or table migration may be retried. */
@@ -96,6 +99,7 @@ export class Draft {
   #writes = 0;
   #reads = 0;
   #timerWork = 0;
+  readonly #maxTimerWork: number;
   readonly #failedTimers = new Set<string>();
   /** The timers that run row by row, and whose indexes have proved to be built. */
   readonly #readyTimers = new Set<string>();
@@ -105,7 +109,13 @@ export class Draft {
   #hasDeferredTimers = false;
 
   /** `dueAt` is carried over from the previous entry. */
-  constructor(context: DraftContext, commands: readonly unknown[], dueAt: number) {
+  constructor(
+    context: DraftContext,
+    commands: readonly unknown[],
+    dueAt: number,
+    maxTimerWork: number = context.executor.tuning.timerWork,
+  ) {
+    this.#maxTimerWork = maxTimerWork;
     this.#context = context;
     this.#commands = commands;
     this.dueAt = dueAt;
@@ -117,6 +127,11 @@ export class Draft {
   /** Whether timers that may be due were deferred because time ran out. */
   get hasDeferredTimers(): boolean {
     return this.#hasDeferredTimers;
+  }
+
+  /** Whether timers are still due, because they have used up their work. */
+  get leavesTimers(): boolean {
+    return this.#timerWork >= this.#maxTimerWork && this.dueAt <= this.#context.time;
   }
 
   get isMigrating(): boolean {
@@ -138,6 +153,9 @@ export class Draft {
       if (this.#runStep(tasks.catalogTask(time, keepsUnique)).failure !== null) return;
       this.#catalog = executor.catalogOf(this.#context.view);
     }
+    const { view, mayBeRestored } = this.#context;
+    if (mayBeRestored && executor.spec.effects.size > 0 && lacksSalt(view))
+      this.#runStep(saltTask(time));
     if (!this.#runTimers(job) || isOverdue) return;
     const isPaused = this.#context.paused.includes('commands');
     for (const command of this.#commands) {
@@ -256,7 +274,7 @@ export class Draft {
   /** Runs the due timers. Returns false if they have used up the entry's time. */
   #runTimers(job: Job): boolean {
     const { executor, time, areTimersSlow, rowTimers } = this.#context;
-    const { timerWork } = executor.tuning;
+    const timerWork = this.#maxTimerWork;
     if (this.#context.paused.includes('timers')) this.dueAt = Infinity;
     this.#hasDeferredTimers ||= areTimersSlow && this.#commands.length > 0;
     while (this.dueAt <= time && !this.#hasDeferredTimers) {
@@ -401,7 +419,7 @@ export class Draft {
     const isBehind =
       this.#context.paused.includes('timers') ||
       this.#hasDeferredTimers ||
-      this.#timerWork >= this.#context.executor.tuning.timerWork;
+      this.#timerWork >= this.#maxTimerWork;
     return { commands, results, change, steps: this.steps, isBehind };
   }
 }

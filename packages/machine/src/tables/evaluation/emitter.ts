@@ -7,6 +7,7 @@ import type { Spec } from '../../spec.ts';
 import { decodeWritten, inThisRealm } from '../../values/cbor.ts';
 import { assertStorable } from '../../values/storable.ts';
 import { boundsOf, cancelEffects } from '../built-in/abandonment.ts';
+import { keysFor, type TimerRun } from '../built-in/effect-keys.ts';
 import {
   addEffects,
   type Emitted,
@@ -30,10 +31,11 @@ const NONE = Object.freeze({});
 export function withTimerContext(
   spec: Spec,
   transaction: Transaction,
-  { time, dueAt }: { readonly time: number; readonly dueAt: number },
+  time: number,
+  timerRun: TimerRun,
   run: (context: { readonly time: number }) => unknown,
 ): unknown {
-  const emitter = new Emitter(spec, transaction, time, undefined, dueAt);
+  const emitter = new Emitter(spec, transaction, time, undefined, timerRun);
   const context = { time, emit: emitter.emit, cancel: emitter.cancel };
   const returned = run(context);
   emitter.store();
@@ -47,23 +49,26 @@ export class Emitter {
   readonly #transaction: Transaction;
   readonly #time: number;
   readonly #call: Call | undefined;
-  readonly #dueAt: number;
+  readonly #timerRun: TimerRun | undefined;
   readonly #emitted: Emitted[] = [];
   /** The emitted effects that can still be cancelled, by their handle and name. */
   #cancellable: Map<string, Emitted[]> | undefined;
   #computedBytes = 0;
   #defaultOwner: Owner | undefined;
 
-  /**
-   * `call` is undefined for a timer, and for a plain request of the application's server. `dueAt` is
-   * the deadline of a timer.
-   */
-  constructor(spec: Spec, transaction: Transaction, time: number, call?: Call, dueAt = time) {
+  /** `call` is undefined for a timer, and for a plain request of the application's server. */
+  constructor(
+    spec: Spec,
+    transaction: Transaction,
+    time: number,
+    call?: Call,
+    timerRun?: TimerRun,
+  ) {
     this.#spec = spec;
     this.#transaction = transaction;
     this.#time = time;
     this.#call = call;
-    this.#dueAt = dueAt;
+    this.#timerRun = timerRun;
     if (spec.effects.size === 0) return;
     const emit: Record<string, (input: unknown) => void> = {};
     const cancel: Record<string, Cancel> = {};
@@ -136,7 +141,8 @@ export class Emitter {
   #doubt(): Pick<Emitted, 'possibleSince'> | undefined {
     const ending = this.#call?.effect;
     const row = ending === undefined ? undefined : effectsIn(this.#transaction).get(ending);
-    const date = row === undefined ? this.#dueAt : (row.possibleSince ?? row.emittedAt);
+    const dueAt = this.#timerRun?.deadline ?? this.#time;
+    const date = row === undefined ? dueAt : (row.possibleSince ?? row.emittedAt);
     const isInherited = date < this.#time && isInDoubt(this.#transaction, date);
     return isInherited ? { possibleSince: date } : undefined;
   }
@@ -168,7 +174,10 @@ export class Emitter {
   /** Call this after the handler, so that generating keys does not shift its random numbers. */
   store(): void {
     if (this.#emitted.length === 0) return;
+    const { effect, call } = this.#call ?? {};
+    const origin = effect === undefined ? this.#timerRun : { effect, command: call![0] };
+    const keys = keysFor(this.#transaction, this.#emitted, origin);
     // The result of an effect is exempt from the limit on waiting effects, since it removes one.
-    addEffects(this.#transaction, this.#emitted, this.#time, this.#call?.effect === undefined);
+    addEffects(this.#transaction, this.#emitted, this.#time, effect === undefined, keys);
   }
 }

@@ -14,6 +14,7 @@ import { Quota } from './quota.ts';
 import { AT_ONCE, Scheduler } from './scheduler.ts';
 import type { Supervised } from './supervised.ts';
 import { FairShare } from './time/fair-share.ts';
+import { TimerShare } from './timers/timer-share.ts';
 
 export class Leader {
   /** Whether the last evaluation had to keep unique indexes that the code lacks. */
@@ -26,6 +27,7 @@ export class Leader {
   #time = 0;
   readonly #scheduler: Scheduler;
   readonly #share = new FairShare();
+  readonly #timerShare = new TimerShare();
 
   constructor(supervised: Supervised, applied: AppliedRows) {
     this.#supervised = supervised;
@@ -82,6 +84,7 @@ export class Leader {
       time: this.#time,
       quota: new Quota(this.#applied, isFull, freeBytes),
       isRestored: isRestored && this.#pending.length === 0,
+      mayBeRestored: true,
       keysAt: this.#scheduler.keysAt,
       retryAt: (task) => this.#scheduler.retryAt(task),
       rowTimers: this.#scheduler.rowTimers,
@@ -93,9 +96,11 @@ export class Leader {
       let work = 0;
       for (const [at, commands] of proposals.entries()) {
         const timersAt = drafts.at(-1)?.dueAt ?? this.#scheduler.timersAt;
-        const draft = new Draft(context, commands, timersAt);
+        const timerWork = this.#timerShare.workFor(commands, executor.tuning.timerWork);
+        const draft = new Draft(context, commands, timersAt, timerWork);
         drafts.push(draft);
         draft.fill(job, overdue[at] === true);
+        this.#timerShare.isBehind = draft.leavesTimers;
         for (const { outcome } of draft.steps)
           work += 1 + outcome!.rowsRead + outcome!.writes.length;
         // A migration records its progress after the job, so its entry must be the job's last.
@@ -155,6 +160,7 @@ export class Leader {
   /** Clears the retries and reported failures too, since the next leader keeps track of its own. */
   resign(): void {
     this.discard(0);
+    this.#timerShare.isBehind = false;
     this.#scheduler.forgetFailures();
   }
 }

@@ -43,8 +43,9 @@ export function timerTask(
   dueAt: number,
   row?: TimerRow,
 ): Task {
+  const origin = { timer: name, deadline: dueAt, row: row?.id };
   const run: Task['run'] = (state, transaction) =>
-    withTimerContext(spec, transaction, { time, dueAt }, (context) => {
+    withTimerContext(spec, transaction, time, origin, (context) => {
       const timer = spec.timers.get(name)!;
       if (row === undefined) return timer.run(state, context);
       return timer.run(state, argumentFor(timer, row, state), context);

@@ -8,6 +8,7 @@ import {
   needsTables,
   resultOf,
   sendUntilRun,
+  storedOwner,
   toJson,
 } from '../../../../machine/src/index.ts';
 import { EXIT, sanitizeJson, sanitizeLine, UsageError } from '../../../../support/src/index.ts';
@@ -19,6 +20,7 @@ interface SelectFlags extends ConnectFlags {
   readonly failing?: boolean;
   readonly all?: boolean;
   readonly name?: string;
+  readonly owner?: string;
 }
 
 type Send = (request: EffectsRequest['effects']) => Promise<unknown>;
@@ -52,10 +54,10 @@ export function addEffects(program: CliCommand): void {
       .use(addFilters)
       .examples([`effects ${verb} --failing --name charge`, 'those of one name that have failed'])
       .runs((keys: string[], flags: SelectFlags) => {
-        const isSelected = Boolean(flags.all || flags.failing) || flags.name !== undefined;
+        const isSelected = flags.all === true || isFiltered(flags);
         if (isSelected === keys.length > 0)
           throw new UsageError(
-            'give either the keys of effects, or --all, --failing or --name NAME.',
+            'give either the keys of effects, or --all, --failing, --name NAME or --owner OWNER.',
           );
         return withEffects(flags, async (send) =>
           change(
@@ -81,10 +83,14 @@ export function addEffects(program: CliCommand): void {
     );
 }
 
+const isFiltered = ({ failing, name, owner }: SelectFlags): boolean =>
+  failing === true || name !== undefined || owner !== undefined;
+
 function addFilters(command: CliCommand): CliCommand {
   return command
     .option('--failing', 'only effects whose last run failed')
     .option('--name <name>', 'only effects with this name')
+    .option('--owner <owner>', 'only effects of this owner')
     .use(addConnectOptions);
 }
 
@@ -105,14 +111,18 @@ function withEffects(
   });
 }
 
-async function select(send: Send, { failing, name }: SelectFlags): Promise<ListedEffect[]> {
+async function select(send: Send, { failing, name, owner }: SelectFlags): Promise<ListedEffect[]> {
+  // A long owner is stored, and listed, in a short form. Both forms select it.
+  const owners = owner === undefined ? null : [owner, storedOwner(owner)];
+  const isSelected = (one: ListedEffect): boolean =>
+    (name ?? one.name) === one.name &&
+    (owners?.includes(String(one.owner ?? '')) ?? true) &&
+    (!failing || one.failures > 0);
   const all: ListedEffect[] = [];
   for (let after = ''; ;) {
     const page = (await send(['list', after])) as ListedEffect[];
     if (page.length === 0) return all.sort((one, other) => one.emittedAt - other.emittedAt);
-    all.push(
-      ...page.filter((one) => (name ?? one.name) === one.name && (!failing || one.failures > 0)),
-    );
+    all.push(...page.filter(isSelected));
     after = page.at(-1)!.key;
   }
 }
@@ -145,8 +155,9 @@ function listed(effects: readonly ListedEffect[], flags: SelectFlags): Output {
     dueAt: date(dueAt),
     ...(expiresAt !== undefined && { expiresAt: date(expiresAt) }),
   }));
-  const isFiltered = flags.name !== undefined || flags.failing;
-  const none = isFiltered ? 'No waiting effect matches these options.' : 'No effects are waiting.';
+  const none = isFiltered(flags)
+    ? 'No waiting effect matches these options.'
+    : 'No effects are waiting.';
   return { text: lines.join('\n') || none, json: { effects: json } };
 }
 

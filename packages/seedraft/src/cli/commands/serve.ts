@@ -50,7 +50,7 @@ export function addServe(program: CliCommand): void {
   const command = program
     .command('serve')
     .description(
-      'Runs a member. On SIGTERM or Ctrl-C it transfers leadership, drains its clients, and exits ' +
+      'Runs a member. On SIGTERM or Ctrl-C it finishes its effects, transfers leadership, drains its clients, and exits ' +
         'within 10 s. SIGHUP reloads certificates and tokens. Every flag is also an environment ' +
         'variable (SEEDRAFT_PEER_LISTEN) and a config key (peer-listen). Flags override the ' +
         'environment, which overrides the config file.',

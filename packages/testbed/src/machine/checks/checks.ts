@@ -212,7 +212,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
       if (run.isAbandoned) {
         const problem = `The abandonment of ${run.operation()}, can never be delivered to its onAbandoned command: ${run.misfit}.`;
         const advice =
-          "The onAbandoned command gets { input, reason, mayHaveRun }. Give that command this input schema: z.object({ input: ..., reason: z.enum(['cancelled', 'maxAttempts', 'maxAge']), mayHaveRun: z.boolean() }).";
+          "The onAbandoned command gets { input, reason, mayHaveRun }. Give that command this input schema: z.object({ input: ..., reason: z.enum(['cancelled', 'maxAttempts', 'maxAge', 'final']), mayHaveRun: z.boolean() }).";
         return { problem, advice, operation: run.operation(), effect: run.name };
       }
       const problem = `No run of ${run.operation()} can ever succeed: ${run.misfit}.`;

@@ -65,7 +65,9 @@ function statementOf(
   const name = waiting.find(({ key }) => key === step.effect)?.name;
   if (name === undefined) return 'app.advance(0)';
   const at = waiting.filter((one) => one.name === name).findIndex(({ key }) => key === step.effect);
-  const ending = step.fails ? 'fail()' : `resolve${argument(step.result)}`;
+  const { final, retryAfter } = step;
+  const error = final ? '{ final: true }' : retryAfter ? `{ retryAfter: ${retryAfter} }` : '';
+  const ending = step.fails ? `fail(${error})` : `resolve${argument(step.result)}`;
   return `app.effects(${quoted(name)})[${at}]?.${step.abandons ? 'abandon()' : ending}`;
 }
 

@@ -53,7 +53,7 @@ function actionText({ step, waiting, waited, time }: Taken): string {
   if (step.abandons)
     return `the effect ${showCall(effect.name, effect.input)} ends as ${shown(effect.abandoned)}`;
   const ending = step.fails
-    ? 'throws'
+    ? `throws${step.final ? ' a final error' : ''}`
     : step.result === undefined
       ? 'succeeds'
       : `returns ${shown(step.result)}`;

@@ -70,10 +70,13 @@ export function playDrawnSteps(
       const { result } = current.effects.resultOf(name, input, () => random);
       const { onResult, onAbandoned } = spec.effects.get(name)!;
       const now = (): WaitingEffect | undefined => runner.waiting.find(({ key }) => key === effect);
-      if (random.chance(0.25)) take({ effect, fails: true });
+      const fail = (): void =>
+        take({ effect, fails: true, ...current.effects.errorOf(name, input, random) });
+      if (random.chance(0.25)) fail();
       // An effect that can be abandoned often fails several times, so that it reaches its bound.
-      while (onAbandoned !== undefined && !now()!.abandoned && random.chance(0.5))
-        take({ effect, fails: true });
+      while (onAbandoned !== undefined && !now()!.abandoned && random.chance(0.5)) fail();
+      // Without `onAbandoned`, a final failure has ended it.
+      if (now() === undefined) continue;
 
       const { abandoned, mayReturn } = now()!;
       if (abandoned && !(mayReturn && random.chance(0.25))) {

@@ -13,6 +13,8 @@ import {
   TIMER_HORIZON,
 } from '../../../../../sim/src/index.ts';
 import {
+  abandonmentOf,
+  adviceOf,
   answerOf,
   BuiltInAnswer,
   CATALOG,
@@ -20,6 +22,7 @@ import {
   callTask,
   decodeKey,
   decodeWritten,
+  EffectError,
   type EffectRow,
   encodeRequest,
   layoutOf,
@@ -242,7 +245,7 @@ export class Runner {
     this.#follow(task, outcome, conditions.seed, this.dueAt <= time);
   }
 
-  #endRun({ effect: key, result, fails }: EffectStep): void {
+  #endRun({ effect: key, result, fails, retryAfter, final }: EffectStep): void {
     const effect = this.waiting.find((one) => one.key === key);
     if (effect === undefined || (fails ? effect.abandoned : !effect.mayReturn)) return;
     const { name, input, failures, computed, isOfEarlier, attempts } = effect;
@@ -262,7 +265,10 @@ export class Runner {
     if (fails) {
       const attempt = attempts === undefined ? undefined : attempts + 1;
       if (attempt !== undefined) this.#commit([{ effect: key, begin: attempt }]);
-      this.#commit([{ effect: key, failure: [failures, 'the simulated run has failed'], attempt }]);
+      const error = new EffectError('the simulated run has failed', { retryAfter, final });
+      this.#commit([
+        { effect: key, failure: [failures, error.message], attempt, ...adviceOf(error) },
+      ]);
     } else if (onResult === undefined) this.#commit([{ effect: key }]);
     else
       this.#commit([{ call: encodeRequest(onResult, { input, result }), effect: key, computed }]);
@@ -426,11 +432,19 @@ export class Runner {
     }
     const known = waiting[at];
     const { isOfEarlier = this.version.isEarlier, input = decodeWritten(row.input) } = known ?? {};
-    const { abandoned, computed } = row;
+    const [abandoned, { computed }] = [abandonmentOf(row), row];
     // An effect that is cancelled as it is emitted has no attempt, and one at its bound no further.
     const mayReturn =
-      known === undefined ? !abandoned : known.mayReturn && abandoned?.reason !== 'maxAttempts';
-    const effect = { ...row, key, input, computed, isOfEarlier, mayReturn };
+      known === undefined ? !abandoned : known.mayReturn && row.abandoned?.reason !== 'maxAttempts';
+    const effect = {
+      ...row,
+      ...(abandoned && { abandoned }),
+      key,
+      input,
+      computed,
+      isOfEarlier,
+      mayReturn,
+    };
     if (abandoned && !known?.abandoned) this.last.abandoned.push(effect);
     if (known !== undefined) waiting[at] = effect;
     else {

@@ -25,6 +25,9 @@ export interface EffectStep {
   readonly result?: unknown;
   /** The run throws after it has reached the external system, so the effect runs again. */
   readonly fails?: true;
+  /** With `fails`: the options of the `EffectError` that the run throws. */
+  readonly retryAfter?: number | undefined;
+  readonly final?: boolean | undefined;
   /** The effect was cancelled or has reached a bound, and its `onAbandoned` command is told. */
   readonly abandons?: true;
 }

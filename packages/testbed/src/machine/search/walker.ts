@@ -192,15 +192,21 @@ export class Walker implements Situation {
     if (chosen.attempts !== undefined && this.#mayAbandon(chosen)) return;
     const { key: effect, name, input } = chosen;
     const onResult = this.spec.effects.get(name)?.onResult;
-    if (random.chance(onResult === undefined ? 0.3 : 0.03)) this.#take({ effect, fails: true });
+    if (random.chance(onResult === undefined ? 0.3 : 0.03)) this.#fail(chosen);
     const sources =
       onResult !== undefined && random.chance(0.5) ? guide.sourcesFor(onResult, this) : undefined;
     const { result } = version.effects.resultOf(name, input, () => random, sources);
     this.#take({ effect, result });
   }
 
+  #fail({ key: effect, name, input }: WaitingEffect): void {
+    const error = this.runner.version.effects.errorOf(name, input, this.#parts.random);
+    this.#take({ effect, fails: true, ...error });
+  }
+
   /** Returns false if the effect is to get a result instead, which may win over an abandonment. */
-  #mayAbandon({ key: effect, abandoned, mayReturn, ...terms }: WaitingEffect): boolean {
+  #mayAbandon(chosen: WaitingEffect): boolean {
+    const { key: effect, abandoned, mayReturn, ...terms } = chosen;
     const { random } = this.#parts;
     if (abandoned !== undefined) {
       if (mayReturn && random.chance(0.3)) return false;
@@ -213,7 +219,7 @@ export class Walker implements Situation {
     const left = maxAttempts - attempts;
     // A single failure leaves an effect that may have run, for a later cancellation.
     const failures = left <= MAX_FAILURES && random.chance(0.5) ? left : Number(random.chance(0.7));
-    for (let n = 0; n < failures; n += 1) this.#take({ effect, fails: true });
+    for (let n = 0; n < failures; n += 1) this.#fail(chosen);
     if (failures < left && expiresAt !== undefined && random.chance(0.5))
       this.wait({ wait: Math.max(0, expiresAt - this.time) });
     const isAbandoned = this.runner.waiting.some((one) => one.key === effect && one.abandoned);

@@ -2,6 +2,7 @@
 
 import { BrokenRule, isRecord, type MachineHost, msg, ref } from '../../../../../sim/src/index.ts';
 import {
+  abandonmentOf,
   type EffectRow,
   type EffectSpec,
   handleOf,
@@ -62,20 +63,36 @@ export class Terms {
     return this.#maxAttempts <= NEAR.attempts || this.#expiresAt - date <= NEAR.age;
   }
 
+  get isBounded(): boolean {
+    return Math.min(this.#maxAttempts, this.#expiresAt) < Infinity;
+  }
+
+  /** The date at which the effect reaches its `maxAge`. */
+  get endsAt(): number {
+    return this.#expiresAt;
+  }
+
   /** The date from which the leader must abandon the effect, unless it has done so. */
   get expiresAt(): number {
     return this.abandonedAt === Infinity ? this.#expiresAt : Infinity;
   }
 
   /** Call this for each write of the row. Only a handler may cancel an effect. */
-  follow(row: EffectRow, index: number, date: number, isByHandler: boolean): void {
+  follow(
+    row: EffectRow,
+    index: number,
+    date: number,
+    isByHandler: boolean,
+    hasFinalRun: boolean,
+  ): void {
     if (row.abandoned === undefined || this.abandonedAt <= index) return;
     this.abandonedAt = index;
-    const { reason } = row.abandoned;
+    const { reason } = abandonmentOf(row)!;
     const isTrue = {
       cancelled: isByHandler,
       maxAttempts: row.attempts! >= this.#maxAttempts,
       maxAge: date >= this.#expiresAt,
+      final: hasFinalRun,
     }[reason];
     if (isTrue) return;
     throw new BrokenRule(

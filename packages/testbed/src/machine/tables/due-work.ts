@@ -22,6 +22,8 @@ export class DueWork {
   readonly #effects: Effects;
   /** The keys of the effects that this member has started, until their outcomes are answered. */
   readonly active = new Set<string>();
+  /** Whether the member holds its effects back for a handover. */
+  isHeld = false;
   /** The keys of the effects whose expiries this member has proposed, until they are committed. */
   readonly #expiring = new Set<string>();
   /** Until this date, a task that has failed may wait for its retry. */
@@ -43,7 +45,8 @@ export class DueWork {
   }
 
   answered(command: unknown, answer: unknown): void {
-    if (answer !== undefined && retryDelayOf(answer) === undefined)
+    const isRepeated = answer === undefined || retryDelayOf(answer) !== undefined;
+    if (!isRepeated || 'giveBack' in (command as object))
       this.#keysFor(command).delete((command as { effect: string }).effect);
   }
 
@@ -67,7 +70,10 @@ export class DueWork {
         msg`${place.host} has no timer for ${work}, which is due ${Math.max(0, date - head.date)} ms after index ${ref.index(head.index)}`,
       );
     };
-    const effectAt = this.#effects.firstDueAt(place, this.active, this.#expiring.size > 0);
+    const effectAt = this.#effects.firstDueAt(place, this.active, {
+      isExpiring: this.#expiring.size > 0,
+      isHeld: this.isHeld,
+    });
     const effect = check(['an effect', effectAt], this.#evaluation.effects.dueAt());
     if (effect !== null || !mayTick || place.host.paused?.includes('timers')) return effect;
 

@@ -14,12 +14,15 @@ import {
 } from '../../../../../sim/src/index.ts';
 import { hash64 } from '../../../../codec/src/index.ts';
 import {
+  abandonmentOf,
   answerOf,
   BuiltInAnswer,
   decodeKey,
   decodeStored,
   decodeWritten,
+  EffectError,
   type EffectRow,
+  type EffectSpec,
   type EffectsRequest,
   type Ending,
   layoutOf,
@@ -36,6 +39,7 @@ import { effectLabel, showEffect, showReturned } from '../view.ts';
 import { abandonmentIn, Terms } from './abandonment.ts';
 import { checkEmission } from './emission.ts';
 import { planFailure, planFaultyRun, planQuickRun, type RunPlan } from './endings.ts';
+import { type HarshEffects, REFUSED_RESULT } from './harsh-effects.ts';
 import { discardsResult } from './step-effects.ts';
 import { isBuiltIn } from './tasks.ts';
 import type { Version } from './version.ts';
@@ -46,6 +50,7 @@ interface Effect {
   readonly input: unknown;
   readonly owner: Owner;
   readonly isOfEarlier: boolean;
+  readonly emittedAt: number;
   /** The log indexes at which the effect was emitted and completed. */
   readonly from: number;
   until: number;
@@ -81,6 +86,7 @@ interface Parts {
   readonly randomness: Randomness;
   readonly checker: Checker;
   readonly progress: Progress;
+  readonly harsh: HarshEffects | undefined;
   /** The date of the last entry, and the ms from there to the next timer. */
   date(): number;
   untilTimer(): number;
@@ -119,7 +125,7 @@ export class Effects {
     const draw = parts.randomness.draw('effects', 0);
     this.#parts = parts;
     this.#trouble = draw.pick('trouble', TROUBLE);
-    const hasPause = draw.chance('has pause', PAUSE.share);
+    const hasPause = draw.chance('has pause', PAUSE.share) && parts.harsh === undefined;
     this.#pauseAfter = hasPause ? draw.between('pause', 1, PAUSE.after) : Infinity;
     this.pauseLength = draw.between('resume', 1, PAUSE.length);
   }
@@ -143,6 +149,7 @@ export class Effects {
       this.#pauses.at(-1)!.until = index;
     const ofResult = this.#all.get(task.call?.effect ?? '');
     if (ofResult !== undefined) this.#onResult(ofResult, task, kept, place);
+    this.#parts.harsh?.follow(task, this.#unfinished, index);
 
     for (const [name, bytes] of kept.writes) {
       if (!name.startsWith(ROWS)) continue;
@@ -157,6 +164,7 @@ export class Effects {
   #onWrite(effect: Effect, row: EffectRow, task: Task, place: Place, text: () => string): void {
     const { index, host, version } = place;
     effect.dueAt = row.dueAt;
+    this.#parts.harsh?.checkWrite(effect, row, index);
     if (row.attempts === undefined) return;
     // A later version may bound an effect that an earlier one has emitted without bounds.
     effect.terms ??= new Terms(
@@ -165,14 +173,14 @@ export class Effects {
       row.emittedAt,
     );
     if (row.abandoned !== undefined && effect.terms.abandonedAt === Infinity) {
-      const [label, { reason }] = [effectLabel(effect.key), row.abandoned];
+      const [label, { reason }] = [effectLabel(effect.key), abandonmentOf(row)!];
       host.note(label, () =>
         reason === 'cancelled'
           ? `${text()} commits, and cancels the effect ${label}`
-          : `the effect ${label} has reached its ${reason}, and is abandoned`,
+          : `the effect ${label} has ${reason === 'final' ? 'failed for good' : `reached its ${reason}`}, and is abandoned`,
       );
     }
-    effect.terms.follow(row, index, task.time, !isBuiltIn(task));
+    effect.terms.follow(row, index, task.time, !isBuiltIn(task), hasFinalRun(effect));
   }
 
   #add(key: string, row: EffectRow, task: Task, place: Place, text: () => string): Effect {
@@ -189,6 +197,7 @@ export class Effects {
       input,
       owner,
       isOfEarlier: version.isEarlier,
+      emittedAt: task.time,
       from: index,
       until: Infinity,
       dueAt,
@@ -246,7 +255,7 @@ export class Effects {
   #onEnd(effect: Effect, index: number): void {
     effect.until = index;
     this.#unfinished.delete(effect);
-    if (effect.hasEndedAbandoned) return;
+    if (effect.hasEndedAbandoned || (effect.terms === undefined && hasFinalRun(effect))) return;
     const succeeded = effect.runs.filter(({ ending, hasEnded }) => hasEnded && ending === 'result');
     if (succeeded.some(({ hasCommand }) => !hasCommand || effect.resultAt > 0)) return;
     const lack =
@@ -269,7 +278,7 @@ export class Effects {
     const { result, misfit } = version.effects.resultOf(name, input, () =>
       fixedDraw(stream.between(1, 0xffff)),
     );
-    const plan = misfit === null ? this.#plan(effect, version, stream) : UNFIT;
+    const plan = misfit === null ? this.#plan(effect, place, stream) : UNFIT;
     const isReached = plan.ending !== 'unreached';
     const label = effectLabel(key);
     host.note(label, () => {
@@ -290,7 +299,8 @@ export class Effects {
       });
     }
 
-    const ending = plan.ending === 'result' ? { result } : null;
+    const ending =
+      plan.ending === 'result' ? { result: plan.isRefused ? REFUSED_RESULT : result } : null;
     const run: DrawnRun = {
       ...plan,
       effect,
@@ -303,7 +313,8 @@ export class Effects {
         const how = (): string =>
           ending ? `returns ${shown(ending.result)}` : FAILURES[plan.ending];
         host.note(label, () => `the run of the effect ${label} on ${host.name} ${how()}`);
-        done(ending ?? { thrown: `the simulated run ${how()}` });
+        const message = ending ? '' : `the simulated run ${how()}`;
+        done(ending ?? { thrown: plan.error ? new EffectError(message, plan.error) : message });
       },
     };
     runs.push(run);
@@ -326,9 +337,19 @@ export class Effects {
     }
   }
 
-  #plan(effect: Effect, { spec }: Version, stream: Stream): RunPlan {
-    const { name, runs, terms } = effect;
-    const { timeout } = spec.effects.get(name)!;
+  #plan(effect: Effect, { host, version, date }: Place, stream: Stream): RunPlan {
+    const { harsh } = this.#parts;
+    const spec = version.spec.effects.get(effect.name)!;
+    harsh?.checkStart(effect, spec, date);
+    if (harsh && !this.#isHealed) return harsh.plan(effect, spec, host.effectGrace!, stream);
+    const plan = this.#usualPlan(effect, spec.timeout, stream);
+    if (plan.ending === 'result' || plan.ending === 'timeout') return plan;
+    const error = version.effects.errorOf(effect.name, effect.input, stream);
+    return error ? { ...plan, error } : plan;
+  }
+
+  #usualPlan(effect: Effect, timeout: number, stream: Stream): RunPlan {
+    const { runs, terms } = effect;
     if (!this.#isHealed && terms?.isNear(this.#parts.date()))
       effect.isDoomed ??= stream.chance(this.#trouble / 2);
     if (effect.isDoomed) return planFailure(stream, timeout);
@@ -358,59 +379,46 @@ export class Effects {
       throw new BrokenRule('S30.paused', msg`${starts}, although effects are paused`);
 
     for (const run of this.#running) if (!run.host.isUp) this.#running.delete(run);
-    const others = [...this.#running].filter(
-      (one) => one.host === host && one.effect.name === name,
-    );
-    if (others.some((one) => one.effect === effect))
+    const running = [...this.#running].flatMap((one) => (one.host === host ? one.effect : []));
+    if (running.includes(effect))
       throw new BrokenRule('S30.concurrency', msg`${starts}, while its earlier run goes on`);
-    const { concurrency = Infinity } = version.spec.effects.get(name) ?? {};
-    if (others.length < concurrency) return effect;
-    throw new BrokenRule(
-      'S30.concurrency',
-      msg`${starts}, while ${others.length} other runs go on, although its concurrency is ${concurrency}`,
-    );
+    const spec = version.spec.effects.get(name);
+    // Slots are taken with the grants, so the runs of spare slots may begin before the usual ones.
+    const excess =
+      spec &&
+      whyNoSlot(effect, running, {
+        ...spec,
+        concurrency: spec.concurrency + spec.spareSlots,
+        spareSlots: 0,
+      });
+    if (excess) throw new BrokenRule('S30.concurrency', msg`${starts}, while ${excess}`);
+    return effect;
   }
 
-  needsGrant(key: string): boolean {
-    return this.#all.get(key)!.terms !== undefined;
-  }
-
-  /**
-   * An owner must not get a further slot while another one has none, and waits with a due effect.
-   * `active` are the keys of the member's effects whose outcomes are not answered yet.
-   */
-  checkTurn(key: string, { host, index, date }: Place, active: ReadonlySet<string>): void {
-    const effect = this.#all.get(key)!;
-    const { name, owner } = effect;
-    const isEarlierRun = ({ effect: other, host: where }: DrawnRun): boolean =>
-      where === host && other !== effect && other.name === name && other.owner === owner;
-    if (![...this.#running].some(isEarlierRun)) return;
-
-    const served = new Set([...active].map((one) => this.#all.get(one)!.owner));
-    for (const other of this.#unfinished) {
-      if (other.name !== name || other.from > index || other.dueAt > date) continue;
-      // An abandoned effect needs no slot.
-      if (served.has(other.owner) || (other.terms?.abandonedAt ?? Infinity) < Infinity) continue;
-      throw new BrokenRule(
-        'S30.turn',
-        msg`${host} runs ${showEffect(effect)}, beside another run of its owner, while ${showEffect(other)}, waits`,
-      );
-    }
+  /** Whether a command has refused a result of the effect, which its bound may then end. */
+  mayLoseResult(key: string): boolean {
+    const { failedResults, terms } = this.#all.get(key)!;
+    return failedResults > 0 && terms?.isBounded === true;
   }
 
   /**
    * The earliest date at which a member could start or abandon an effect. `active` are the keys of
-   * its runs, and `isExpiring` tells whether it waits for an expiry that it has proposed.
+   * its runs, and `isExpiring` tells whether it waits for an expiry that it has proposed. While it
+   * `isHeld` for a handover, it starts nothing.
    */
-  firstDueAt({ index, version }: Place, active: ReadonlySet<string>, isExpiring: boolean): number {
+  firstDueAt(
+    { index, version }: Place,
+    active: ReadonlySet<string>,
+    { isExpiring, isHeld }: { isExpiring: boolean; isHeld: boolean },
+  ): number {
     if (this.isPausedAt(index)) return Infinity;
-    const runsOf = (name: string): number =>
-      [...active].filter((key) => this.#all.get(key)!.name === name).length;
+    const running = Array.from(active, (key) => this.#all.get(key)!);
     let first = Infinity;
-    for (const { key, name, from, dueAt, terms } of this.#unfinished) {
+    for (const effect of this.#unfinished) {
+      const { key, name, from, dueAt, terms } = effect;
       if (terms && from <= index && !isExpiring) first = Math.min(first, terms.expiresAt);
-      if (from > index || dueAt >= first || active.has(key)) continue;
-      if (runsOf(name) < (version.spec.effects.get(name)?.concurrency ?? 1)) first = dueAt;
+      if (isHeld || from > index || dueAt >= first || active.has(key)) continue;
+      if (whyNoSlot(effect, running, version.spec.effects.get(name)) === null) first = dueAt;
     }
     return first;
   }
@@ -446,6 +454,22 @@ export class Effects {
     return { left, wait, describe: () => `${showEffect(waiting[0]!.effect)}, still waits` };
   }
 }
+
+function whyNoSlot(
+  { name, owner }: Effect,
+  running: readonly Effect[],
+  spec: Pick<EffectSpec, 'concurrency' | 'concurrencyPerOwner' | 'spareSlots'> | undefined,
+): string | null {
+  const { concurrency = 1, concurrencyPerOwner = 1, spareSlots = 0 } = spec ?? {};
+  const others = running.filter((one) => one.name === name);
+  const own = others.filter((one) => one.owner === owner).length;
+  if (own >= concurrencyPerOwner) return `${own} other runs of its owner go on, which is the most`;
+  if (others.length < concurrency + (own === 0 ? spareSlots : 0)) return null;
+  return `${others.length} other runs go on, although its concurrency is ${concurrency}`;
+}
+
+const hasFinalRun = ({ runs }: Effect): boolean =>
+  runs.some(({ error, hasEnded }) => hasEnded && error?.final);
 
 /** The longest backoff of an effect that the manual allows, in ms. */
 const MAX_BACKOFF = 300_000;

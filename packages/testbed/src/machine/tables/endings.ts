@@ -3,6 +3,7 @@
 import type { Stream } from '../../../../../sim/src/index.ts';
 import { FIRST_DATE, isRecord, withSubstitutes } from '../../../../../sim/src/index.ts';
 import {
+  type EffectErrorOptions,
   type Operation,
   parseInput,
   type Run,
@@ -22,12 +23,17 @@ export interface RunPlan {
   readonly ending: 'result' | 'unreached' | 'failed' | 'timeout';
   /** The duration of the run, in ms. */
   readonly delay: number;
+  /** The run throws an `EffectError` with these options. */
+  readonly error?: EffectErrorOptions;
+  /** The run returns what the schema of its result command refuses. */
+  readonly isRefused?: true;
 }
 
 /** The longest durations of a normal, a failing and a slow run, in ms. */
 const QUICK = 20;
 const FAILURE = 100;
 const SLOW = 1500;
+const RETRY_AFTER = 3000;
 /** Many attempts may be needed, since which results are valid can depend on the effect's input. */
 const RESULT_ATTEMPTS = 1000;
 
@@ -118,6 +124,33 @@ export class DrawnEffects {
 
   mayRepeat(name: string): boolean {
     return this.#mayRepeat.has(name);
+  }
+
+  /**
+   * Draws the options of an `EffectError` for a failed run, or none. Only a definition that shows
+   * signs of throwing one gets it: in the source of `run`, or by listing the reason `final`.
+   */
+  errorOf(
+    name: string,
+    input: unknown,
+    draw: Pick<Stream, 'below'>,
+  ): EffectErrorOptions | undefined {
+    const effect = this.#spec.effects.get(name);
+    if (effect === undefined) return undefined;
+    const { run, onAbandoned } = effect;
+    const accepts = (reason: string): boolean => {
+      const schema = this.#spec.commands.get(onAbandoned!)!.input;
+      return refusalOf(name, schema, { input, reason, mayHaveRun: true }) === null;
+    };
+    const source = String(run).includes('EffectError') ? String(run) : '';
+    const mayBeFinal =
+      /\bfinal\b/.test(source) ||
+      (onAbandoned !== undefined && accepts('final') && !accepts('other'));
+    if (mayBeFinal && draw.below(3) === 0) return { final: true };
+    const mayAdvise = mayBeFinal || source !== '';
+    return mayAdvise && draw.below(2) === 0
+      ? { retryAfter: 1 + draw.below(RETRY_AFTER) }
+      : undefined;
   }
 
   /** Returns why this version cannot run an effect or accept this result, or null if it can. */

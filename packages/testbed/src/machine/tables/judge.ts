@@ -23,6 +23,7 @@ import type { Checker } from '../checks/checker.ts';
 import { RESULT, type ReferenceStep } from '../checks/hooks.ts';
 import { showReturned } from '../view.ts';
 import type { RunParts } from './application.ts';
+import { hasRefusedResult } from './harsh-effects.ts';
 import { misindexed } from './indexes.ts';
 import { blameLibrary } from './library-state.ts';
 import { readLast } from './read-last.ts';
@@ -126,6 +127,7 @@ export class Judge {
       hadNoTime(thrown) ||
       isHeldBack(thrown) ||
       isOfOtherVersion(version, task) ||
+      hasRefusedResult(task) ||
       (isCall && thrown instanceof Rejection && limit === null);
     if (isOrdinary || (thrown as Record<symbol, unknown> | null)?.[EXPECTED] === true) return;
 

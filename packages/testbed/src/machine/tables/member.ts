@@ -119,7 +119,6 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
         done(ending);
       });
       this.#due.started(run.key);
-      if (!effects.needsGrant(run.key)) effects.checkTurn(run.key, this.#place, this.#due.active);
       return () => {
         abort();
         this.#due.active.delete(run.key);
@@ -172,6 +171,10 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
       },
       effects: {
         ...runner,
+        hold: (isHeld) => {
+          this.#due.isHeld = isHeld;
+          runner.hold(isHeld);
+        },
         start: (date) => {
           runner.start(date);
           this.#resumeLater();
@@ -195,11 +198,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
       },
       propose: (command, done) => {
         if (isCall(command)) this.#checkDelivery(command);
-        // An attempt that the log must grant takes its slot when it first asks for the grant.
-        const { effect: key, begin } = command as { effect: string; begin?: number };
-        const takesSlot = begin !== undefined && !this.#due.active.has(key);
         this.#due.proposed(command);
-        if (takesSlot) this.#effects.checkTurn(key, this.#place, this.#due.active);
         host.propose(command, (answer) => {
           this.#due.answered(command, answer);
           done(answer);
@@ -210,6 +209,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
 
   #checkDelivery({ call, effect }: Call): void {
     if (!this.#returnedEffects.has(effect!) || abandonmentIn(call) === null) return;
+    if (this.#effects.mayLoseResult(effect!)) return;
     throw new BrokenRule(
       'S30.abandon',
       msg`${this.#host} abandons the effect ${effectLabel(effect!)}, although its own run has returned`,
@@ -229,6 +229,10 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
     const { indexes, maxPendingBytes } = this.evaluation;
     if (!isIdle && maxPendingBytes < TUNING.pendingBytes) return false;
     return indexes.check()?.isUrgent === false && indexes.droppedBy(indexes.declared).length === 0;
+  }
+
+  isFinishingEffects(): boolean {
+    return this.#due.isHeld && this.effects.areRunning;
   }
 
   runnableAsLeader(mayTick: boolean): string | null {

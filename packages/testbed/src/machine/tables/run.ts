@@ -7,6 +7,7 @@ import type { TableApplication } from './application.ts';
 import { BadRows } from './bad-rows.ts';
 import { Effects } from './effects.ts';
 import { GuidedCalls } from './guided-calls.ts';
+import { HARSH, type HarshDraw, HarshEffects } from './harsh-effects.ts';
 import { Keys } from './keys.ts';
 import { LiveClients } from './live-clients.ts';
 import { LiveResults } from './live-results.ts';
@@ -39,10 +40,12 @@ export function tableRuns(
     const guided = new GuidedCalls(application, parts, randomness.stream('guide'));
     const slowTasks = { checks: 0, badRows: new BadRows() };
     const keys = new Keys();
+    const harsh = (application.config as { [HARSH]?: HarshDraw })[HARSH];
     const effects: Effects = new Effects({
       randomness,
       checker,
       progress,
+      harsh: harsh && new HarshEffects(harsh),
       date: () => reference.headAt(Infinity).date,
       untilTimer: () => reference.untilDeadline(),
     });

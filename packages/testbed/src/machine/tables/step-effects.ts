@@ -1,5 +1,6 @@
 /** What a transaction has to do with effects: those that it emits, and a result that it discards. */
 import {
+  abandonmentOf,
   BuiltInAnswer,
   decodeKey,
   decodeWritten,
@@ -20,9 +21,10 @@ const ROWS = layoutOf('$effects').rows;
 /** This sorts after the name of every effect's row. */
 const END_OF_ROWS = `${ROWS}\uffff`;
 
-function effectOf(rowName: string, { name, input, abandoned }: EffectRow): RuledEffect {
+function effectOf(rowName: string, row: EffectRow): RuledEffect {
+  const { name, input } = row;
   const key = decodeKey(rowName, ROWS.length) as string;
-  return { name, input: decodeWritten(input), key, abandoned: abandoned?.reason };
+  return { name, input: decodeWritten(input), key, abandoned: abandonmentOf(row)?.reason };
 }
 
 /** `before` are the rows on which the transaction has run. */

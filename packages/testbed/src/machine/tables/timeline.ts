@@ -136,6 +136,7 @@ export class Timeline {
         } satisfies EntryInput,
         output: outputToJson(decodeAnswer(answer)),
         index,
+        trailing: this.commandsLeft,
       });
     }
     entry.timers = [];

@@ -105,7 +105,8 @@ export class Version {
     run: () => Outcome,
     { onAmbient, clocks = () => clocksAt(task.time) }: Partial<Conditions> = {},
   ): Outcome {
-    const substitutes = SEEDED.has(task.kind) ? seeded(seed, clocks, onAmbient) : null;
+    const isSeeded = SEEDED.has(task.kind) || (task.kind === 'bookkeeping' && task.name === 'salt');
+    const substitutes = isSeeded ? seeded(seed, clocks, onAmbient) : null;
     const handler =
       task.mode === 'inspect'
         ? task.name

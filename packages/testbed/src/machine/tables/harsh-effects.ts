@@ -1,0 +1,122 @@
+/**
+ * Draws that a user's definition never meets, and the promises that they put to the test. Each
+ * promise holds only in a scenario without unplanned faults, and for a definition that is not
+ * overloaded by itself, so seedraft's own tests choose them, with the key `HARSH` in their configs.
+ */
+import { BrokenRule, msg, ref, type Stream } from '../../../../../sim/src/index.ts';
+import {
+  type EffectRow,
+  type EffectSpec,
+  inputOf,
+  type Owner,
+  type Task,
+} from '../../../../machine/src/index.ts';
+import { showEffect } from '../view.ts';
+import type { RunPlan } from './endings.ts';
+
+export const HARSH: unique symbol = Symbol.for('seedraft.harsh');
+
+export type HarshDraw = 'planned handovers' | 'hanging owner' | 'timer backlog' | 'refused results';
+
+interface Effect {
+  readonly key: string;
+  readonly name: string;
+  readonly input: unknown;
+  readonly owner: Owner;
+  readonly emittedAt: number;
+  readonly runs: readonly RunPlan[];
+  readonly terms?: { readonly endsAt: number };
+}
+
+export const REFUSED_RESULT = 'a result that the simulator has drawn to be refused';
+
+export const hasRefusedResult = ({ call }: Task): boolean =>
+  call?.effect !== undefined &&
+  (inputOf(call.call) as { result?: unknown }).result === REFUSED_RESULT;
+
+/** An abandonment needs two commits after `maxAge`, which take less than this many ms. */
+const END_AFTER_MAX_AGE = 500;
+/** While effects wait, at least one outcome is committed for this many runs of timers. */
+const TIMERS_PER_OUTCOME = 20;
+/** The runs of timers over which that share is counted. */
+const WINDOW = 600;
+
+export class HarshEffects {
+  readonly #draw: HarshDraw;
+  #hangingOwner: Owner | undefined;
+  /** Counting begins with the first outcome of a backlog. */
+  #window: { timers: number; outcomes: number } | null = null;
+
+  constructor(draw: HarshDraw) {
+    this.#draw = draw;
+  }
+
+  /** `grace` is how long a handover waits for effects, in ms. */
+  plan(effect: Effect, { timeout }: EffectSpec, grace: number, stream: Stream): RunPlan {
+    const delay = stream.below(this.#draw === 'planned handovers' ? grace >> 1 : 20);
+    if (this.#draw === 'refused results' && stream.chance(300_000))
+      return { ending: 'result', delay, isRefused: true };
+    if (this.#draw !== 'hanging owner') return { ending: 'result', delay };
+    this.#hangingOwner ??= effect.owner;
+    return effect.owner === this.#hangingOwner
+      ? { ending: 'timeout', delay: timeout }
+      : { ending: 'result', delay };
+  }
+
+  /** Call this before a run is planned. `date` is that of the last entry. */
+  checkStart(effect: Effect, spec: EffectSpec, date: number): void {
+    if (this.#draw === 'planned handovers' && effect.runs.length > 0)
+      throw new BrokenRule(
+        'S30.handover',
+        msg`${showEffect(effect)}, runs again, although its first run needed only ${effect.runs[0]!.delay} ms`,
+      );
+    if (this.#draw !== 'hanging owner' || effect.owner === this.#hangingOwner) return;
+    // Only if the definition lets one owner have all that it allows, the others wait for a timeout.
+    const mayFillAll = spec.spareSlots === 0 && spec.concurrencyPerOwner === spec.concurrency;
+    const waited = date - effect.emittedAt;
+    if (waited > spec.timeout * (mayFillAll ? 1.5 : 0.5))
+      throw new BrokenRule(
+        'S30.wait',
+        msg`${showEffect(effect)}, has waited for ${waited} ms beside an owner whose attempts hang`,
+      );
+  }
+
+  /** Call this for each write of an effect's row. */
+  checkWrite(effect: Effect, { abandoned }: EffectRow, index: number): void {
+    if (this.#draw === 'planned handovers' && abandoned?.reason === 'maxAttempts')
+      throw new BrokenRule(
+        'S30.handover',
+        msg`${showEffect(effect)}, is abandoned at index ${ref.index(index)}, although none of its runs fails`,
+      );
+  }
+
+  /** Call this for each transaction that is applied. */
+  follow(task: Task, pending: ReadonlySet<Effect>, index: number): void {
+    if (this.#draw === 'timer backlog') this.#checkShare(task, pending.size, index);
+    if (this.#draw !== 'refused results') return;
+    for (const effect of pending) {
+      const overdue = task.time - (effect.terms?.endsAt ?? Infinity);
+      if (overdue > END_AFTER_MAX_AGE)
+        throw new BrokenRule(
+          'S30.age',
+          msg`${showEffect(effect)}, is still pending at index ${ref.index(index)}, ${overdue} ms after its maxAge`,
+        );
+    }
+  }
+
+  #checkShare(task: Task, pending: number, index: number): void {
+    if (pending === 0) this.#window = null;
+    else if (task.call?.effect !== undefined) {
+      this.#window ??= { timers: 0, outcomes: 0 };
+      this.#window.outcomes += 1;
+    } else if (task.kind === 'timer' && this.#window && ++this.#window.timers === WINDOW) {
+      const { outcomes } = this.#window;
+      this.#window = { timers: 0, outcomes: 0 };
+      if (outcomes * TIMERS_PER_OUTCOME < WINDOW)
+        throw new BrokenRule(
+          'S30.share',
+          msg`only ${outcomes} effects have ended during the ${WINDOW} runs of timers up to index ${ref.index(index)}, although ${pending} are pending`,
+        );
+    }
+  }
+}
