@@ -311,6 +311,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('bad-rows'),
     smoke: '--members 1 heap',
   },
+  webhooks: {
+    title: 'webhooks of 50 tenants through rollouts, while one tenant hangs',
+    command: program('webhooks'),
+    smoke: '--jobs 600 --restarts 0 --effect-grace 2s --election-timeout 2s',
+  },
   month: {
     title: 'a month in an hour: keys and tables on disk, with small thresholds',
     command: program('month/main'),

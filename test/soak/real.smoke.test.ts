@@ -36,6 +36,11 @@ test('bad-rows', async () => {
   expect((await smoke('bad-rows', '--json')).json().heap.ends).toBe(1);
 });
 
+test('webhooks', async () => {
+  const { hungRequests, term } = (await smoke('webhooks', '--json')).json();
+  expect(Math.min(hungRequests, term)).toBeGreaterThan(1);
+});
+
 test('stores', async () => {
   expect((await smoke('stores')).stdout).toMatch(/Tests +2 passed \(2\)/);
 });
