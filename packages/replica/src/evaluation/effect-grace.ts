@@ -46,9 +46,10 @@ export class EffectGrace {
     return this.#effects().areRunning() && this.#mayCommit();
   }
 
-  /** See `Fitness.isBusy`. */
+  /** See `Fitness.isBusy`. Without priorities it is false, which spares the core the news. */
   get isBusy(): boolean {
-    return (this.#yieldsUntil ?? Infinity) === Infinity && this.hasWork;
+    const hasPriorities = this.#member.raft.configuration.members.some(({ priority }) => priority);
+    return hasPriorities && (this.#yieldsUntil ?? Infinity) === Infinity && this.hasWork;
   }
 
   /** No attempt starts until the returned function is called. */

@@ -51,6 +51,11 @@ export class GuardedChanges {
     return held;
   }
 
+  /** Even a forced change waits while the leader that it removes finishes its effects. */
+  get isWaiting(): boolean {
+    return this.#waiting.size > 0;
+  }
+
   asked(requestId: number, order: ChangeOrder): void {
     const { lastIndex } = this.#member.raft!.log;
     this.#waiting.set(requestId, { order, since: this.#member.clock(), lastIndex });

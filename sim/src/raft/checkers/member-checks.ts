@@ -91,7 +91,7 @@ export class MemberChecks {
   }
 
   get holdsChange(): boolean {
-    return this.#guardedChanges!.held > 0;
+    return this.#guardedChanges!.isWaiting;
   }
 
   // --- boots
