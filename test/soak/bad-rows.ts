@@ -135,7 +135,13 @@ async function slow(rows: number): Promise<object> {
     Array.from({ length: rows }, (_, at) => at + 1),
     'loop',
   );
-  const firstTries = await throttled(cluster, [15, 35], Math.ceil(rows * 0.8));
+  // A row is not known to be slow before it has been tried.
+  const firstTries = { hardStops: 0, seconds: 0 };
+  firstTries.seconds = await within('the first tries', RECOVERY_MS, async () => {
+    const { hardStops } = await throttled(cluster, [15, 35], 3);
+    firstTries.hardStops += hardStops;
+    return hardStops <= 1;
+  });
   const later = await throttled(cluster, [15, 35], 15);
   // Each hard stop has taken half a second.
   if (later.hardStops / 2 > later.seconds / 4 || later.soundRuns < later.seconds)

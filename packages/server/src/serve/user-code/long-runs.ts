@@ -70,16 +70,18 @@ export class LongRuns implements OriginObserver {
   readonly ends: Ends;
   readonly #shared: Sampled;
   readonly #numbers: Partial<Record<Origin['kind'], Map<string, number>>> = {};
-  readonly #thread: Worker;
+  #thread: Worker | undefined;
   readonly #inspectorCheck: NodeJS.Timeout;
   #lastNumber = 0;
   #origin: Origin | undefined;
-  #hasBegun = false;
 
-  readonly #onExit = (): void => {
-    const origin = this.#origin;
-    if (origin === undefined) return;
-    writeRunning(this.#shared.directory, runningText(describeOrigin(origin), origin));
+  /** One listener serves all members of a process, since Node warns of more than ten. */
+  static readonly #begun = new Set<LongRuns>();
+  static readonly #onExit = (): void => {
+    for (const one of LongRuns.#begun) {
+      const origin = one.#origin;
+      if (origin) writeRunning(one.#shared.directory, runningText(describeOrigin(origin), origin));
+    }
   };
 
   constructor(directory: string, alarms: Alarms | null) {
@@ -93,12 +95,11 @@ export class LongRuns implements OriginObserver {
       directory: path.resolve(directory),
       alarms,
     };
-    const thread = new Worker(new URL('./long-runs-thread.js', import.meta.url), {
-      workerData: this.#shared,
-      execArgv: [],
-    });
-    this.ready = new Promise((resolve) => thread.once('message', resolve).on('error', resolve));
-    this.#thread = thread;
+    this.ready = new Promise((resolve) => {
+      const options = { workerData: this.#shared, execArgv: [] };
+      this.#thread = new Worker(new URL('./long-runs-thread.js', import.meta.url), options);
+      this.#thread.once('message', resolve).on('error', resolve);
+    }).catch(() => {});
     this.#inspectorCheck = setInterval(
       () => Atomics.store(this.#shared.isInspected, 0, Number(isInspectorOpen())),
       INSPECTOR_CHECK_MS,
@@ -107,9 +108,9 @@ export class LongRuns implements OriginObserver {
 
   /** Call this once the member owns its directory. Returns the code that ended its last process. */
   begin(): string {
-    if (this.#hasBegun) return '';
-    this.#hasBegun = true;
-    process.on('exit', this.#onExit);
+    if (LongRuns.#begun.has(this)) return '';
+    if (LongRuns.#begun.size === 0) process.on('exit', LongRuns.#onExit);
+    LongRuns.#begun.add(this);
     return this.ends.load();
   }
 
@@ -127,11 +128,12 @@ export class LongRuns implements OriginObserver {
   }
 
   async stop(): Promise<void> {
-    process.off('exit', this.#onExit);
+    const hasBegun = LongRuns.#begun.delete(this);
+    if (LongRuns.#begun.size === 0) process.off('exit', LongRuns.#onExit);
     clearInterval(this.#inspectorCheck);
     this.ends.stop();
-    await this.#thread.terminate();
-    if (this.#hasBegun) writeRunning(this.#shared.directory, '');
+    await this.#thread?.terminate();
+    if (hasBegun) writeRunning(this.#shared.directory, '');
   }
 
   #numberFor(origin: Origin): number {
@@ -141,7 +143,7 @@ export class LongRuns implements OriginObserver {
     let number = byName.get(name);
     if (number === undefined) {
       number = ++this.#lastNumber;
-      this.#thread.postMessage([number, describeOrigin(origin), { kind, name }] satisfies Named);
+      this.#thread?.postMessage([number, describeOrigin(origin), { kind, name }] satisfies Named);
       byName.set(name, number);
     }
     return number;
