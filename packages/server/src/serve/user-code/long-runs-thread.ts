@@ -89,10 +89,14 @@ async function mayBeDebugged(): Promise<boolean> {
   const session = new (await import('node:inspector/promises')).Session();
   session.connectToMainThread();
   const expression = `process.getBuiltinModule('node:inspector').url() !== undefined`;
-  const answer = session.post('Runtime.evaluate', { expression }).catch(() => undefined);
-  const answered = await Promise.race([answer, sleep(INSPECTOR_ANSWER_MS)]);
+  // The evaluation fails if a debugger keeps a hard stop from taking effect.
+  const answer = session.post('Runtime.evaluate', { expression }).then(
+    ({ result }) => result.value !== false,
+    () => true,
+  );
+  const isOpen = await Promise.race([answer, sleep(INSPECTOR_ANSWER_MS, false)]);
   session.disconnect();
-  return answered?.result.value === true;
+  return isOpen;
 }
 
 async function log(handler: string, predicate: string): Promise<void> {
