@@ -1,6 +1,6 @@
 # A campaign on many machines: an Indexed Job in which each index runs one shard of the seeds.
 # Afterwards, merge the results on the volume. Only the merge fails for what no shard has tested:
-#   seedraft corpus merge /results/*.ndjson --seeds 160000
+#   seedraft corpus merge /results/*.ndjson
 # First create a volume claim named seedraft-results. Each pod writes its own file there, so the
 # claim must be ReadWriteMany unless all pods run on one node.
 apiVersion: batch/v1

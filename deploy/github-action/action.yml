@@ -7,18 +7,22 @@ description: Fuzz a replicated state machine under a seeded, simulated world; fa
 #   jobs:
 #     fuzz:
 #       strategy:
+#         fail-fast: false
 #         matrix: { shard: [1/4, 2/4, 3/4, 4/4] }
 #       steps:
 #         - uses: OWNER/seedraft/deploy/github-action@v1
 #           with: { seeds: 4000, shard: '${{ matrix.shard }}' }
 #     merge:
 #       needs: fuzz
+#       if: always()
 #       steps:
 #         - uses: actions/download-artifact@v8
 #           with: { pattern: seedraft-fuzz-*, path: shards }
-#         - run: npx seedraft corpus merge shards/*/results.ndjson --seeds 4000
+#         - run: find shards -name results.ndjson -exec cat {} + | npx seedraft corpus merge -
+#         - run: test '${{ needs.fuzz.result }}' = success
 #
-# Shards need the job `merge`, since only it fails for what no shard has tested. The command itself
+# Make `merge` the required check. It needs its `if`, since GitHub counts a skipped job as passed.
+# For new seeds every night, replace `seeds: 4000` by `for: 1h, root: random`. The command itself
 # writes the annotations and the step summary.
 inputs:
   scenarios:
@@ -34,7 +38,7 @@ inputs:
     description: The part of the seeds that this job works on, such as 2/4; a later job must run `corpus merge`
     default: ""
   root:
-    description: Another family of seeds; `random` draws one and prints it
+    description: Another family of seeds; `random` draws one, which the shards of a workflow run share
     default: ""
   working-directory:
     description: Where seedraft.config.ts and node_modules are
@@ -60,6 +64,7 @@ runs:
         if [ -n "$SEEDS" ]; then arguments+=(--seeds "$SEEDS"); fi
         if [ -n "$FOR" ]; then arguments+=(--for "$FOR"); fi
         if [ -n "$SHARD" ]; then arguments+=(--shard "$SHARD"); fi
+        if [ "$ROOT" = random ] && [ -n "$SHARD" ]; then ROOT="run-$GITHUB_RUN_ID"; fi
         if [ -n "$ROOT" ]; then arguments+=(--root "$ROOT"); fi
         npx seedraft fuzz "${arguments[@]}" --out seedraft-artifact/runs \
           --results seedraft-artifact/results.ndjson --junit seedraft-artifact/junit.xml
@@ -68,3 +73,5 @@ runs:
       with:
         name: ${{ inputs.artifact }}
         path: ${{ inputs.working-directory }}/seedraft-artifact
+        # A job that runs again replaces its results.
+        overwrite: true

@@ -18,11 +18,18 @@ export type {
 } from './engine/fault.ts';
 export { HeldFinding, passingKnown, RunFindings, seeking, soughtBy } from './engine/findings.ts';
 export { Injector } from './engine/injector.ts';
+export { callbacks, failLate, runCallbacks } from './engine/late.ts';
 export type { Flight, Link } from './engine/link.ts';
 export { linkWaitText } from './engine/link-wait.ts';
 export { withConsole } from './engine/log-lines.ts';
 export { Network } from './engine/network.ts';
-export { NO_SUCCESS, type OperationOutcomes, OutcomeSums } from './engine/outcomes.ts';
+export {
+  isBrokenAfterLimit,
+  LIMIT_MAY_BE_WHY,
+  NO_SUCCESS,
+  type OperationOutcomes,
+  OutcomeSums,
+} from './engine/outcomes.ts';
 export { Process } from './engine/process.ts';
 export type { SimulatedPrograms } from './engine/programs.ts';
 export { isPrograms } from './engine/programs.ts';
@@ -30,6 +37,7 @@ export type { RaceFinding, RaceReport, RaceStatement } from './engine/races.ts';
 export type { KnownCrash, PlayOptions, RunResult } from './engine/result.ts';
 export { type HandlerCount, type MissedFault, rangeOf } from './engine/result.ts';
 export {
+  describeThrown,
   errorText,
   expected,
   inconclusive,

@@ -269,6 +269,13 @@ describe('the history check', () => {
     isInterrupted: false,
   };
 
+  test('does not pass if faults were asked for, and none struck', () => {
+    expect(checkRun({ ...honest, lacksFaults: true })).toMatchObject({
+      verdict: 'untested',
+      exit: 14,
+    });
+  });
+
   test('passes a correct history', () => {
     expect(checkRun(honest)).toMatchObject({ verdict: 'pass', exit: 0, linearizable: true });
   });

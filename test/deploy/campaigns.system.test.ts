@@ -29,8 +29,7 @@ function bash(script: string, cwd: string, env: Record<string, string>): string 
 }
 
 async function merged(...files: string[]): Promise<unknown> {
-  const { code, stdout } = await runInProcess({}, 'corpus', 'merge', ...files, '--json');
-  expect(code).toBe(0);
+  const { stdout } = await runInProcess({}, 'corpus', 'merge', ...files, '--json');
   return JSON.parse(stdout);
 }
 
@@ -46,19 +45,40 @@ test('the Action: inputs become arguments, shards add up, and the summary is the
     mkdirSync(cwd);
     const summary = path.join(cwd, 'summary.md');
     const none = Object.fromEntries(Object.keys(env).map((name) => [name, '']));
-    const inputsGiven = { SCENARIOS: 'paper/figure-8\npaper/figure-7\n', SEEDS: '2', SHARD: shard };
-    const github = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: summary };
+    const inputsGiven = {
+      SCENARIOS: 'paper/figure-8\npaper/figure-7\n',
+      SEEDS: '2',
+      SHARD: shard,
+      ROOT: 'random',
+    };
+    const github = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: summary, GITHUB_RUN_ID: '7' };
     bash(run, cwd, { ...none, ...inputsGiven, ...github });
     expect(readFileSync(summary, 'utf8')).toContain('seedraft: passed');
     expect(existsSync(path.join(cwd, 'seedraft-artifact/junit.xml'))).toBe(true);
     return path.join(cwd, 'seedraft-artifact/results.ndjson');
   });
   expect(await merged(...results)).toMatchObject({
+    exitCode: 0,
     seeds: '1..2',
     runs: 4,
     missing: null,
     failed: 0,
   });
+});
+
+test("the Action's recipe merges whatever the shards do, and fails if one has", () => {
+  const file = readFileSync(path.join(root, 'deploy/github-action/action.yml'), 'utf8');
+  const { fuzz, merge } = parse(
+    file
+      .match(/^# {3}.*/gm)!
+      .join('\n')
+      .replaceAll(/^#/gm, ''),
+  ).jobs;
+  expect([fuzz.strategy['fail-fast'], merge.if]).toEqual([false, 'always()']);
+  const after = (result: string) => () =>
+    bash(merge.steps.at(-1).run.replace(/\$\{\{ needs.fuzz.result }}/, result), place, {});
+  expect(after('success')).not.toThrow();
+  expect(after('failure')).toThrow();
 });
 
 test('the Indexed Job: as many shards as completions, each with results of its own', async () => {
@@ -96,6 +116,9 @@ test('the Indexed Job: as many shards as completions, each with results of its o
     .replace('--seeds 160000', '--seeds 16')
     .replaceAll('/results', folder);
   for (const index of ['0', '15']) bash(small, root, { JOB_COMPLETION_INDEX: index });
-  expect(await merged(path.join(folder, '0.ndjson'))).toMatchObject({ seeds: '1..1' });
+  expect(await merged(path.join(folder, '0.ndjson'))).toMatchObject({
+    seeds: '1..1',
+    exitCode: 13,
+  });
   expect(await merged(path.join(folder, '15.ndjson'))).toMatchObject({ seeds: '16..16' });
 });

@@ -179,10 +179,8 @@ test('a program that exhausts memory ends its run, which names the cause', async
     ['run', 'swarm', '--seed', '1', '--config', 'hungry.config.ts'],
     { NODE_OPTIONS: '--max-old-space-size=128' },
   );
-  expect(output).toContain(
-    'the programs cannot continue: Worker terminated due to reaching memory',
-  );
-  expect(code).toBe(70);
+  expect(output).toContain('the program on hungry-1 has exhausted the memory');
+  expect(code).toBe(15);
 });
 
 describe('a config of programs', () => {

@@ -8,19 +8,21 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
+import { missingFrom } from '../../packages/testbed/src/campaign/seeds.ts';
 import { CampaignTally } from '../../packages/testbed/src/campaign/tally.ts';
 import type { UnitResult } from '../../packages/testbed/src/campaign/unit.ts';
+import { CORPUS_FORMAT, identityHash } from '../../packages/testbed/src/corpus/identity.ts';
+import { judge } from '../../packages/testbed/src/corpus/judge.ts';
 import {
-  BLOCK,
   type CampaignLine,
-  CORPUS_FORMAT,
-  identityHash,
+  type CorpusLine,
   isTorn,
   parseLine,
   type SeedsLine,
 } from '../../packages/testbed/src/corpus/line.ts';
-import { merge, missingFrom } from '../../packages/testbed/src/corpus/merge.ts';
-import { CorpusRecorder } from '../../packages/testbed/src/corpus/recorder.ts';
+import { merge } from '../../packages/testbed/src/corpus/merge.ts';
+import { BLOCK, CorpusRecorder } from '../../packages/testbed/src/corpus/recorder.ts';
+import { LIMIT_MAY_BE_WHY } from '../../sim/src/index.ts';
 import { property } from '../tools/property.ts';
 import { unitResult } from './unit-results.ts';
 
@@ -48,23 +50,86 @@ const resultOf = (seed: number): UnitResult =>
     check: 'S22.frame',
   });
 
-/** The lines that a machine writes for these seeds. */
+const asking = (first: number, last: number, more = {}) => ({
+  whole: { first, last },
+  index: 1,
+  count: 1,
+  isOpenEnded: false,
+  failOnUntested: false,
+  ...more,
+});
+
+const linesIn = (file: string) => readFileSync(file, 'utf8').trimEnd().split('\n').map(parseLine);
+
+/** The blocks that a machine writes for these seeds. */
 function recorded(name: string, first: number, last: number): SeedsLine[] {
   const file = path.join(folder, name);
-  const recorder = new CorpusRecorder(file, campaign);
+  const recorder = new CorpusRecorder(campaign, asking(first, last), file);
   for (let seed = first; seed <= last; seed += 1) recorder.take(seed, [resultOf(seed)]);
   recorder.flush();
-  const [head, ...lines] = readFileSync(file, 'utf8').trimEnd().split('\n').map(parseLine);
+  const [head, , ...lines] = linesIn(file);
   expect(head).toEqual(campaign);
   rmSync(file);
   return lines as SeedsLine[];
 }
 
 function merged(lines: readonly SeedsLine[]) {
-  const merging = merge([campaign], lines);
-  if (!merging.ok) throw new Error(merging.message);
-  return merging.merged;
+  const { tally } = judge([campaign, ...lines], { scope: 'campaign', words: [] }).result;
+  return { ...merge([campaign, ...lines]), tally };
 }
+
+describe('the merge of a shard', () => {
+  /** Returns the verdicts of the shard and of the merge of its file. */
+  function verdicts(asked, results, ending = {}, question = {}) {
+    const file = path.join(folder, 'shard');
+    const recorder = new CorpusRecorder(campaign, asked, file);
+    const tally = new CampaignTally();
+    for (const [at, one] of results.entries()) {
+      const result = unitResult(at + 1, one);
+      recorder.take(at + 1, [result]);
+      tally.take(result);
+    }
+    const seeds = { first: 1, last: results.length };
+    const own = recorder.end({ tally, seeds, beyond: [], interrupted: false, ...ending }, []);
+    const stored = linesIn(file) as CorpusLine[];
+    rmSync(file);
+    return [
+      judge(own, { scope: 'shard', words: [] }).verdict.exit,
+      judge(stored, { scope: 'campaign', words: [], ...question }).verdict.exit,
+    ];
+  }
+  const passes = (length: number) => Array.from({ length }, () => ({ verdict: 'pass' }));
+  const broken = unitResult(1, { seed: '1+calm', verdict: 'violation', rule: 'paid' });
+  const limited = { verdict: 'inconclusive', sentence: `${LIMIT_MAY_BE_WHY} "paid" was broken` };
+  const undecided = { verdict: 'inconclusive', sentence: 'too many events' };
+
+  test.each([
+    ['ran out of time', {}, [0, 0]],
+    ['was interrupted', { interrupted: true }, [130, 13]],
+    ['hung', { beyond: [unitResult(4, { verdict: 'unfinished' })] }, [15, 15]],
+    ['broke a rule without faults', { beyond: [broken], withoutFaults: broken }, [10, 10]],
+    ['did so after a refusal', { withoutFaults: { ...broken, ...limited } }, [13, 13]],
+    ['gave up', { isFutile: true }, [13, 13]],
+  ])('that %s', (_, ending, exits) => {
+    expect(verdicts(asking(1, 9), passes(3), ending)).toEqual(exits);
+  });
+
+  test('demands the seeds of --seeds, also after a time limit', () => {
+    const seeds = { first: 1, last: 9 };
+    expect(verdicts(asking(1, 9), passes(3), {}, { seeds })).toEqual([0, 13]);
+  });
+
+  test('fails for one rule that was broken after a refusal, among any number of passes', () => {
+    expect(verdicts(asking(1, 100), [undecided, ...passes(99)])).toEqual([0, 0]);
+    expect(verdicts(asking(1, 100), [limited, ...passes(99)])).toEqual([13, 13]);
+  });
+
+  test('without --seeds, lets only the first seeds decide whether enough was tested', () => {
+    const asked = asking(1, 1e9, { isOpenEnded: true, minSeeds: 8 });
+    expect(verdicts(asked, [...passes(8), undecided, undecided])).toEqual([0, 0]);
+    expect(verdicts(asked, [undecided, ...passes(99)])).toEqual([13, 13]);
+  });
+});
 
 describe('merging', () => {
   property([
@@ -86,7 +151,7 @@ describe('merging', () => {
       for (const at of shuffle) all.splice(at % all.length, 0, shards[at % shards.length]!);
       const whole = new CampaignTally();
       for (let seed = first; seed <= last; seed += 1) whole.take(resultOf(seed));
-      const { tally, covered, sums, disagreements } = merged(all);
+      const { tally, covered, disagreements } = merged(all);
       const sorted = ({ simulated, operations, ...rest }: ReturnType<CampaignTally['record']>) => ({
         ...rest,
         simulated: [...simulated].sort((a, b) => a - b),
@@ -95,9 +160,6 @@ describe('merging', () => {
       expect(sorted(tally.record())).toEqual(sorted(whole.record()));
       expect(covered).toEqual([{ first, last }]);
       expect(disagreements).toEqual([]);
-      const again = merged(sums.map((sum) => parseLine(JSON.stringify(sum)) as SeedsLine));
-      expect(sorted(again.tally.record())).toEqual(sorted(whole.record()));
-      expect(sums).toHaveLength(1);
     },
   );
 
@@ -117,15 +179,10 @@ describe('merging', () => {
     expect(merged([...part, ...more]).tally.units).toBe(50);
   });
 
-  test('merged results keep the gaps of their parts', () => {
-    const { sums } = merged([...recorded('low', 1, 20), ...recorded('high', 25, 30)]);
-    expect(sums.map(({ first, last, tally }) => [first, last, tally.units])).toEqual([
-      [1, 20, 20],
-      [25, 30, 6],
-    ]);
-    expect(merged([...sums, ...recorded('hole', 21, 24)]).covered).toEqual([
-      { first: 1, last: 30 },
-    ]);
+  test('a failure counts even in a range that lies in another', () => {
+    const [outer] = recorded('outer', 1, 50);
+    const passing = { ...outer!, tally: { ...outer!.tally, failures: [] } };
+    expect(merged([passing, ...recorded('inner', 1, 30)]).failures).toHaveLength(6);
   });
 
   test('the same seeds with other results are a finding', () => {
@@ -139,17 +196,13 @@ describe('merging', () => {
 
   test('inconsistent results are refused: overlaps, other campaigns and stray seeds', () => {
     const lines = [...recorded('a', 1, 20), ...recorded('b', 15, 30)];
-    expect(merge([campaign], lines)).toMatchObject({
-      ok: false,
-      message: expect.stringContaining('1..20 and 15..30 overlap in part'),
-    });
-    expect(merge([campaign, campaignOf('night')], [])).toMatchObject({
-      ok: false,
-      message: expect.stringContaining('other roots: (default) and night'),
-    });
-    expect(merge([], [])).toMatchObject({ ok: false });
+    expect(() => merge([campaign, ...lines])).toThrow('1..20 and 15..30 overlap in part');
+    expect(() => merge([campaign, campaignOf('night')])).toThrow(
+      'other roots: (default) and night',
+    );
+    expect(() => merge([])).toThrow('hold no results');
     const stray = { ...lines[0]!, id: '00000000000000aa' };
-    expect(merge([campaign], [stray])).toMatchObject({ ok: false });
+    expect(() => merge([campaign, stray])).toThrow('belong to campaign 00000000000000aa');
   });
 
   property([fc.uniqueArray(fc.integer({ min: 0, max: 60 }))])(
@@ -171,7 +224,7 @@ describe('merging', () => {
 
 test('a block that cannot be written is the only one lost, and is reported', () => {
   const file = path.join(folder, 'lost');
-  const recorder = new CorpusRecorder(file, campaign);
+  const recorder = new CorpusRecorder(campaign, asking(1, 999), file);
   const take = (first: number, last: number): void => {
     for (let seed = first; seed <= last; seed += 1) recorder.take(seed, [resultOf(seed)]);
   };
@@ -183,15 +236,15 @@ test('a block that cannot be written is the only one lost, and is reported', () 
   take(BLOCK, 3 * BLOCK - 1);
   expect(recorder.problem).toBe(
     `--results ${file} cannot be written: it is a folder; name a file. ` +
-      `The file lacks ${2 * BLOCK} seeds, from seed ${BLOCK} on: run them again.`,
+      'It lacks results: run this command again.',
   );
   rmSync(file, { recursive: true });
   writeFileSync(file, `${text}{"corpus":1,"ty`);
   take(3 * BLOCK, 3 * BLOCK);
   recorder.flush();
   const lines = readFileSync(file, 'utf8').trimEnd().split('\n').map(parseLine);
-  const [, first, torn, last] = lines;
-  expect(lines).toHaveLength(4);
+  const [, , first, torn, last] = lines;
+  expect(lines).toHaveLength(5);
   expect([first, torn, last]).toMatchObject([
     { first: 1, last: BLOCK - 1 },
     { error: expect.any(String) },
@@ -203,9 +256,9 @@ describe('a line', () => {
   test('that was cut off ends before the next one begins', () => {
     const file = path.join(folder, 'torn');
     writeFileSync(file, `${JSON.stringify(campaign)}\n{"corpus":2,"type":"se`);
-    new CorpusRecorder(file, campaign);
+    new CorpusRecorder(campaign, asking(1, 999), file);
     const lines = readFileSync(file, 'utf8').trimEnd().split('\n');
-    expect(lines.map((text) => 'error' in parseLine(text))).toEqual([false, true, false]);
+    expect(lines.map((text) => 'error' in parseLine(text))).toEqual([false, true, false, false]);
   });
 
   const [line] = recorded('line', 1, 5) as [SeedsLine];
@@ -221,7 +274,7 @@ describe('a line', () => {
 
   test('of a failed protocol is read back with the definition of its rule', () => {
     const file = path.join(folder, 'definition');
-    const recorder = new CorpusRecorder(file, campaign);
+    const recorder = new CorpusRecorder(campaign, asking(1, 999), file);
     const failed = {
       verdict: 'violation',
       rule: 'agreement',
@@ -229,7 +282,7 @@ describe('a line', () => {
     } as const;
     recorder.take(1, [unitResult(1, failed)]);
     recorder.flush();
-    const [, text = ''] = readFileSync(file, 'utf8').split('\n');
+    const [, , text = ''] = readFileSync(file, 'utf8').split('\n');
     expect(parseLine(text)).toMatchObject({ tally: { failures: [failed] } });
   });
 
@@ -237,7 +290,7 @@ describe('a line', () => {
     ['no JSON', '{', 'is not JSON'],
     ['something else', { results: 1 }, 'is not a line of a file that `fuzz --results` wrote'],
     ['null', null, 'is not a line'],
-    ['a later format', { ...line, corpus: 3 }, 'has format 3; this seedraft reads 2'],
+    ['a later format', { ...line, corpus: 4 }, 'has format 4; this seedraft reads 2 and 3'],
     [
       'a format that does not say what is expected',
       { ...line, corpus: 1 },

@@ -180,7 +180,7 @@ describe('without disk space', () => {
   test('for results, the verdict and the missing results are reported', async () => {
     const words = ['--results', 'r.ndjson', ...ONE];
     /**
-     * Leaves room in the results file for the line that says which campaign it is, and for nothing
+     * Leaves room in the results file for the lines that say which campaign it is, and for nothing
      * more.
      */
     const fill = async (cwd: string, ...names: string[]): Promise<void> => {
@@ -194,8 +194,8 @@ describe('without disk space', () => {
         '--out',
         'free',
       );
-      const [campaign = ''] = readFileSync(path.join(cwd, 'free.ndjson'), 'utf8').split('\n');
-      const room = 32 * 512 - Buffer.byteLength(campaign) - 16;
+      const head = readFileSync(path.join(cwd, 'free.ndjson'), 'utf8').split('\n', 2).join('\n');
+      const room = 32 * 512 - Buffer.byteLength(head) - 16;
       writeFileSync(path.join(cwd, 'r.ndjson'), `${'x'.repeat(room)}\n`);
     };
     await fill(crying);
@@ -203,7 +203,7 @@ describe('without disk space', () => {
     expect(failed.code).toBe(10);
     expect(failed.stdout).toContain('calm, in story, seed 1');
     expect(failed.stderr).toContain(
-      `--results r.ndjson ${nowhere}. The file lacks 1 seed, from seed 1 on: run them again.`,
+      `--results r.ndjson ${nowhere}. It lacks results: run this command again.`,
     );
     await fill(plain, 'short.yaml');
     const passed = await cramped({ cwd: plain }, 'fuzz', 'short.yaml', ...words);

@@ -37,7 +37,7 @@ function play({ verdictOf, durationOf, interruptAt, hangsUntil = 0, ...settings 
     maxFailures: Infinity,
     savedFailures: 0,
     keepsOrder: false,
-    hasPrograms: false,
+    preliminary: null,
     estimateOf: (unit) => ({ cost: 10_000 - unit, classes: 0 }),
     ...settings,
   });
@@ -173,7 +173,7 @@ describe('a second run', () => {
 
 describe('the run without faults', () => {
   const programs = (verdict: UnitVerdict, others: UnitVerdict = 'pass'): World => ({
-    hasPrograms: true,
+    preliminary: { kind: 'without faults', unit: 2 },
     verdictOf: ({ kind }) => (kind === 'without faults' ? verdict : others),
     durationOf: ({ kind }) => (kind === 'without faults' ? 30 : 10),
   });
@@ -184,10 +184,10 @@ describe('the run without faults', () => {
     expect(reports.slice(0, 3)).toEqual(['broken', 'first failure', 'finished']);
   });
 
-  test('ends the opening if it fails, and says nothing if it kills its worker', () => {
+  test('ends the opening if it fails, and does not blame the programs if it kills its worker', () => {
     expect(play(programs('violation')).jobs).toBe('2 calm, 2, 3, 4, 5, 6');
     const { jobs, of } = play(programs('error'));
-    expect([jobs, of('broken')]).toEqual(['2 calm, 6, 5, 4, 3, 2', []]);
+    expect([jobs, of('broken')]).toEqual(['2 calm, 2, 3, 4, 5, 6', []]);
   });
 
   test('ends the campaign if it and the first four runs are inconclusive', () => {
@@ -252,7 +252,7 @@ describe('any campaign', () => {
       scenarios: fc.integer({ min: 1, max: 3 }),
       workers: fc.integer({ min: 1, max: 5 }),
       keepsOrder: fc.boolean(),
-      hasPrograms: fc.boolean(),
+      preliminary: fc.constantFrom(null, { kind: 'without faults', unit: 1 }),
       verdicts: fc.dictionary(fc.nat(60).map(String), verdict),
       costs: fc.array(fc.integer({ min: 1, max: 4 }), { minLength: 1 }),
     })

@@ -8,8 +8,8 @@ import {
   formatSeeds,
   parseSeeds,
   seedsIn,
+  seedsOfShard,
   seedText,
-  shardOf,
 } from '../../packages/testbed/src/campaign/seeds.ts';
 import { property } from '../tools/property.ts';
 
@@ -53,7 +53,9 @@ property([fc.integer({ min: 0, max: 1e6 }), fc.integer({ min: 1, max: 300 }), fc
   'shards are adjacent, and differ in size by at most one seed',
   (first, count, spare) => {
     const range = { first, last: first + count - 1 + spare };
-    const shards = Array.from({ length: count }, (_, n) => shardOf(range, n + 1, count));
+    const shards = Array.from({ length: count }, (_, n) =>
+      seedsOfShard({ whole: range, index: n + 1, count }),
+    );
     expect(shards[0]?.first).toBe(range.first);
     expect(shards.at(-1)?.last).toBe(range.last);
     for (const [n, shard] of shards.entries()) {

@@ -72,7 +72,8 @@ test('--fail-on-untested fails run, fuzz and a merge, in every format', async ()
 test('a shard judges nothing, and the merge reads the waivers from its results', async () => {
   for (const [config, merged] of Object.entries({ untested: 14, waived: 0 })) {
     const flags = `--config ${config}.mjs --results ${config}.ndjson --workers 1`;
-    expect((await seedraft(`fuzz --seeds 2 --shard 1/2 ${flags}`)).code).toBe(0);
+    for (const shard of ['1/2', '2/2'])
+      expect((await seedraft(`fuzz --seeds 2 --shard ${shard} ${flags}`)).code).toBe(0);
     expect((await seedraft(`corpus merge ${config}.ndjson`)).code).toBe(merged);
   }
 });

@@ -46,9 +46,7 @@ test.each([
     verdictOf(tally, { strictness: strictnessOf(seeds, [], flags), waive }).exit;
   expect(exitOf(FULL_SEEDS - 1, {})).toBe(ofShort);
   expect(exitOf(FULL_SEEDS, {})).toBe(14);
-  // Only a shard that writes its results leaves the verdict to a merge.
-  expect(exitOf(FULL_SEEDS, { shard: '1/2', results: 'one.jsonl' })).toBe(0);
-  expect(exitOf(FULL_SEEDS, { shard: '1/2' })).toBe(14);
+  expect(verdictOf(tally, { strictness: 'none' }).exit).toBe(0);
   expect(exitOf(1, { failOnUntested: true })).toBe(14);
 
   const [{ item }] = verdictOf(tally).untested;

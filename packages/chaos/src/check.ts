@@ -12,6 +12,7 @@ import {
   ring,
 } from '../../check/src/index.ts';
 import { EXIT } from '../../support/src/index.ts';
+import { verdictExit } from '../../testbed/src/index.ts';
 import type { Convergence } from './converge.ts';
 import type { MachineEvidence } from './machine-history.ts';
 import { machineKind } from './machine-kinds.ts';
@@ -29,11 +30,13 @@ export interface Evidence {
   readonly findings: readonly string[];
   /** Answered operations by protocol. A protocol with none was not tested. */
   readonly answered: ReadonlyMap<string, number>;
+  /** Faults were asked for, and none has struck. */
+  readonly lacksFaults?: boolean;
   readonly isInterrupted: boolean;
 }
 
 export interface CheckResult {
-  readonly verdict: 'pass' | 'violation' | 'liveness' | 'inconclusive' | 'interrupted';
+  readonly verdict: 'pass' | 'violation' | 'liveness' | 'inconclusive' | 'untested' | 'interrupted';
   readonly exit: number;
   /** Why the run did not pass, or null if it did. */
   readonly sentence: string | null;
@@ -46,6 +49,15 @@ export interface CheckResult {
 }
 
 const LOST_SHOWN = 5;
+
+const NO_FAULT = {
+  kind: 'swarm',
+  name: 'chaos',
+  item: 'swarm chaos',
+  sentence:
+    'no fault struck, since none was due or had a target. Give a longer --for or a shorter --every, or --faults none',
+  fails: true,
+} as const;
 
 /**
  * Operations on the ring; all others are on the store. The two are checked separately, since a
@@ -95,12 +107,16 @@ export function checkRun(evidence: Evidence): CheckResult {
     acknowledgedWrites: evidence.acknowledged.size,
     lostWrites: lost.length,
   };
-  const violation = (message: string): CheckResult => ({
+  const judged = (
+    verdict: Exclude<CheckResult['verdict'], 'untested' | 'interrupted'>,
+    sentence: string | null,
+  ): CheckResult => ({
     ...shared,
-    verdict: 'violation',
-    exit: EXIT.safety,
-    sentence: message,
+    verdict,
+    exit: verdictExit({ verdict }),
+    sentence,
   });
+  const violation = (message: string): CheckResult => judged('violation', message);
 
   if (history.verdict === 'illegal') return violation(history.explained);
   if (lost.length > 0) {
@@ -115,15 +131,11 @@ export function checkRun(evidence: Evidence): CheckResult {
     return { ...shared, verdict: 'interrupted', exit: EXIT.interrupted, sentence: message };
   }
   const stuck = whyNotLive(evidence);
-  if (stuck !== null) {
-    return { ...shared, verdict: 'liveness', exit: EXIT.liveness, sentence: stuck };
-  }
-
-  if (history.verdict === 'unknown') {
-    const message = history.explained;
-    return { ...shared, verdict: 'inconclusive', exit: EXIT.inconclusive, sentence: message };
-  }
-  return { ...shared, verdict: 'pass', exit: EXIT.pass, sentence: null };
+  if (stuck !== null) return judged('liveness', stuck);
+  if (history.verdict === 'unknown') return judged('inconclusive', history.explained);
+  if (!evidence.lacksFaults) return judged('pass', null);
+  const exit = verdictExit({ verdict: 'pass', untested: [NO_FAULT] });
+  return { ...shared, verdict: 'untested', exit, sentence: NO_FAULT.sentence };
 }
 
 function lostWrites({ acknowledged, readBack }: Evidence): string[] {

@@ -44,6 +44,7 @@ const HEADINGS = {
   violation: red(bold('SAFETY VIOLATION')),
   liveness: red(bold('LIVENESS VIOLATION')),
   inconclusive: yellow('INCONCLUSIVE'),
+  untested: yellow('NOT TESTED'),
   interrupted: yellow('interrupted'),
 } as const;
 
@@ -65,7 +66,7 @@ export function chaosText({
     ...statistics(result, machine),
   ];
   if (message !== null) lines.splice(1, 0, sanitizeBlock(message), '');
-  if (verdict !== 'pass' && verdict !== 'interrupted') {
+  if (!['pass', 'untested', 'interrupted'].includes(verdict)) {
     lines.push(
       '',
       bold('Events before the failure:'),

@@ -45,6 +45,8 @@ export interface ChaosOptions {
   readonly machine?: ChaosMachine | undefined;
   /** They need a machine with tables. */
   readonly hasSlowCallers?: boolean;
+  /** If set, a run in which no fault strikes does not pass. */
+  readonly needsFaults?: boolean;
   readonly signal: AbortSignal;
   readonly onEvent: (line: string) => void;
   readonly onProgress: (progress: ChaosProgress) => void;
@@ -187,6 +189,9 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
       convergence,
       findings: [...cluster.findings, ...unexpected, ...lockers.findings, ...slow.findings],
       answered: new Map([...byApi].map(([api, { ok }]) => [api, ok])),
+      lacksFaults:
+        options.needsFaults === true &&
+        progress().faults + slow.counts.finished + slow.counts.stopped === 0,
       isInterrupted: signal.aborted,
     });
     return {

@@ -17,7 +17,7 @@ import { ClusterTime, COMMAND, decodeEnvelope, ReplicatedState } from '../../rep
 import {
   agree,
   type EntryInput,
-  noticingPromises,
+  ignoringPromises,
   showRequest,
   showReturned,
   type TimerRun,
@@ -109,7 +109,7 @@ class Replay {
     const machine = new TableMachine(noted, spec.state());
     machine.executor.around = (_, run) => {
       this.#hasReturned = false;
-      return noticingPromises(run);
+      return ignoringPromises(run);
     };
     this.#machine = machine;
     this.#state = new ReplicatedState(machine, new ClusterTime(0), EMPTY_CONFIGURATION, undefined);

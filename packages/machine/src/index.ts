@@ -137,6 +137,7 @@ export { TIME_IS_OVER } from './tables/transactions/limits.ts';
 export type { Range } from './tables/transactions/range.ts';
 export { decodeStored } from './tables/transactions/stored-row.ts';
 export { IndexNotBuilt } from './tables/transactions/table-rows.ts';
+export { Transaction } from './tables/transactions/transaction.ts';
 export type { RowTimer, Timer } from './timer-spec.ts';
 export { assertNoRowTimers } from './timer-spec.ts';
 export type {

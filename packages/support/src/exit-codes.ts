@@ -37,6 +37,9 @@ export const EXIT_MEANINGS: readonly (readonly [code: number, meaning: string])[
   [EXIT.interrupted, 'interrupted, with a partial summary'],
 ];
 
+/** A simulated program has not returned to the event loop. Exits with 15. */
+export class EndlessProgram extends Error {}
+
 /** An error in the user's input. The message names its location and a remedy. Exits with 64. */
 export class UsageError extends Error {
   constructor(message: string) {

@@ -14,7 +14,7 @@ export { blue, bold, cyan, dim, green, magenta, red, yellow } from './colours.ts
 export { type EnvFile, parseEnvFile } from './env-file.ts';
 export { environmentFailure } from './environment-failure.ts';
 export { sanitize, sanitizeBlock, sanitizeJson, sanitizeLine } from './escape.ts';
-export { EXIT, EXIT_MEANINGS, UsageError } from './exit-codes.ts';
+export { EndlessProgram, EXIT, EXIT_MEANINGS, UsageError } from './exit-codes.ts';
 export {
   defaultOf,
   describeWithLocation,

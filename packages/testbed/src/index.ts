@@ -11,34 +11,31 @@ export {
   DETAILED_FAILURES,
   type DetailedFailure,
   FailureSaver,
-  listFailure,
 } from './campaign/failure-detail.ts';
 export { RunSample } from './campaign/sample.ts';
 export {
   formatSeeds,
   HIGHEST_SEED,
+  OPEN_SEEDS,
   parseSeeds,
   type SeedRange,
+  type Shard,
   seedsIn,
-  shardOf,
+  seedsOfShard,
 } from './campaign/seeds.ts';
-export { CampaignTally } from './campaign/tally.ts';
 export type { CampaignWork, ScenarioSource } from './campaign/task.ts';
 export { loadErrands, Threads } from './campaign/threads.ts';
 export type { UnitResult } from './campaign/unit.ts';
 export { isFinding, isFoundBySearch, withoutRepeatsOfSearch } from './campaign/unit.ts';
 export { seedOf, sourceOf } from './campaign/unit-numbers.ts';
 export { Unreached } from './campaign/unreached.ts';
-export { ExercisedSums, type JudgedResult } from './campaign/untested.ts';
-export { checkVacuity } from './campaign/vacuity.ts';
-export { type CampaignVerdict, campaignVerdict, verdictExit } from './campaign/verdict.ts';
+export { ExercisedSums, type JudgedResult, type Untested } from './campaign/untested.ts';
+export { verdictExit } from './campaign/verdict.ts';
 export {
   FULL_SEEDS,
   FULL_SEEDS_WITH_SEARCH,
   failing,
   fullSeedsOf,
-  strictnessOf,
-  unusedWaiverNotes,
 } from './campaign/waivers.ts';
 export {
   type Config,
@@ -62,15 +59,10 @@ export {
   warningsOf,
 } from './config/load.ts';
 export { CONFIG_FILE, findDefaultConfig, locateConfig, subjectOf } from './config/locate.ts';
-export {
-  type CampaignLine,
-  campaignLine,
-  isTorn,
-  parseLine,
-  type SeedsLine,
-} from './corpus/line.ts';
-export { type Merged, merge, missingFrom } from './corpus/merge.ts';
-export { CorpusRecorder } from './corpus/recorder.ts';
+export { campaignLine, FORMAT_WITHOUT_SHARDS } from './corpus/identity.ts';
+export { judge } from './corpus/judge.ts';
+export { type CorpusLine, isTorn, parseLine } from './corpus/line.ts';
+export { CorpusRecorder, linesText } from './corpus/recorder.ts';
 export { withWatchdog } from './endless/main-thread.ts';
 export type { FuzzRequest } from './errands/conclude.ts';
 export { type Assumptions, checkHistory } from './histories/check.ts';
@@ -81,7 +73,7 @@ export { historyEvents } from './history-file.ts';
 export { detectLayout, type Layout } from './init/layout.ts';
 export { type Template, templates } from './init/templates.ts';
 export { webIgnoreFile, webManifest, webTemplates } from './init/web.ts';
-export { noticingPromises } from './machine/checks/promises.ts';
+export { ignoringPromises, inOwnTask } from './machine/checks/promises.ts';
 export type { DefinitionConfig } from './machine/config.ts';
 export {
   type NumberConstraints,
@@ -95,11 +87,11 @@ export type { Deadline } from './machine/tables/application.ts';
 export type { EntryInput, TimerRun } from './machine/tables/timeline.ts';
 export { showRequest, showReturned } from './machine/view.ts';
 export type { RunsWithoutCluster } from './machine/without-cluster.ts';
+export type { RemotePrograms } from './programs/remote.ts';
 export { type SavedRace, saveRaces } from './programs/saved-races.ts';
 export { recordFailure, recordRun } from './report/record-run.ts';
 export { drawFailure, writeReport } from './report/write.ts';
 export { brokenText, campaignProgress, runCommand } from './reporters/campaign-progress.ts';
-export type { CampaignReport } from './reporters/campaign-report.ts';
 export {
   type Explanation,
   explain,
@@ -121,7 +113,7 @@ export { shivizLog } from './reporters/shiviz.ts';
 export { type ShrunkReport, shrunkJson, shrunkText } from './reporters/shrunk.ts';
 export { statusLine } from './reporters/status-line.ts';
 export { columns, facts, table } from './reporters/table.ts';
-export { untestedLines } from './reporters/untested.ts';
+export { untestedLines, untestedText } from './reporters/untested.ts';
 export { agreementOf } from './run-folder/agreement.ts';
 export {
   assertSameSecrets,

@@ -85,11 +85,15 @@ export class RunFindings {
     return true;
   }
 
+  isKnown(identity: FindingIdentity): boolean {
+    return knownEntryOf(this.#sought.known, identity) !== undefined;
+  }
+
   /** Whether the user has listed this bug as `known`, and the caller is not looking for it. */
   isSetAside(identity: FindingIdentity): boolean {
-    const { known, wanted } = this.#sought;
+    const { wanted } = this.#sought;
     if (wanted !== undefined && isSameFinding(wanted, identity)) return false;
-    return knownEntryOf(known, identity) !== undefined && this.goesOnAfter(identity);
+    return this.isKnown(identity) && this.goesOnAfter(identity);
   }
 
   /**

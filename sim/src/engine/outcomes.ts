@@ -20,6 +20,11 @@ export interface OperationOutcomes {
 /** The reason of an inconclusive run in which clients tried in vain. */
 export const NO_SUCCESS = 'no operation succeeded';
 
+/** In the reason of a run that broke a rule after a program had caught a refusal of the simulator. */
+export const LIMIT_MAY_BE_WHY = 'This limit of the simulator may be why';
+
+export const isBrokenAfterLimit = (reason: string): boolean => reason.includes(LIMIT_MAY_BE_WHY);
+
 /** Words with digits, except those that may be a status of HTTP. */
 const VARYING = /\b(?![1-5]\d\d\b)\w*\d\w*/g;
 

@@ -9,9 +9,17 @@
 
 import { BareSystem } from '../bare/system.ts';
 import { HeldFinding, passingKnown, RunFindings, soughtBy } from '../engine/findings.ts';
+import { runCallbacks } from '../engine/late.ts';
 import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
 import type { PlayOptions, RunResult } from '../engine/result.ts';
-import { expected, mistake, outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';
+import {
+  expected,
+  mistake,
+  outcomeOfError,
+  PASS,
+  type RunOutcome,
+  UserMistake,
+} from '../engine/stop-reason.ts';
 import type { Phase, System, Wait } from '../engine/system.ts';
 import { withHandlerLogs } from '../machine/handler-logs.ts';
 import { type UserSystem, type WithoutCluster, withoutClusterFor } from '../machine/system.ts';
@@ -27,6 +35,7 @@ import { StepsSystem } from '../steps/system.ts';
 import { setRunTraps, withoutAmbient } from '../time/ambient.ts';
 import { seconds } from '../time/clock.ts';
 import { type KnownFinding, knownEntryOf } from '../violations/identity.ts';
+import { Violation } from '../violations/violation.ts';
 import { isUsersSystem } from '../workloads/built-in.ts';
 import { runBareSeries } from './bare-series.ts';
 import { stopInDebugger } from './breakpoint.ts';
@@ -380,7 +389,14 @@ export class Run {
     const system = this.#system;
     if (system === null) return { ...expected(this.#plan, ran), ...NO_COUNTS };
     const finished = this.#attempt(() => {
+      const late = this.#options.own === undefined ? [] : runCallbacks();
       system.world.finish();
+      if (late[0] instanceof Violation) throw late[0];
+      if (late.length > 0)
+        throw new UserMistake(
+          'your code has left a promise behind, which then failed with',
+          late[0],
+        );
       return PASS;
     });
     system.clients.finish();

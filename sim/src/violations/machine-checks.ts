@@ -12,10 +12,13 @@ export const MACHINE_PROMISES = {
     'The machine does not use the system clock, random numbers, or timers such as `setTimeout`. With tables, handlers may use the clock and random numbers, but still no such timers.',
   'MACHINE.host': 'An operation has the same outcome in every time zone and locale.',
   'MACHINE.prototype': 'No input makes the machine change a built-in object.',
+  'MACHINE.promise':
+    'A promise that a handler leaves behind does not use the state, and has no unhandled error.',
+  'MACHINE.date': 'Without tables, the machine does not take the cluster time for a date.',
   'MACHINE.upgrade':
     'Every operation that the earlier version of the machine accepts behaves the same in the current version. With tables, rows can be migrated, and each version can handle the rows that it reads during the upgrade.',
   'MACHINE.effect':
-    'When an effect finishes, the schema of its `onResult` command accepts the `{ input, result }` of that effect.',
+    'When an effect finishes, the schema of its `onResult` command accepts the `{ input, result }` of that effect, and no unique index refuses it for ever.',
   'MACHINE.idempotent':
     'An effect that calls an external system twice passes its idempotency key, or is idempotent.',
   'MACHINE.index': 'The entries of an index are what its function returns for the rows.',

@@ -44,7 +44,7 @@ export const TEST_MAP: Readonly<Record<string, string>> = {
   'testbed/errands/': 'testbed/warm-worker testbed/findings',
   'testbed/campaign/': 'testbed/campaign testbed/runner testbed/tally testbed/verdict',
   'testbed/config/': 'testbed/config',
-  'testbed/corpus/': 'testbed/corpus deploy/campaigns',
+  'testbed/corpus/': 'testbed/corpus testbed/shards deploy/campaigns',
   'testbed/endless/': 'testbed/watch testbed/verdicts testbed/machine/slow-handlers',
   'testbed/histories/': 'check/command seedraft/cli/commands/testbed',
   'testbed/init/': 'seedraft/cli/init deploy/campaigns',

@@ -261,14 +261,11 @@ describe('a retry', () => {
     });
   });
 
-  test('that meets a dead service is noted', async () => {
+  test('that meets a crashed service is a finding', async () => {
     const pay = (db, user, { crash }) => save(db, user).catch(() => crash('no database'));
     const result = await search({ pay, look }, { races });
-    expect(result.races.notes).toEqual([
-      expect.stringMatching(
-        /^"pay": the service was down when the retry arrived, since shop-1 .*$/,
-      ),
-      expect.stringContaining('each trial used a new user'),
+    expect(result.races.findings).toMatchObject([
+      { headline: '"pay" crashes shop-1 if its connection breaks' },
     ]);
     expect(result.races.tried.retry).toBe(1);
   });

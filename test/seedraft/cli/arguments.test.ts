@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { nearest } from '../../../packages/basics/src/nearest.ts';
-import { parseWorkers, seedRange } from '../../../packages/seedraft/src/cli/shared/arguments.ts';
+import { parseWorkers, shardOf } from '../../../packages/seedraft/src/cli/shared/arguments.ts';
 import { parseTime } from '../../../packages/seedraft/src/cli/shared/time.ts';
 import { UsageError } from '../../../packages/support/src/exit-codes.ts';
 import { compareRules, RULE_DEFINITIONS } from '../../../packages/testbed/src/rules.ts';
@@ -34,18 +34,18 @@ describe('refused', () => {
     expect(() => parseWorkers(text)).toThrow(`--workers ${text}:`);
   });
   test.each(['0/3', '4/3', '1/0', '1', '1/', '-1/2', 'a/b'])('--shard %j', (text) => {
-    expect(() => seedRange('10', text)).toThrow(`--shard ${text}:`);
+    expect(() => shardOf('10', text)).toThrow(`--shard ${text}:`);
   });
-  test('--shard of an open range, or into more parts than there are seeds', () => {
-    expect(() => seedRange(undefined, '1/2')).toThrow('give --seeds too');
-    expect(() => seedRange('2', '1/3')).toThrow('fewer seeds than shards');
+  test('--shard into more parts than there are seeds', () => {
+    expect(() => shardOf(undefined, '1/1000')).toThrow('at most 999 shards');
+    expect(() => shardOf('2', '1/3')).toThrow('fewer seeds than shards');
   });
 });
 
 test('--workers and --seeds have defaults', () => {
   expect(parseWorkers(undefined)).toBeGreaterThan(0);
-  expect(seedRange(undefined, undefined).first).toBe(1);
-  expect(seedRange('5..14', '2/2')).toEqual({ first: 10, last: 14 });
+  expect(shardOf(undefined, undefined).whole.first).toBe(1);
+  expect(shardOf('5..14', '2/2')).toEqual({ whole: { first: 5, last: 14 }, index: 2, count: 2 });
 });
 
 test('rules are listed in the order in which users meet them', () => {

@@ -347,6 +347,14 @@ test('a result that meets a unique index is noted, since its effect never ends',
   ]);
 });
 
+test('a result that a unique index still refuses when the clients have ended is a finding', () => {
+  const input = z.object({ input: z.int(), result: z.null() });
+  const run = ({ rows }, { input }) => void rows.set(input, 'same');
+  const attempt = (seed) =>
+    simulate({ machine: jobs([1, 2], { input, run }) }, SHORTER, seed).check;
+  expect(withSomeSeed('a finding', 1, attempt)).toBe('MACHINE.effect');
+});
+
 test('a result that keeps being refused is delivered again without another run', () => {
   const input = z.object({ input: z.int(), result: z.null() });
   const run = ({ rows }, { input }) => void rows.set(input, 'same');

@@ -202,20 +202,36 @@ test.each([
   ['a URL', z.url(), () => 1, /^the schema of put uses .*URL/],
   ['the environment', z.int(), () => process.env.NO_SUCH_LIMIT, /uses process.env.NO_SUCH_LIMIT/],
   [
-    'a Date of the time',
-    z.int(),
-    (_, __, { time }) => new Date(time + 500),
+    'a Date of the time and an input',
+    z.int().min(1).max(1e9),
+    (_, ms, { time }) => new Date(time + ms + (time % 997)),
     /makes a Date of the cluster time/,
   ],
   [
-    'a date beside the time',
+    'a time that is near a date',
     z.date(),
-    (_, until, { time }) => (time > +until ? reject('LATE') : time),
+    (_, until, { time }) => (time > +until - 5000 ? reject('LATE') : time),
     /^put compares the cluster time with a date/,
   ],
 ])('%s gets a note', (_, input, run, note) => {
   const { verdict, warnings } = simulate(machineOf(input, run), CALM, 1);
   expect([verdict, warnings?.[0]]).toEqual(['pass', expect.stringMatching(note)]);
+});
+
+test('a comparison of the time with a date is a finding', () => {
+  const run = (_, until, { time }) => (time > +until ? reject('LATE') : time);
+  expect(simulate(machineOf(z.date(), run), CALM, 1)).toMatchObject({
+    check: 'MACHINE.date',
+    sentence: expect.stringContaining('compares the cluster time with a date'),
+  });
+});
+
+test('an optional text with which a command is never accepted is untested', () => {
+  const input = z.object({ name: z.string(), cron: z.string().optional() });
+  const run = (_, { cron }) => (cron?.trim() && cron !== '0 3 * * 1' ? reject('BAD_CRON') : null);
+  expect(simulate(machineOf(input, run), CALM, 1).untested).toMatchObject([
+    { item: 'check put.input.cron', sentence: expect.stringContaining('examples: [...]') },
+  ]);
 });
 
 test('a timer that is set to a date gets a note, and is untested', () => {
@@ -246,8 +262,8 @@ test('UTC, durations and drawn dates get no note, and the traps are gone afterwa
     expect(one).toBe(before[at]);
 });
 
-test('a handler that creates a promise gets a note, and its rejection ends nothing', () => {
-  const run = () => void Promise.reject(new Error('stray'));
+test('a handler that creates a promise gets a note', () => {
+  const run = () => void Promise.resolve();
   const { verdict, warnings } = simulate(machineOf(z.int(), run), CALM, 1);
   expect([verdict, warnings]).toEqual([
     'pass',

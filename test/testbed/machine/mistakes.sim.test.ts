@@ -7,6 +7,7 @@ import { machineCommands, runCommands } from 'seedraft/fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { MACHINE_CHECKS } from '../../../packages/testbed/src/machine/checks/checks.ts';
+import { inOwnTask } from '../../../packages/testbed/src/machine/checks/promises.ts';
 import {
   booking,
   runOf,
@@ -351,6 +352,25 @@ const MISTAKES = [
     /exceeded a limit: a key of seats has more than 1,000 characters/,
   ],
   [
+    'a write after an await',
+    () =>
+      seatTable(
+        booking(
+          ({ seats }, { seat }) => void [seat].forEach(async (one) => seats.set(one, await 'x')),
+        ),
+      ),
+    'promise onThrow',
+    { operation: BOOK },
+    /a promise that it had left behind failed with Error: the state can be used only until/,
+  ],
+  [
+    'a Date of the cluster time',
+    () => seatsWith(booking((_, __, { time }) => new Date(time + 500))),
+    'date onThrow',
+    { operation: BOOK },
+    /made a Date of the cluster time, which is in 1970, at mistakes/,
+  ],
+  [
     'a cache beside a table',
     () => {
       const seen = new Set();
@@ -400,7 +420,9 @@ test('every hook of every check has a mistake that it finds, and is in the READM
   expect(new Set(listed)).toEqual(new Set(HOOKS.keys()));
 });
 
-test.each(MISTAKES)('%s', (_, create, name, finding, sentence) => {
+test.each(MISTAKES)('%s', (_, ...mistake) => inOwnTask(() => expectFinding(...mistake)));
+
+function expectFinding(create, name, finding, sentence) {
   const { check, hook } = HOOKS.get(name);
   const spy = vi.spyOn(check, hook);
   onTestFinished(() => spy.mockRestore());
@@ -421,6 +443,47 @@ test.each(MISTAKES)('%s', (_, create, name, finding, sentence) => {
   expect(spy).toHaveLastReturnedWith(expect.objectContaining(finding));
   const sampled = (seed) => simulate(create(), SAMPLED, seed).check;
   expect(withSomeSeed('a failure with sampled checks', 1, sampled)).toBe(check.id);
+}
+
+const later = (callback) => void Promise.resolve().then(callback);
+
+test.each([
+  [
+    'a late write whose error is caught',
+    seatTable,
+    ({ seats }) =>
+      void Promise.resolve()
+        .then(() => seats.set(1, 'x'))
+        .catch(() => {}),
+    'MACHINE.promise',
+  ],
+  [
+    'a late change of a row',
+    seatTable,
+    ({ seats }) => {
+      const row = seats.getOrInsert(1, { guests: 0 });
+      later(() => (row.guests += 1));
+    },
+    'MACHINE.promise',
+  ],
+  [
+    'a late write without tables',
+    seatsWith,
+    ({ seats }, { seat }) => later(() => seats.set(seat, 'x')),
+    'MACHINE.promise',
+  ],
+  ['a stray error', seatsWith, () => void Promise.reject(new Error('stray')), 'MACHINE.promise'],
+  [
+    'an async handler',
+    seatTable,
+    async ({ seats }) => seats.set(1, await 'x'),
+    'MACHINE.exception',
+  ],
+  ['a callback that reads the clock', seatTable, () => later(() => Date.now()), undefined],
+  ['an error that is handled', seatsWith, () => void Promise.reject(1).catch(() => {}), undefined],
+])('a promise of a handler: %s', async (_, machineWith, run, check) => {
+  const result = await inOwnTask(() => runOf(machineWith(booking(run))));
+  expect([result.verdict, result.check]).toEqual([check ? 'violation' : 'pass', check]);
 });
 
 test('a wrong answer is found by an own model, and only by that', () => {

@@ -6,10 +6,14 @@
 import { defineConfig, parseScenario, simulate, violation } from 'seedraft';
 import { defineModel } from 'seedraft/check';
 import { describe, expect, test } from 'vitest';
-import { searchWithoutCluster } from '../../../packages/testbed/src/campaign/solo.ts';
+import { trySoloSeed } from '../../../packages/testbed/src/campaign/solo.ts';
 import { configOf, machineSystemOf } from '../../../packages/testbed/src/config/define.ts';
 import { readPlan } from '../../../packages/testbed/src/run-folder/plan-file.ts';
-import { findScenarios, prefersSwarm } from '../../../packages/testbed/src/scenarios.ts';
+import {
+  findScenarios,
+  loadScenario,
+  prefersSwarm,
+} from '../../../packages/testbed/src/scenarios.ts';
 import {
   defineScenario,
   failureOf,
@@ -18,6 +22,7 @@ import {
   sameFailureAs,
   scenarioToPlan,
   shrinkPlan,
+  soloSeeds,
 } from '../../../sim/src/index.ts';
 import { booking, SAMPLED, SEATS, seatsWith } from '../../machine/fixtures.ts';
 import { gossipWith, planOf } from '../../sim/recording/mistakes.ts';
@@ -272,9 +277,13 @@ describe('sampled checks', () => {
 });
 
 describe('the search without a cluster', () => {
-  function search(config, name = 'machine') {
-    const request = { scenarios: findScenarios([name]), root: '', seeds: { first: 7, last: 9 } };
-    return searchWithoutCluster(request, async () => machineSystemOf(config));
+  function search(config) {
+    const scenarios = findScenarios(['machine']);
+    const work = { scenarios, root: '', parsed: scenarios.map(loadScenario) };
+    return soloSeeds('7')
+      .values()
+      .map((seed) => trySoloSeed(work, machineSystemOf(config), { unit: 7, seed }))
+      .find((result) => result !== null && result.verdict !== 'pass');
   }
   const throwing = seatsWith(booking(({ seats }, { seat }) => seats.get(seat).length));
   const forgetful = counting(() => Object.assign(new Counter(), { restore() {} }));
@@ -287,24 +296,14 @@ describe('the search without a cluster', () => {
     ['a wrong answer', { machine: seatsWith(booking(() => 0)), model }, 'LIN'],
     ['a changed meaning', changed, 'MACHINE'],
     ['a class that restores nothing', forgetful, 'S19'],
-  ])('finds %s, with a seed that replays it', async (_, config, rule) => {
-    const { beyond, tally } = await search(config);
-    expect([beyond.length, tally.units]).toEqual([1, 0]);
-    expect(beyond[0]).toMatchObject({ rule, seed: expect.stringMatching(/^7\+solo[1-3]$/) });
-    expect(simulate(config, 'machine', beyond[0].seed).hash).toBe(beyond[0].hash);
+  ])('finds %s, with a seed that replays it', (_, config, rule) => {
+    const found = search(config);
+    expect(found).toMatchObject({ rule, seed: expect.stringMatching(/^7\+solo[1-3]$/) });
+    expect(simulate(config, 'machine', found.seed).hash).toBe(found.hash);
   });
 
-  test('finds nothing in a sound machine, and is not made for swarm', async () => {
-    expect(await search(seatsWith())).toBeNull();
-    expect(await search(throwing, 'swarm')).toBeNull();
-  });
-
-  test('leaves a machine that hangs to the workers, and the clock to its host', async () => {
-    const spin = () => {
-      for (;;);
-    };
-    expect(await search(seatsWith(booking(spin)))).toBeNull();
-    expect(Date.now()).toBeGreaterThan(0);
+  test('finds nothing in a sound machine', () => {
+    expect(search(seatsWith())).toBeUndefined();
   });
 });
 

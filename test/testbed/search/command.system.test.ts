@@ -107,11 +107,11 @@ test('the searches of shards add up, and a verdict says how far they got', async
   );
 });
 
-test('a file of results keeps the finding of every seed', async () => {
+test("a campaign with a file of results ends at a search's finding too", async () => {
   const { seedraft } = projectWith('');
   await seedraft('fuzz brief.yaml --seeds 2 --workers 1 --results all.ndjson');
   const { failures } = JSON.parse((await seedraft('corpus merge all.ndjson --json')).stdout);
-  expect(failures.map(({ seed }) => seed)).toEqual(['1+search', '2+search']);
+  expect(failures.map(({ seed }) => seed)).toEqual(['1+search']);
 });
 
 /** Ends the process as a fatal error of V8 does, after a while in the handler. */

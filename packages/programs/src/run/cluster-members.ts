@@ -13,6 +13,7 @@ import type { MemberStart } from '../define.ts';
 import type { Host } from './host.ts';
 import type { Machine } from './machines.ts';
 import { areQuorum, raftOf } from './member.ts';
+import { ALIVE } from './phases.ts';
 import type { ProgramWorld } from './world.ts';
 
 export const SAME = 'SAME';
@@ -37,6 +38,19 @@ export class ClusterMembers {
   constructor(world: ProgramWorld, machines: readonly Machine[]) {
     this.#world = world;
     this.#machines = machines;
+    world.onPrinted = (host, line) => this.#checkLine(host, line);
+  }
+
+  /** A member survives an uncaught error of the user's code, and only logs it. */
+  #checkLine(host: Host, line: string): void {
+    if (this.#machines[host.id - 1]?.member === undefined || !line.includes('STRAY_ERROR')) return;
+    const [, handler] = /"handler":"([^"]+)"/.exec(line) ?? [];
+    if (handler === undefined) return;
+    const violation = new Violation(
+      ALIVE,
+      msg`${host} has logged an error that nothing caught: ${line}`,
+    );
+    this.#world.fail(Object.assign(violation, { operation: handler }));
   }
 
   /** A member's program calls this with the node that it has started. */

@@ -207,7 +207,11 @@ export class FuzzRun implements Activity {
     if (model === undefined) return PASS;
     const history = this.#seen.history();
     this.#checkedOperations = history.length;
-    return unlessLimited(this.#workload.world, this.#final.check(model, history));
+    return unlessLimited(
+      this.#workload.world,
+      this.#parts.knownCrashes.findings,
+      this.#final.check(model, history),
+    );
   }
 
   counts(): ReturnType<Activity['counts']> {

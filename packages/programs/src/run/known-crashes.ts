@@ -5,6 +5,7 @@
 import type { FindingIdentity, Micros, Violation } from '../../../../sim/src/index.ts';
 import {
   identityText,
+  isBrokenAfterLimit,
   type KnownCrash,
   outcomeOfError,
   RunFindings,
@@ -71,8 +72,8 @@ export class KnownCrashes {
   /** Takes the outcome of the run. If the crashes have left it undecided, the first is reported. */
   conclude(outcome: RunOutcome): RunOutcome {
     const [first] = this.#restarts;
-    const isUndecided = first !== undefined && outcome.verdict === 'inconclusive';
-    const ended = isUndecided ? outcomeOfError(first.violation) : outcome;
+    const isUndecided = outcome.verdict === 'inconclusive' && !isBrokenAfterLimit(outcome.reason!);
+    const ended = first !== undefined && isUndecided ? outcomeOfError(first.violation) : outcome;
     if (ended.rule === ALIVE && this.findings.isSetAside(ended.identity!))
       this.#last = ended.identity;
     return ended;

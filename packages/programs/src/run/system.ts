@@ -295,6 +295,7 @@ export class ProgramsSystem implements System {
       Object.hasOwn(eventually, rule) || (rule === DRIVER && this.drivers?.hasStalled === true);
     return unlessLimited(
       this.world,
+      this.knownCrashes.findings,
       outcomeOfError(
         thrown,
         (rule) => [ANSWERED, READABLE, SAME].includes(rule) || isEventual(rule),

@@ -100,6 +100,9 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   /** Returns true for a crash after which the program is restarted, and the run goes on. */
   survives: ((host: Host, crash: Violation) => boolean) | null = null;
   /** The machine whose program is running, including its promises. */
+  onPrinted: ((host: Host, line: string) => void) | null = null;
+  /** Called before code of a program runs. */
+  onEnter: ((host: Host) => void) | null = null;
   #current: Host | null = null;
   #failure: Error | null = null;
   /** Whether a program has run since the event loop last turned. */
@@ -187,6 +190,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
 
   /** Marks this machine's program as running. Its promises must settle before the next event. */
   enter(host: Host, thread = host.main): void {
+    this.onEnter?.(host);
     this.#current = host;
     this.#hasRun = true;
     switchTo(thread);
@@ -284,6 +288,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     const shown = printed + details;
     this.printed.push({ at: this.now, host: host.name, line: shown });
     this.earlyObserver?.onPrint(host, shown);
+    this.onPrinted?.(host, printed);
   }
 
   onTcp(host: Host, connection: Connection, activity: TcpActivity): void {

@@ -3,6 +3,7 @@
 import { type Command, CommanderError } from 'commander';
 import { S3Failure } from '../../../server/src/index.ts';
 import {
+  EndlessProgram,
   EXIT,
   environmentFailure,
   red,
@@ -57,6 +58,7 @@ function classify(error: unknown): { code: number; message: string; isInternal: 
   if (error instanceof S3Failure) {
     return { code: EXIT.refused, message: `${error.code}: ${message}.`, isInternal: false };
   }
+  if (error instanceof EndlessProgram) return { code: EXIT.unfinished, message, isInternal: false };
   const isUsage = error instanceof UsageError || error instanceof CommanderError;
   return { code: isUsage ? EXIT.usage : EXIT.internal, message, isInternal: !isUsage };
 }

@@ -39,7 +39,12 @@ export interface CampaignOptions extends Pick<WatchOptions, 'unitMilliseconds' |
   readonly maxFailures?: number;
   /** @internal The campaign leaves time for its caller to run this many failures again. */
   readonly savedFailures?: number;
-  /** @internal Ends the campaign at the first finding of a search without a cluster. */
+  /**
+   * @internal The first seed of all shards. The runs before a shard's own seeds derive from it, so
+   * that they do not depend on how the campaign is cut. Default: the first of `seeds`.
+   */
+  readonly firstSeed?: number;
+  /** @internal Searches without a cluster first (solo.ts), and ends at a finding of any search. */
   readonly endsWithSearch?: boolean;
   /** @internal Called with the first failure of each finding. The worker waits for the callback. */
   readonly onFirstFailure?: (result: UnitResult, thread: TaskThread) => unknown;
@@ -88,6 +93,10 @@ export interface CampaignResult {
   readonly uncounted?: number;
   /** For programs: their run without faults, which came first. It is not counted. */
   readonly withoutFaults?: UnitResult;
+  /** @internal The runs of solo.ts that have ended at a known finding. They are not counted. */
+  readonly knownAlone?: readonly UnitResult[];
+  /** @internal The campaign gave up, since its programs do not work even without faults. */
+  readonly isFutile?: boolean;
   readonly interrupted: boolean;
   readonly wallSeconds: number;
   readonly workers: number;

@@ -5,15 +5,20 @@ import type { Outline } from './outline.ts';
 import { type Job, Scheduler, type SchedulerAction, type SchedulerEvent } from './scheduler.ts';
 import type { CampaignTask, ParsedWork } from './task.ts';
 import type { Threads } from './threads.ts';
+import { isFailure, type UnitResult } from './unit.ts';
 import { seedOf } from './unit-numbers.ts';
 import { UnitWatch } from './watch.ts';
 
 const TICK_MILLISECONDS = 50;
+/** A failure without a cluster may depend on what differs in one, such as the ids of sessions. */
+const MAX_FALSE_ALARMS = 3;
 
 export class Driver {
   readonly #began = performance.now();
   readonly #options: CampaignOptions;
   readonly #work: ParsedWork;
+  readonly #soloSeeds: readonly string[];
+  readonly #knownAlone: UnitResult[] = [];
   readonly #scheduler: Scheduler;
   readonly #watch: UnitWatch;
   readonly #threads: Threads;
@@ -24,16 +29,17 @@ export class Driver {
 
   constructor(options: CampaignOptions, outline: Outline, threads: Threads) {
     const { scenarios, guide, maxFailures = Infinity, savedFailures = 0 } = options;
-    const { work, hasSearch, hasPrograms, hasHandlers, estimates } = outline;
+    const { work, hasSearch, preliminary, hasHandlers, estimates } = outline;
     this.#options = options;
     this.#work = work;
+    this.#soloSeeds = outline.soloSeeds;
     this.#scheduler = new Scheduler({
       ...options,
       scenarios: scenarios.length,
       maxFailures,
       savedFailures,
       keepsOrder: guide !== undefined || hasSearch,
-      hasPrograms,
+      preliminary,
       estimateOf: (unit) => estimates.get(unit) ?? { cost: 0, classes: 0 },
     });
     this.#watch = new UnitWatch({
@@ -67,14 +73,18 @@ export class Driver {
       await Promise.all(this.#workers.map((worker) => worker.close()));
     }
 
-    const { ledger, withoutFaults, workers } = this.#scheduler;
-    if (withoutFaults !== null) ledger.takePreliminary(withoutFaults);
+    const { ledger, withoutFaults, isFutile, workers } = this.#scheduler;
+    // If a seed has failed, the run without faults would most likely only repeat its finding.
+    if (withoutFaults && isFailure(withoutFaults) && ledger.totals.failed === 0)
+      ledger.fail(withoutFaults);
     return {
       tally: ledger.tally,
       seeds: { first: seeds.first, last: ledger.counted / scenarios.length - 1 },
       beyond: ledger.beyond,
       uncounted: ledger.uncounted,
       ...(withoutFaults && { withoutFaults }),
+      knownAlone: this.#knownAlone,
+      isFutile,
       interrupted: signal.aborted,
       wallSeconds: this.#elapsed() / 1000,
       workers,
@@ -122,9 +132,25 @@ export class Driver {
 
   async #runJob(index: number, job: Job): Promise<void> {
     const worker = this.#workers[index]!;
-    const result = await worker.run(this.#taskOf(job));
+    const result = await (job.kind === 'alone'
+      ? this.#searchAlone(worker, job.unit)
+      : worker.run(this.#taskOf(job)));
     if (worker.isClosed) return;
     this.#send({ type: 'done', worker: index, result, milliseconds: worker.milliseconds });
+  }
+
+  /** Returns the first failure. Each seed is a task of its own, so that a hang names its seed. */
+  async #searchAlone(worker: CampaignWorker, unit: number): Promise<UnitResult | null> {
+    let falseAlarms = 0;
+    for (const seed of this.#soloSeeds) {
+      const result = await worker.run({ unit, seed, isAlone: true });
+      if (result === null) continue;
+      if (isFailure(result)) return result;
+      if (result.verdict === 'known') this.#knownAlone.push(result);
+      else falseAlarms += 1;
+      if (falseAlarms === MAX_FALSE_ALARMS) break;
+    }
+    return null;
   }
 
   #taskOf(job: Job): CampaignTask {

@@ -36,11 +36,11 @@ export interface DetailedFailure {
 
 /** Describes a failure without rerunning it. */
 export function listFailure(
-  source: ScenarioSource,
+  file: string,
   unit: UnitResult,
-  { words }: BundledConfig,
+  words: readonly string[],
 ): DetailedFailure {
-  const replay = commandLine('run', source.file, '--seed', unit.seed, ...words);
+  const replay = commandLine('run', file, '--seed', unit.seed, ...words);
   return { unit, story: [], folder: null, replay, picture: null, note: null };
 }
 
@@ -110,7 +110,7 @@ export class FailureSaver {
   }
 
   #list(unit: UnitResult): DetailedFailure {
-    const listed = listFailure(this.#sourceOf(unit.unit), unit, this.#config);
+    const listed = listFailure(this.#sourceOf(unit.unit).file, unit, this.#config.words);
     const saved = this.#saved.get(unit.unit);
     return saved === undefined ? listed : { ...listed, folder: saved.folder, replay: saved.replay };
   }

@@ -3,9 +3,8 @@
  * run with it and with all seeds before it. Its results are then added up and dropped, so memory
  * does not grow with the number of seeds.
  */
-import { identityText } from '../../../../sim/src/index.ts';
 import { CampaignTally } from './tally.ts';
-import { isFailure, type UnitResult } from './unit.ts';
+import type { UnitResult } from './unit.ts';
 
 export type Totals = Record<'units' | 'failed' | 'events' | 'simulatedMicros', number>;
 
@@ -60,18 +59,6 @@ export class CampaignLedger {
     while (this.#finished.has(this.contiguous)) this.contiguous += 1;
     const complete = Math.floor((this.contiguous - this.counted) / this.#scenarios);
     return Array.from({ length: complete }, () => this.#countSeed());
-  }
-
-  /**
-   * Takes the run without faults, once the campaign has ended. It is in no seed's result, which must
-   * not depend on where a range begins. So it only adds what no seed has shown: a failure if none
-   * has failed, and the known findings that none has met.
-   */
-  takePreliminary(result: UnitResult): void {
-    if (isFailure(result) && this.totals.failed === 0) this.fail(result);
-    const met = new Set(this.tally.tolerated.map(({ identity }) => identityText(identity)));
-    const known = result.known?.filter((one) => !met.has(identityText(one))) ?? [];
-    if (known.length > 0) this.tally.tolerate({ ...result, known });
   }
 
   /** The failures that are not in the tally, by unit. */

@@ -2,12 +2,13 @@
  * Precomputes the data that the campaign driver needs from the simulator, so that the driver does
  * not have to load the simulator.
  */
-import { hasSearch, scenarioToPlan } from '../../../../sim/src/index.ts';
+import { hasSearch, scenarioToPlan, soloSeeds } from '../../../../sim/src/index.ts';
 import { planOptions } from '../config/define.ts';
 import { runBundle } from '../config/load.ts';
 import { loadScenario } from '../scenarios.ts';
 import type { CampaignOptions } from './campaign.ts';
 import { type Estimate, estimateOf, sortedUnits } from './order.ts';
+import type { Preliminary } from './scheduler.ts';
 import type { ParsedWork } from './task.ts';
 import { seedOf, splitUnit } from './unit-numbers.ts';
 
@@ -15,6 +16,9 @@ export interface Outline {
   readonly work: ParsedWork;
   readonly hasSearch: boolean;
   readonly hasPrograms: boolean;
+  readonly preliminary: Preliminary | null;
+  /** The seeds of the search without a cluster, if that is the preliminary job. */
+  readonly soloSeeds: readonly string[];
   readonly hasHandlers: boolean;
   /** The estimated cost of each run that order.ts may reorder, keyed by the run's number. */
   readonly estimates: ReadonlyMap<number, Estimate>;
@@ -23,7 +27,14 @@ export interface Outline {
 export async function outlineOf(
   options: Pick<
     CampaignOptions,
-    'scenarios' | 'root' | 'config' | 'seeds' | 'workers' | 'forMilliseconds'
+    | 'scenarios'
+    | 'root'
+    | 'config'
+    | 'seeds'
+    | 'workers'
+    | 'forMilliseconds'
+    | 'firstSeed'
+    | 'endsWithSearch'
   >,
 ): Promise<Outline> {
   const { scenarios, root, config: bundle, seeds, forMilliseconds } = options;
@@ -51,10 +62,20 @@ export async function outlineOf(
       // Ignore the error here. The worker that runs this scenario and seed will report it.
     }
   }
+
+  const hasPrograms = planned.programs !== undefined;
+  const first = (options.firstSeed ?? seeds.first) * length;
+  const solo = parsed.findIndex(({ swarm, expect }) => swarm[0] === 'machine' && expect === 'pass');
+  // With tables, each seed has a search of its own.
+  const isSearched = config !== undefined && 'machine' in config && !planned.hasTables && solo >= 0;
+  const alone =
+    isSearched && options.endsWithSearch ? ({ kind: 'alone', unit: first + solo } as const) : null;
   return {
     work,
     hasSearch: searches,
-    hasPrograms: planned.programs !== undefined,
+    hasPrograms,
+    preliminary: hasPrograms ? { kind: 'without faults', unit: first } : alone,
+    soloSeeds: soloSeeds(seedOf(work, first)),
     hasHandlers: planned.own === true || planned.protocol !== undefined,
     estimates,
   };

@@ -27,9 +27,9 @@ import { exercisedBy, triedBy } from './exercised.ts';
 import type { CampaignTask, ParsedWork } from './task.ts';
 import { endsSeed, knownIn, withKnown } from './tolerated.ts';
 import {
-  failedUnit,
   type MeasuredResult,
   notReproduced,
+  thrownUnit,
   type UnitResult,
   withUnrepeatableServer,
 } from './unit.ts';
@@ -114,8 +114,7 @@ export class UnitRunner {
       );
       return this.#meter === null ? result : { ...result, coverage: this.#meter.take(result) };
     } catch (error) {
-      const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-      return failedUnit(this.#work, { unit, seed }, text);
+      return thrownUnit(this.#work, { unit, seed }, error);
     }
   }
 
@@ -134,10 +133,14 @@ export class UnitRunner {
   }
 
   *#runOf(unit: number, seed: string): Steps<UnitResult> {
-    const plan = this.#planOf(unit, seed);
-    const ran = yield plan;
-    const result = { ...unitResultOf(unit, plan, ran), seed };
-    return withKnown(result, ran, this.#work.known, ran.known?.[0]);
+    try {
+      const plan = this.#planOf(unit, seed);
+      const ran = yield plan;
+      const result = { ...unitResultOf(unit, plan, ran), seed };
+      return withKnown(result, ran, this.#work.known, ran.known?.[0]);
+    } catch (error) {
+      return thrownUnit(this.#work, { unit, seed }, error);
+    }
   }
 
   /** The search for a divergence is rare, and blocks this thread. */

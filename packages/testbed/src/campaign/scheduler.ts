@@ -35,13 +35,20 @@ export interface SchedulerSettings {
    * Units start in the order of their numbers: a guide chooses their seeds, or they have a search.
    */
   readonly keepsOrder: boolean;
-  /** Programs run once without faults, before any result is reported. */
-  readonly hasPrograms: boolean;
+  /** A job that comes before any result is reported. */
+  readonly preliminary: Preliminary | null;
   readonly estimateOf: (unit: number) => Estimate;
 }
 
+/** Programs run once without faults, and a machine without tables is searched alone. */
+export interface Preliminary {
+  readonly kind: 'without faults' | 'alone';
+  readonly unit: number;
+}
+
 export type Job =
-  | { readonly kind: 'without faults' | 'first run'; readonly unit: number }
+  | Preliminary
+  | { readonly kind: 'first run'; readonly unit: number }
   | {
       readonly kind: 'second run';
       readonly unit: number;
@@ -49,7 +56,7 @@ export type Job =
       readonly coverage: Coverage | undefined;
     };
 
-/** A worker has done its job. Only a run without faults may have no result. */
+/** A worker has done its job. Only a preliminary job may have no result. */
 interface JobDone {
   readonly type: 'done';
   readonly worker: number;
@@ -105,8 +112,9 @@ const isBroken = ({ verdict }: UnitResult): boolean => verdict !== 'pass' && ver
 
 export class Scheduler {
   readonly ledger: CampaignLedger;
-  /** The result of the run without faults, if it has one that says something about the programs. */
   withoutFaults: UnitResult | null = null;
+  /** Whether the campaign gave up, since its programs do not work at all. */
+  isFutile = false;
 
   readonly #settings: SchedulerSettings;
   readonly #first: number;
@@ -115,8 +123,8 @@ export class Scheduler {
   /** The names of the findings whose first failure has been reported. */
   readonly #findings = new Set<string>();
 
-  #phase: 'without faults' | 'running' | 'stopped';
-  /** Jobs that were done before the run without faults. */
+  #phase: 'preliminary' | 'running' | 'stopped';
+  /** Jobs that were done before the preliminary one. */
   readonly #postponed: JobDone[] = [];
   /** Units from here on are not needed. It only falls. */
   #limit: number;
@@ -132,7 +140,7 @@ export class Scheduler {
     this.#settings = settings;
     this.#first = seeds.first * scenarios;
     this.#limit = (seeds.last + 1) * scenarios;
-    this.#phase = settings.hasPrograms ? 'without faults' : 'running';
+    this.#phase = settings.preliminary === null ? 'running' : 'preliminary';
     this.#addWorkers(settings.startMilliseconds === undefined ? workers : Math.min(workers, 1));
     this.ledger = new CampaignLedger(this.#first, scenarios);
 
@@ -207,10 +215,8 @@ export class Scheduler {
     if (this.#isOpeningOver()) this.#order.endOpening();
     for (const [index, worker] of this.#workers.entries()) {
       if (worker.job !== null) continue;
-      const runsWithoutFaults = index === 0 && this.#phase === 'without faults';
-      worker.job = runsWithoutFaults
-        ? { kind: 'without faults', unit: this.#first }
-        : this.#nextJob(worker);
+      const isPreliminary = index === 0 && this.#phase === 'preliminary';
+      worker.job = isPreliminary ? this.#settings.preliminary : this.#nextJob(worker);
       if (worker.job !== null) this.#actions.push({ type: 'run', worker: index, job: worker.job });
     }
   }
@@ -255,23 +261,31 @@ export class Scheduler {
   #takeResult(done: JobDone): void {
     const worker = this.#workers[done.worker]!;
     const job = worker.job!;
-    if (this.#phase === 'without faults' && job.kind !== 'without faults') {
+    if (this.#phase === 'preliminary' && job !== this.#settings.preliminary) {
       this.#postponed.push(done);
       return;
     }
 
     worker.job = null;
     if (job.kind === 'without faults') this.#afterRunWithoutFaults(done.result);
+    else if (job.kind === 'alone') this.#afterSearchAlone(done.result);
     else if (job.kind === 'second run') this.#afterSecondRun(worker, done.result!, job.coverage);
     else this.#afterFirstRun(worker, done.result!, done.milliseconds);
   }
 
-  /** If it has hung or killed its worker, the first seed will do so too, and report that. */
   #afterRunWithoutFaults(result: UnitResult | null): void {
     this.#phase = 'running';
-    if (result === null || result.verdict === 'error' || result.verdict === 'unfinished') return;
     this.withoutFaults = result;
+    // A hang or an error says nothing about whether the programs work.
+    if (result === null || result.verdict === 'error' || result.verdict === 'unfinished') return;
     if (isBroken(result)) this.#actions.push({ type: 'broken', result });
+  }
+
+  #afterSearchAlone(failure: UnitResult | null): void {
+    this.#phase = 'running';
+    if (failure === null) return;
+    this.ledger.fail(failure);
+    this.#limit = this.#first;
   }
 
   #afterFirstRun(worker: WorkerState, measured: MeasuredResult, milliseconds: number): void {
@@ -340,8 +354,9 @@ export class Scheduler {
     // A state machine that hangs usually does so under many seeds, and each would block a worker.
     if (unfinished !== null) lowerTo(unfinished.unit);
     // More seeds tell nothing about a service that does not work at all.
-    const isFutile = tally.units >= FUTILE_RUNS && tally.inconclusive === tally.units;
-    if (isFutile && this.withoutFaults?.verdict === 'inconclusive') lowerTo(this.#first);
+    const isUndecided = tally.units >= FUTILE_RUNS && tally.inconclusive === tally.units;
+    this.isFutile ||= isUndecided && this.withoutFaults?.verdict === 'inconclusive';
+    if (this.isFutile) lowerTo(this.#first);
   }
 
   /** To abandon a run that seems to hang would turn a finding into a pass. */

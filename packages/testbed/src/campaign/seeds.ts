@@ -30,14 +30,37 @@ export function parseSeeds(text: string): SeedRange | null {
   return last < first ? null : { first, last };
 }
 
-/**
- * The part of a range for shard `index` (1-based) of `count`: contiguous parts whose sizes differ
- * by at most one seed.
- */
-export function shardOf(range: SeedRange, index: number, count: number): SeedRange {
-  const base = Math.floor(seedsIn(range) / count);
-  const larger = seedsIn(range) % count;
+/** Part `index` (from 1) of `count` parts of a campaign's seeds. */
+export interface Shard {
+  readonly whole: SeedRange;
+  readonly index: number;
+  readonly count: number;
+}
+
+/** Without a range, each shard has this many seeds to itself, and runs as many as fit. */
+export const OPEN_SEEDS = 1_000_000_000;
+
+/** The parts are contiguous, and their sizes differ by at most one seed. */
+export function seedsOfShard({ whole, index, count }: Shard): SeedRange {
+  const base = Math.floor(seedsIn(whole) / count);
+  const larger = seedsIn(whole) % count;
   const begin = (index - 1) * base + Math.min(index - 1, larger);
   const size = base + (index <= larger ? 1 : 0);
-  return { first: range.first + begin, last: range.first + begin + size - 1 };
+  return { first: whole.first + begin, last: whole.first + begin + size - 1 };
+}
+
+/** Formats ranges as `1..20,25..30`. Returns null if there are none. */
+export const listSeeds = (ranges: readonly SeedRange[]): string | null =>
+  ranges.length === 0 ? null : ranges.map(formatSeeds).join(',');
+
+/** The parts of `whole` that are in none of the ranges. */
+export function missingFrom(whole: SeedRange, ranges: readonly SeedRange[]): SeedRange[] {
+  const missing: SeedRange[] = [];
+  let next = whole.first;
+  for (const { first, last } of ranges.toSorted((one, other) => one.first - other.first)) {
+    if (last < first) continue;
+    missing.push({ first: next, last: Math.min(first - 1, whole.last) });
+    next = Math.max(next, last + 1);
+  }
+  return [...missing, { first: next, last: whole.last }].filter((range) => seedsIn(range) > 0);
 }

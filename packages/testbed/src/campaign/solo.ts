@@ -12,97 +12,31 @@ import {
   planOptionsOf,
   Randomness,
   run,
-  type Scenario,
   scenarioToPlan,
-  soloSeeds,
   type UserSystem,
   WorkloadDraw,
+  withHandlerLogs,
+  withoutAmbient,
 } from '../../../../sim/src/index.ts';
 import { runAlone, type SoloStep } from '../machine/replayed/run-alone.ts';
-import { loadScenario } from '../scenarios.ts';
-import { within } from '../testing/within.ts';
-import type { CampaignOptions, CampaignResult } from './campaign.ts';
 import { UnitRunner } from './runner.ts';
-import { CampaignTally } from './tally.ts';
-import type { ParsedWork } from './task.ts';
-import { isFailure, type UnitResult } from './unit.ts';
-import { seedOf } from './unit-numbers.ts';
+import type { CampaignTask, ParsedWork } from './task.ts';
+import type { UnitResult } from './unit.ts';
+import { splitUnit } from './unit-numbers.ts';
 
-/**
- * The time limits in ms for one run: `alone` without a cluster, and `cluster` with one. Runs
- * normally take a twentieth of this, so a slow host does not change the result. If the state
- * machine hangs, the main campaign reports that later.
- */
-const LIMITS = { alone: 2_000, cluster: 10_000 };
-/** A failure may depend on what differs in a cluster, such as the ids of sessions. */
-const MAX_FALSE_ALARMS = 3;
-
-type Search = Pick<CampaignOptions, 'scenarios' | 'root' | 'seeds'> &
-  Pick<ParsedWork, 'known'> & {
-    /** Gets each run that has ended at a known finding. */
-    readonly onKnown: (result: UnitResult) => void;
-  };
-
-/**
- * Returns a campaign that ended before its first seed, or null if the search found nothing. `load`
- * is called only if there is a scenario to search.
- */
-export async function searchWithoutCluster(
-  { scenarios, root, seeds: { first }, known, onKnown }: Search,
-  load: () => Promise<UserSystem>,
-): Promise<CampaignResult | null> {
-  const began = performance.now();
-  const loaded = scenarios.map(loadScenario);
-  const position = loaded.findIndex(
-    ({ swarm, expect }) => swarm[0] === 'machine' && expect === 'pass',
-  );
-  if (position < 0) return null;
-
-  const unit = first * scenarios.length + position;
-  const failure = firstFailure(
-    { scenarios, root, parsed: loaded, known },
-    unit,
-    loaded[position]!,
-    await load(),
-    onKnown,
-  );
-  if (failure === null) return null;
-  return {
-    tally: new CampaignTally(),
-    seeds: { first, last: first - 1 },
-    beyond: [failure],
-    interrupted: false,
-    wallSeconds: (performance.now() - began) / 1000,
-    workers: 1,
-  };
-}
-
-function firstFailure(
+/** Returns the result of the seed's cluster, or null if its operations pass on one machine. */
+export function trySoloSeed(
   work: ParsedWork,
-  unit: number,
-  scenario: Scenario,
   user: UserSystem,
-  onKnown: Search['onKnown'],
+  { unit, seed }: CampaignTask,
 ): UnitResult | null {
   const options = planOptionsOf(user);
-  const runner = new UnitRunner(
-    work,
-    (plan) => run(plan, { own: passingKnown(user, work.known) }),
-    options,
+  const plan = scenarioToPlan(work.parsed[splitUnit(work, unit).scenario]!, seed, options);
+  const own = passingKnown(user, work.known);
+  const runner = new UnitRunner(work, (one) => run(one, { own }), options);
+  return withHandlerLogs(undefined, () =>
+    withoutAmbient(() => failsAlone(user, plan), true) ? runner.run(unit, seed) : null,
   );
-  let falseAlarms = 0;
-  for (const seed of soloSeeds(seedOf(work, unit))) {
-    const plan = scenarioToPlan(scenario, seed, options);
-    const isSuspect = within(LIMITS.alone, () => failsAlone(user, plan));
-    if (isSuspect === false) continue;
-
-    const result = isSuspect && within(LIMITS.cluster, () => runner.run(unit, seed));
-    if (result === null || isFailure(result)) return result;
-    if (result.verdict === 'known') onKnown(result);
-    else falseAlarms += 1;
-    if (falseAlarms === MAX_FALSE_ALARMS) break;
-  }
-  return null;
 }
 
 function failsAlone(user: UserSystem, plan: Plan): boolean {

@@ -45,4 +45,6 @@ export interface CampaignTask extends Pick<UnitResult, 'unit' | 'seed'> {
   readonly first?: UnitResult;
   /** Runs the unit without its faults instead, if it is about programs. */
   readonly isWithoutFaults?: boolean;
+  /** The seed is one of the search without a cluster (solo.ts). */
+  readonly isAlone?: boolean;
 }

@@ -6,6 +6,7 @@
 
 import type { Divergence, KnownCrash, RunResult } from '../../../../sim/src/index.ts';
 import { identityText } from '../../../../sim/src/index.ts';
+import { EndlessProgram } from '../../../support/src/index.ts';
 import type { Coverage } from './coverage.ts';
 import type { CampaignWork } from './task.ts';
 import { splitUnit } from './unit-numbers.ts';
@@ -138,6 +139,21 @@ export function withUnrepeatableServer(
     return { ...unit, sentence: `${unit.sentence}. Besides, ${unrepeatable}` };
   }
   return { ...unit, verdict: 'nondeterminism', rule: 'determinism', sentence: unrepeatable };
+}
+
+/** The result of a run that has thrown. */
+export function thrownUnit(
+  work: CampaignWork,
+  task: Pick<UnitResult, 'unit' | 'seed'>,
+  error: unknown,
+): UnitResult {
+  if (error instanceof EndlessProgram)
+    return { ...failedUnit(work, task, error.message, 'unfinished'), culprit: ENDLESS };
+  return failedUnit(
+    work,
+    task,
+    error instanceof Error ? (error.stack ?? error.message) : String(error),
+  );
 }
 
 /** Creates a placeholder result for a run that timed out, or in which seedraft itself failed. */

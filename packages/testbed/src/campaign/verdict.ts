@@ -3,7 +3,12 @@
  * The worst outcome wins: an internal error is never reported as a violation, and an interruption
  * or inconclusive runs never hide one. Runs that pass have still failed if they tested too little.
  */
-import { isUndecidedHistory, NO_SUCCESS, type RunResult } from '../../../../sim/src/index.ts';
+import {
+  isBrokenAfterLimit,
+  isUndecidedHistory,
+  NO_SUCCESS,
+  type RunResult,
+} from '../../../../sim/src/index.ts';
 import { EXIT } from '../../../support/src/index.ts';
 import { brokenRule, compareRules } from '../rules.ts';
 import type { CampaignResult } from './campaign.ts';
@@ -28,6 +33,11 @@ const MAX_INCONCLUSIVE_SHARE = 0.05;
 
 /** Faults can keep all operations of a run from succeeding, so more such runs are allowed. */
 const MAX_SHARE_WITHOUT_SUCCESS = 0.5;
+
+const FUTILE: Ending = {
+  exit: EXIT.inconclusive,
+  message: 'inconclusive: a shard gave up, since all its runs were, also the one without faults',
+};
 
 const FINDINGS: readonly [UnitVerdict, number, string][] = [
   ['error', EXIT.internal, 'seedraft itself failed in'],
@@ -55,17 +65,28 @@ export function verdictExit({
   return failing(untested).length > 0 ? EXIT.vacuity : EXIT_OF_RUN[verdict];
 }
 
+interface Outcome
+  extends Pick<CampaignResult, 'tally' | 'interrupted' | 'isFutile' | 'withoutFaults'> {
+  /** The shards and seeds that a merge has not got. */
+  readonly lacks?: readonly string[];
+  /** The seeds whose results differ between two files. */
+  readonly disagreements?: readonly string[];
+}
+
 /**
  * `deciding` covers the seeds that decide whether enough was tested, if those are only the first
  * ones. Failures and undecided histories count in any seed.
  */
 export function campaignVerdict(
-  result: Pick<CampaignResult, 'tally' | 'interrupted'>,
+  result: Outcome,
   failures: readonly UnitResult[],
   vacuity: Vacuity,
   standard: Standard,
   deciding: CampaignTally = result.tally,
 ): CampaignVerdict {
+  const { lacks = [], disagreements = [] } = result;
+  if (disagreements.length > 0)
+    return { exit: EXIT.nondeterminism, message: disagreements.join('; '), untested: [] };
   for (const [verdict, exit, prefix] of FINDINGS) {
     const matching = failures.filter((failure) => failure.verdict === verdict);
     if (matching.length === 0) continue;
@@ -81,7 +102,12 @@ export function campaignVerdict(
     const message = 'interrupted: this result covers only the runs that had finished';
     return { exit: EXIT.interrupted, message, untested };
   }
-  const inconclusive = undecidedEnding(result.tally) ?? inconclusiveEnding(deciding);
+  if (lacks.length > 0) return { exit: EXIT.inconclusive, message: lacks.join('; '), untested };
+  const hasShares = standard.strictness !== 'none' || result.isFutile;
+  const inconclusive =
+    suspectEnding(result) ??
+    (hasShares ? inconclusiveEnding(deciding) : null) ??
+    (result.isFutile ? FUTILE : null);
   if (inconclusive !== null) return { ...inconclusive, untested };
 
   const failed = failing(untested);
@@ -106,15 +132,27 @@ function untestedIn(tally: CampaignTally, { isEnforced, gaps }: Vacuity): Untest
   return [...parts, ...(isEnforced ? gaps.map(untestedPart).filter(isNew) : [])];
 }
 
-/** Only a history without a likely order is hard to decide, so such a one often holds the bug. */
-function undecidedEnding({ reasons, caveats }: CampaignTally): Ending | null {
-  const runs = Object.entries(reasons)
-    .filter(([reason]) => isUndecidedHistory(reason))
-    .reduce((sum, [, count]) => sum + count, 0);
+/**
+ * Some inconclusive runs may hold a bug, so that one is too many. Only a history without a likely
+ * order is hard to decide.
+ */
+function suspectEnding({ tally, withoutFaults }: Outcome): Ending | null {
   // A run that has ended at a known finding only has a note about its history.
-  if (runs === 0 && !caveats.warnings?.some(isUndecidedHistory)) return null;
-  const message = `inconclusive: the history of ${runs === 0 ? 'a run' : runsText(runs)} could not be decided, and may hold a bug`;
-  return { exit: EXIT.inconclusive, message };
+  const others = [...(tally.caveats.warnings ?? []), withoutFaults?.sentence ?? ''];
+  const runsWith = (isSuspect: (reason: string) => boolean): string | null => {
+    const runs = Object.entries(tally.reasons)
+      .filter(([reason]) => isSuspect(reason))
+      .reduce((sum, [, count]) => sum + count, 0);
+    if (runs > 0) return runsText(runs);
+    return others.some(isSuspect) ? 'a run' : null;
+  };
+  const [broken, undecided] = [runsWith(isBrokenAfterLimit), runsWith(isUndecidedHistory)];
+  if (broken === null && undecided === null) return null;
+  const what =
+    broken === null
+      ? `the history of ${undecided} could not be decided, and may hold a bug`
+      : `a rule was broken in ${broken}, after a program had met a limit of the simulator`;
+  return { exit: EXIT.inconclusive, message: `inconclusive: ${what}` };
 }
 
 function inconclusiveEnding({ units, reasons, inconclusive }: CampaignTally): Ending | null {

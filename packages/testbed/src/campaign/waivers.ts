@@ -29,15 +29,9 @@ export type Strictness = 'none' | 'short' | 'full' | 'strict';
 export function strictnessOf(
   seeds: number,
   scenarios: readonly JudgedScenario[],
-  flags: {
-    readonly failOnUntested?: boolean | undefined;
-    readonly shard?: string;
-    readonly results?: string;
-  },
+  flags: { readonly failOnUntested?: boolean | undefined },
 ): Strictness {
   if (flags.failOnUntested) return 'strict';
-  // Without a file of results, no merge can judge the shard.
-  if (flags.shard !== undefined && flags.results !== undefined) return 'none';
   return seeds >= fullSeedsOf(scenarios) ? 'full' : 'short';
 }
 

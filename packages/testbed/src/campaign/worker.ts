@@ -4,6 +4,7 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import { workerData } from 'node:worker_threads';
+import type { UserSystem } from '../../../../sim/src/index.ts';
 import { preload, UsageError } from '../../../support/src/index.ts';
 import { globalState, loadsOtherModules } from '../config/global-state.ts';
 import type { Errand, Reply } from '../errands/errands.ts';
@@ -18,28 +19,41 @@ process.stdout.isTTY = isTTY;
 const meter = measures ? new (await import('./coverage.ts')).CoverageMeter() : null;
 preload(new URL('./runner.js', import.meta.url));
 const { runnerOf } = await import('./runner.ts');
+const { inOwnTask } = await import('../machine/checks/promises.ts');
 (await import('../endless/probe.ts')).installProbe();
 
 const pristine = globalState();
 let sharesModules = false;
+let campaign: ParsedWork | undefined;
 let runner: UnitRunner | undefined;
 
-async function loadSystem(bundle: NonNullable<ParsedWork['config']>) {
-  sharesModules = loadsOtherModules(bundle);
-  const { current } = await import('../../../../sim/src/index.ts');
-  (await import('../endless/published-handler.ts')).publishHandler(current, running);
+async function loadSystem(bundle: NonNullable<ParsedWork['config']>, instance = '') {
   const { systemOf } = await import('../config/define.ts');
-  return systemOf(await (await import('../config/load.ts')).runBundle(bundle));
+  return systemOf(await (await import('../config/load.ts')).runBundle(bundle, instance));
 }
 
-export async function load(campaign: ParsedWork): Promise<void> {
+export async function load(given: ParsedWork): Promise<void> {
+  campaign = given;
+  if (campaign.config) {
+    sharesModules = loadsOtherModules(campaign.config);
+    const { current } = await import('../../../../sim/src/index.ts');
+    (await import('../endless/published-handler.ts')).publishHandler(current, running);
+  }
   runner = runnerOf(campaign, campaign.config && (await loadSystem(campaign.config)), meter);
   // Do not credit the first run with the coverage of loading code.
   meter?.reset();
 }
 
-export default function work(task: CampaignTask): MeasuredResult | null {
-  return runner!.complete(runner!.stepsOf(task));
+export default async function work(task: CampaignTask): Promise<MeasuredResult | null> {
+  if (!task.isAlone) return await inOwnTask(() => runner!.complete(runner!.stepsOf(task)));
+  const { trySoloSeed } = await import('./solo.ts');
+  // A saved run can be replayed only if no earlier run has changed the config's variables. So the
+  // search has its own copy, unless the config refuses to be loaded twice.
+  const config = campaign!.config!;
+  const user = await loadSystem(config, 'solo').catch(() => loadSystem(config));
+  const result = await inOwnTask(() => trySoloSeed(campaign!, user as UserSystem, task));
+  meter?.reset();
+  return result;
 }
 
 export async function answer(errand: Errand): Promise<Reply | null> {

@@ -1,88 +1,19 @@
 /**
- * Campaign results as lines of JSON that are only appended: one line that describes the campaign,
- * then one for each block of seeds that is complete for every scenario. A block ends where the seed
- * number is a multiple of BLOCK, so that two machines that run the same seeds write the same
- * blocks, and duplicates are counted once.
+ * The records of a campaign, as lines of JSON that are only appended. packages/store/FORMAT.md
+ * describes them. recorder.ts writes them, and merge.ts adds them up.
  */
 
-import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { IDENTITY_FIELDS, isFullyRandom, type PlannedCall } from '../../../../sim/src/index.ts';
-import { buildIdentity } from '../../../support/src/index.ts';
+import { IDENTITY_FIELDS, type PlannedCall } from '../../../../sim/src/index.ts';
 import { COUNTS, knownRuns, NUMBERS, type TallyRecord } from '../campaign/tally.ts';
-import type { ScenarioSource } from '../campaign/task.ts';
-import type { UnitVerdict } from '../campaign/unit.ts';
-import { expectedFrom } from '../campaign/vacuity.ts';
-import { systemOf } from '../config/define.ts';
-import type { ActiveConfig } from '../config/load.ts';
-import { judgedScenarios, loadScenario } from '../scenarios.ts';
-
-export const CORPUS_FORMAT = 2;
-
-/** Seeds per line. */
-export const BLOCK = 64;
+import type { UnitResult, UnitVerdict } from '../campaign/unit.ts';
+import { CORPUS_FORMAT, FORMAT_WITHOUT_SHARDS, identityHash } from './identity.ts';
 
 export type CampaignLine = z.infer<typeof campaign>;
-/**
- * Everything that determines the result of a seed: results with different identities cannot be
- * added.
- */
-export type CampaignIdentity = Omit<
-  CampaignLine,
-  'corpus' | 'type' | 'id' | 'configFile' | 'known' | 'waive' | 'judged'
->;
+export type ShardLine = z.infer<typeof shard>;
 export type SeedsLine = z.infer<typeof seeds>;
-export type CorpusLine = CampaignLine | SeedsLine;
-
-const digest = (text: string): string =>
-  createHash('sha256').update(text).digest('hex').slice(0, 16);
-
-export function campaignLine(
-  scenarios: readonly ScenarioSource[],
-  root: string,
-  { config, bundle }: ActiveConfig,
-  learned: readonly (readonly string[])[] = [],
-): CampaignLine {
-  const identity: CampaignIdentity = {
-    ...buildIdentity(),
-    root,
-    config: bundle?.hash ?? null,
-    scenarios: scenarios.map((source, index) => ({
-      file: source.file,
-      hash: digest([source.text, ...(learned[index] ?? [])].join('\n')),
-      leavesAllToTheSeed: isFullyRandom(loadScenario(source)),
-    })),
-    expected: expectedFrom(systemOf(config)),
-  };
-  const id = identityHash(identity);
-  const configFile = bundle?.file ?? null;
-  const known = config?.known && { known: config.known };
-  const waivers = {
-    ...(config?.waive && { waive: config.waive }),
-    judged: judgedScenarios(scenarios, config),
-  };
-  return {
-    corpus: CORPUS_FORMAT,
-    type: 'campaign',
-    id,
-    ...identity,
-    configFile,
-    ...known,
-    ...waivers,
-  };
-}
-
-/** Hashes the identity without the commit: two checkouts with the same code are the same. */
-export function identityHash({
-  version,
-  build,
-  root,
-  config,
-  scenarios,
-  expected,
-}: CampaignIdentity): string {
-  return digest(JSON.stringify([version, build, root, config, scenarios, expected]));
-}
+export type EndLine = z.infer<typeof end>;
+export type CorpusLine = z.infer<typeof line>;
 
 /** The same schema for each of these fields. */
 function each<Name extends string, Schema>(names: readonly Name[], schema: Schema) {
@@ -100,6 +31,8 @@ const verdict: z.ZodType<UnitVerdict> = z.enum([
   'mistake',
   'error',
   'nondeterminism',
+  'unfinished',
+  'known',
 ]);
 
 const outcomes = z.array(
@@ -177,7 +110,7 @@ const exercised = {
 const findingFields = each(IDENTITY_FIELDS, z.string().exactOptional());
 const findingIdentity = z.strictObject({ ...findingFields, rule: z.string() });
 
-const failure = z.strictObject({
+const run: z.ZodType<UnitResult> = z.strictObject({
   unit: count,
   scenario: z.string(),
   seed: z.string(),
@@ -189,6 +122,7 @@ const failure = z.strictObject({
   culprit: z.string().exactOptional(),
   identity: findingIdentity.exactOptional(),
   known: z.array(findingIdentity).exactOptional(),
+  firstKnown: findingIdentity.exactOptional(),
   knownCrashes: z
     .array(z.strictObject({ identity: findingIdentity, restarts: count, isCutShort: z.boolean() }))
     .exactOptional(),
@@ -223,7 +157,7 @@ const tally: z.ZodType<TallyRecord> = z.strictObject({
       ...each(['bareClusters', 'bareEvents'] as const, count.exactOptional()),
     }),
   ),
-  failures: z.array(failure),
+  failures: z.array(run),
   undecided: z.array(
     z.strictObject({ unit: count, scenario: z.string(), seed: z.string(), reason: z.string() }),
   ),
@@ -248,9 +182,11 @@ const names = z.array(z.string()).readonly();
 
 const waive = z.record(z.string(), z.string()).optional();
 
+const corpus = z.literal([FORMAT_WITHOUT_SHARDS, CORPUS_FORMAT]);
+
 const campaign = z
   .strictObject({
-    corpus: z.literal(CORPUS_FORMAT),
+    corpus,
     type: z.literal('campaign'),
     /** Hash of the identity. */
     id: hash,
@@ -292,23 +228,66 @@ const campaign = z
           ...each(['isOneOfShipped', 'hasSearch', 'hasRare'] as const, z.boolean().optional()),
         }),
       )
+      .readonly()
       .exactOptional(),
+    /** What looked wrong in the config. */
+    warnings: names.exactOptional(),
+    /** The notes on scenarios that run long after their last fault. Shown only if nothing fails. */
+    calmTails: names.exactOptional(),
   })
   .readonly();
 
-const seeds = z
-  .strictObject({
-    corpus: z.literal(CORPUS_FORMAT),
-    type: z.literal('seeds'),
-    /** Id of the campaign. */
-    id: hash,
-    first: count,
-    last: count,
-    /** Real time that the machine spent since the previous line. */
-    wallSeconds: z.number().nonnegative(),
-    tally,
-  })
-  .readonly();
+/** `id` is that of the campaign. */
+const ofCampaign = { corpus, id: hash };
+const range = { first: count, last: count };
+
+/** A process begins. Without `--shard`, it is shard 1 of 1. */
+const shard = z.strictObject({
+  ...ofCampaign,
+  type: z.literal('shard'),
+  ...each(['index', 'count'] as const, z.int().positive()),
+  /** The seeds of all shards together. */
+  whole: z.strictObject(range),
+  /** Without `--seeds`, the time decides how many seeds run. */
+  isOpenEnded: z.boolean(),
+  /** If set, only so many first seeds decide whether enough was tested. */
+  minSeeds: count.exactOptional(),
+  failOnUntested: z.boolean(),
+});
+
+/** The hashes of the files that simulated programs have read, by path. */
+const files = z.strictObject({
+  ...ofCampaign,
+  type: z.literal('files'),
+  hashes: z.record(z.string(), hash),
+});
+
+/** A block of seeds that is complete for every scenario. */
+const seeds = z.strictObject({
+  ...ofCampaign,
+  type: z.literal('seeds'),
+  ...range,
+  /** Real time that the machine spent since the previous block. */
+  wallSeconds: z.number().nonnegative(),
+  tally,
+});
+
+/** The shard with the seeds from `first` to `last` has ended. */
+const end = z.strictObject({
+  ...ofCampaign,
+  type: z.literal('end'),
+  ...range,
+  /** The first seed that it has not completed. */
+  next: count,
+  reason: z.enum(['seeds', 'time', 'failure', 'futility', 'interruption']),
+  /** Those that are in no block, and those that gave another result when they were saved. */
+  failures: z.array(run).readonly(),
+  /** The runs of the search without a cluster that have ended at a known finding. */
+  knownAlone: z.array(run).readonly(),
+  withoutFaults: run.exactOptional(),
+});
+
+const line = z.discriminatedUnion('type', [campaign, shard, files, seeds, end]);
 
 /** Parses one line of a results file, or returns an error message. */
 export function parseLine(text: string): CorpusLine | { readonly error: string } {
@@ -320,13 +299,13 @@ export function parseLine(text: string): CorpusLine | { readonly error: string }
   }
 
   const format = (value as { corpus?: unknown } | null)?.corpus;
-  if (format !== CORPUS_FORMAT) {
+  if (!corpus.safeParse(format).success) {
     return typeof format === 'number'
       ? { error: wrongFormat(format) }
       : { error: 'is not a line of a file that `fuzz --results` wrote' };
   }
 
-  const parsed = ((value as CorpusLine).type === 'campaign' ? campaign : seeds).safeParse(value);
+  const parsed = line.safeParse(value);
   if (!parsed.success) return { error: `is invalid: ${problemOf(parsed.error)}` };
   const error = validateLine(parsed.data);
   return error === null ? parsed.data : { error };
@@ -334,7 +313,7 @@ export function parseLine(text: string): CorpusLine | { readonly error: string }
 
 /** Format 1 does not contain the expected coverage. */
 const wrongFormat = (format: number): string =>
-  `has format ${format}; this seedraft reads ${CORPUS_FORMAT}: ` +
+  `has format ${format}; this seedraft reads ${FORMAT_WITHOUT_SHARDS} and ${CORPUS_FORMAT}: ` +
   'merge these files with the version that wrote them, or run their seeds again';
 
 /**
@@ -361,6 +340,7 @@ function validateLine(parsed: CorpusLine): string | null {
     return parsed.id === identityHash(parsed) ? null : 'has an id that does not match its campaign';
   }
 
+  if (parsed.type !== 'seeds') return null;
   const { first, last, tally: found } = parsed;
   if (last < first) return `is damaged: its range ${first}..${last} covers no seed`;
   const outcomes = found.passed + found.inconclusive + found.failures.length + knownRuns(found);

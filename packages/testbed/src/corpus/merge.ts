@@ -1,118 +1,115 @@
 /**
- * Merges the results of many machines into one campaign. Merging is commutative and idempotent: the
- * order of the files does not matter, and a block that occurs in several files is counted once. If
- * they disagree about a block, that is a finding: the same seeds had different results.
+ * Adds up the records of any number of shards. The order of the records does not matter, and a
+ * block that occurs several times is counted once. A failure in any record is kept.
  */
+import { UsageError } from '../../../support/src/index.ts';
 import { formatSeeds, type SeedRange } from '../campaign/seeds.ts';
-import { CampaignTally } from '../campaign/tally.ts';
-import { type CampaignLine, CORPUS_FORMAT, type SeedsLine } from './line.ts';
+import { type UnitResult, withoutRepeatsOfSearch } from '../campaign/unit.ts';
+import type { CampaignLine, CorpusLine, EndLine, SeedsLine, ShardLine } from './line.ts';
 
 export interface Merged {
   readonly campaign: CampaignLine;
-  readonly tally: CampaignTally;
-  /** The counted ranges, ascending, with a gap of at least one seed between them. */
+  readonly shards: readonly ShardLine[];
+  readonly ends: readonly EndLine[];
+  /** The blocks that count, in ascending order. No two share a seed. */
+  readonly blocks: readonly SeedsLine[];
+  /** Their seeds, with a gap between any two ranges. */
   readonly covered: readonly SeedRange[];
-  /**
-   * The same results as one line for each range of `covered`. Merging them again gives the same
-   * result.
-   */
-  readonly sums: readonly SeedsLine[];
+  /** Sorted by unit. */
+  readonly failures: readonly UnitResult[];
   /** Blocks for which two machines had different results. */
   readonly disagreements: readonly string[];
-  /** Real time, summed over all machines. */
-  readonly wallSeconds: number;
 }
 
-export type MergeResult =
-  { readonly ok: true; readonly merged: Merged } | { readonly ok: false; readonly message: string };
+/** Throws UsageError unless the records are of one campaign, on the same code. */
+export function merge(lines: readonly CorpusLine[]): Merged {
+  const campaign = commonCampaign(lines);
+  assertSameFiles(lines);
+  const shards = lines.filter((line) => line.type === 'shard');
+  const ends = lines.filter((line) => line.type === 'end').sort((a, b) => a.first - b.first);
+  const all = lines.filter((line) => line.type === 'seeds').sort(inOrder);
 
-const refused = (message: string): MergeResult => ({ ok: false, message });
-
-export function merge(
-  campaigns: readonly CampaignLine[],
-  lines: readonly SeedsLine[],
-): MergeResult {
-  const [campaign] = campaigns;
-  if (campaign === undefined) return refused('These files hold no results.');
-  const other = campaigns.find(({ id }) => id !== campaign.id);
-  if (other !== undefined) return refused(differenceBetween(campaign, other));
-  const stray = lines.find(({ id }) => id !== campaign.id);
-  if (stray !== undefined) {
-    return refused(
-      `Seeds ${formatSeeds(stray)} belong to campaign ${stray.id}, but none of these files has the line that describes that campaign.`,
-    );
+  const blocks: SeedsLine[] = [];
+  const covered: SeedRange[] = [];
+  const disagreements = new Set<string>();
+  for (const [at, line] of all.entries()) {
+    const [before, twin] = [blocks.at(-1), all[at - 1]];
+    if (
+      twin?.first === line.first &&
+      twin.last === line.last &&
+      twin.tally.hash !== line.tally.hash
+    )
+      disagreements.add(
+        `seeds ${formatSeeds(line)} gave ${twin.tally.hash} on one host and ${line.tally.hash} on another`,
+      );
+    if (before !== undefined && line.last <= before.last) continue;
+    if (before !== undefined && line.first <= before.last) throw overlapOf(before, line);
+    blocks.push(line);
+    const { first } = before?.last === line.first - 1 ? covered.pop()! : line;
+    covered.push({ first, last: line.last });
   }
-  return mergeSeeds(campaign, lines);
+
+  const failures = failuresIn(all, ends, campaign.scenarios.length);
+  return { campaign, shards, ends, blocks, covered, failures, disagreements: [...disagreements] };
 }
 
-/**
- * Orders lines by their first seed, and then the longest range first, so that a nested range
- * follows the one that contains it.
- */
+/** A range that lies in another comes after it. */
 const inOrder = (a: SeedsLine, b: SeedsLine): number =>
   a.first - b.first || b.last - a.last || (a.tally.hash < b.tally.hash ? -1 : 1);
 
-function mergeSeeds(campaign: CampaignLine, lines: readonly SeedsLine[]): MergeResult {
-  const parts: Part[] = [];
-  const disagreements: string[] = [];
-  let before: SeedsLine | null = null;
-  for (const line of [...lines].sort(inOrder)) {
-    if (before !== null && line.first <= before.last) {
-      if (line.last > before.last) return refused(overlapOf(before, line));
-      if (line.first === before.first && line.last === before.last && disagree(line, before)) {
-        disagreements.push(
-          `seeds ${formatSeeds(line)} gave ${before.tally.hash} on one host and ${line.tally.hash} on another`,
-        );
-      }
-      continue;
-    }
+/** Names a run. The runs before the first seed share its unit. */
+export const runKey = ({ unit, seed }: UnitResult): string => `${unit} ${seed}`;
 
-    const { first, last } = line;
-    if (parts.at(-1)?.last !== first - 1) {
-      parts.push({ first, last, wallSeconds: 0, tally: new CampaignTally() });
+function failuresIn(
+  blocks: readonly SeedsLine[],
+  ends: readonly EndLine[],
+  scenarios: number,
+): UnitResult[] {
+  // What a shard says at its end replaces what it has said of the same run in a block.
+  const all = [...blocks.map(({ tally }) => tally), ...ends].flatMap(({ failures }) => failures);
+  const distinct = new Map(all.map((one) => [runKey(one), one]));
+  const sorted = [...distinct.values()].sort((a, b) => a.unit - b.unit);
+  const byShard = Map.groupBy(
+    sorted,
+    ({ unit }) => ends.find(({ last }) => unit < (last + 1) * scenarios) ?? unit,
+  );
+  return [...byShard.values()].flatMap((ofShard) => withoutRepeatsOfSearch(ofShard, scenarios));
+}
+
+function commonCampaign(lines: readonly CorpusLine[]): CampaignLine {
+  const campaigns = lines.filter((line) => line.type === 'campaign');
+  const [campaign] = campaigns;
+  if (campaign === undefined) throw new UsageError('These files hold no results.');
+  const other = campaigns.find(({ id }) => id !== campaign.id);
+  if (other !== undefined) throw differentCampaigns(differenceBetween(campaign, other));
+  const stray = lines.find(({ id }) => id !== campaign.id);
+  if (stray === undefined) return campaign;
+  throw new UsageError(
+    `Some results belong to campaign ${stray.id}, but none of these files has the line that describes that campaign.`,
+  );
+}
+
+/** Each seed reads other files, so only those that two shards have both read can be compared. */
+function assertSameFiles(lines: readonly CorpusLine[]): void {
+  const known = new Map<string, string>();
+  for (const line of lines) {
+    for (const [file, hash] of line.type === 'files' ? Object.entries(line.hashes) : []) {
+      if (known.getOrInsert(file, hash) !== hash)
+        throw differentCampaigns(`two versions of ${file}`);
     }
-    const part = parts.at(-1)!;
-    part.last = last;
-    part.wallSeconds += line.wallSeconds;
-    part.tally.add(line.tally);
-    before = line;
   }
-
-  const sums = parts.map((part) => sumOf(campaign, part));
-  const tally = new CampaignTally();
-  for (const sum of sums) tally.add(sum.tally);
-  const covered = parts.map(({ first, last }) => ({ first, last }));
-  const wallSeconds = parts.reduce((seconds, part) => seconds + part.wallSeconds, 0);
-  return { ok: true, merged: { campaign, tally, covered, sums, disagreements, wallSeconds } };
 }
 
-/** A range of seeds without gaps. */
-interface Part {
-  readonly first: number;
-  last: number;
-  wallSeconds: number;
-  readonly tally: CampaignTally;
-}
+const differentCampaigns = (what: string): UsageError =>
+  new UsageError(
+    `These are results of different campaigns (${what}), which cannot be merged. --results appends, so give each campaign new files.`,
+  );
 
-function sumOf({ id }: CampaignLine, { first, last, wallSeconds, tally }: Part): SeedsLine {
-  const rounded = Math.round(wallSeconds * 1000) / 1000;
-  const record = tally.record();
-  return {
-    corpus: CORPUS_FORMAT,
-    type: 'seeds',
-    id,
-    first,
-    last,
-    wallSeconds: rounded,
-    tally: record,
-  };
-}
-
-const disagree = (a: SeedsLine, b: SeedsLine): boolean => a.tally.hash !== b.tally.hash;
-
-const overlapOf = (before: SeedsLine, line: SeedsLine): string =>
-  `Seeds ${formatSeeds(before)} and ${formatSeeds(line)} overlap in part, so they cannot be added up. ` +
-  'Leave one of the two files out, and rerun the seeds that only that file contains.';
+const overlapOf = (before: SeedsLine, line: SeedsLine): UsageError =>
+  new UsageError(
+    `Seeds ${formatSeeds(before)} and ${formatSeeds(line)} overlap in part, so they cannot be added up. ` +
+      'Leave one of the two files out, and rerun the seeds that only that file contains.',
+  );
 
 function differenceBetween(a: CampaignLine, b: CampaignLine): string {
   const parts: [string, string, string][] = [
@@ -122,22 +119,7 @@ function differenceBetween(a: CampaignLine, b: CampaignLine): string {
     ['configs', a.config ?? '(none)', b.config ?? '(none)'],
   ];
   const found = parts.filter(([, left, right]) => left !== right);
-  const what =
-    found.length === 0
-      ? 'other scenarios or learned seeds'
-      : found.map(([name, left, right]) => `other ${name}: ${left} and ${right}`).join('; ');
-  return `These are results of different campaigns (${what}), which cannot be merged.`;
-}
-
-/** The parts of `whole` that are not covered. */
-export function missingFrom(whole: SeedRange, covered: readonly SeedRange[]): SeedRange[] {
-  const missing: SeedRange[] = [];
-  let next = whole.first;
-  for (const { first, last } of covered) {
-    if (first > next) missing.push({ first: next, last: Math.min(first - 1, whole.last) });
-    next = Math.max(next, last + 1);
-    if (next > whole.last) return missing;
-  }
-  if (next <= whole.last) missing.push({ first: next, last: whole.last });
-  return missing;
+  return found.length === 0
+    ? 'other scenarios or learned seeds'
+    : found.map(([name, left, right]) => `other ${name}: ${left} and ${right}`).join('; ');
 }

@@ -3,6 +3,7 @@ import { closeSync, writeSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 import { current } from '../../../../sim/src/index.ts';
 import { EXIT, sanitizeLine } from '../../../support/src/index.ts';
+import { inOwnTask } from '../machine/checks/promises.ts';
 import { describeEndless } from './endless-call.ts';
 import { installProbe } from './probe.ts';
 import { PublishedHandler, publishHandler } from './published-handler.ts';
@@ -10,7 +11,7 @@ import { PublishedHandler, publishHandler } from './published-handler.ts';
 export async function withWatchdog<T>(action: () => T): Promise<T> {
   // A handler that rests at a breakpoint is not endless.
   if (process.features.inspector && (await import('node:inspector')).url() !== undefined) {
-    return action();
+    return await inOwnTask(action);
   }
 
   const { memory } = new PublishedHandler();
@@ -26,7 +27,7 @@ export async function withWatchdog<T>(action: () => T): Promise<T> {
   const watchdog = new Worker(new URL('./watchdog.js', import.meta.url), { workerData: memory });
   watchdog.on('error', () => {});
   try {
-    return action();
+    return await inOwnTask(action);
   } finally {
     await watchdog.terminate();
   }

@@ -1,4 +1,4 @@
-/** Judges a campaign of `fuzz` that has ended, and formats its report. */
+/** Judges the records of `fuzz`, adds what only this process knows, and formats the report. */
 
 import { isMainThread } from 'node:worker_threads';
 import { vacuityGaps } from '../../../../sim/src/index.ts';
@@ -6,13 +6,11 @@ import { EXIT } from '../../../support/src/index.ts';
 import type { CampaignResult } from '../campaign/campaign.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import type { SampledRun } from '../campaign/sample.ts';
-import { formatSeeds, type SeedRange, seedsIn } from '../campaign/seeds.ts';
-import { CampaignTally, type TallyRecord } from '../campaign/tally.ts';
+import type { SeedRange, Shard } from '../campaign/seeds.ts';
 import type { UnitResult } from '../campaign/unit.ts';
-import { checkVacuity } from '../campaign/vacuity.ts';
-import { campaignVerdict } from '../campaign/verdict.ts';
-import { fullSeedsOf, strictnessOf, unusedWaiverNotes } from '../campaign/waivers.ts';
-import { runCommand } from '../reporters/campaign-progress.ts';
+import { fullSeedsOf } from '../campaign/waivers.ts';
+import { judge } from '../corpus/judge.ts';
+import type { CorpusLine } from '../corpus/line.ts';
 import type { CampaignReport } from '../reporters/campaign-report.ts';
 import { type Publication, type PublishFlags, publicationOf } from '../reporters/publication.ts';
 import type { Survey } from './survey.ts';
@@ -20,21 +18,19 @@ import { uncalledNote } from './uncalled.ts';
 
 export interface FuzzRequest extends Survey {
   readonly root: string;
+  readonly shard: Shard;
+  /** The seeds of this shard. */
   readonly seeds: SeedRange;
   readonly isOpenEnded: boolean;
   readonly flags: PublishFlags &
-    Pick<CampaignReport, 'learn' | 'steer'> & {
-      readonly failOnUntested?: boolean;
-      readonly shard?: string;
-    };
+    Pick<CampaignReport, 'learn' | 'steer'> & { readonly results?: string };
 }
 
 interface Ended {
   readonly request: FuzzRequest;
-  readonly result: Omit<CampaignResult, 'tally'> & { readonly tally: TallyRecord };
-  /** For a plain `fuzz`: its first seeds, which alone decide whether enough was tested. */
-  readonly deciding: TallyRecord | undefined;
-  readonly failures: readonly DetailedFailure[];
+  readonly records: readonly CorpusLine[];
+  readonly effort: Pick<CampaignResult, 'uncounted' | 'wallSeconds' | 'workers'>;
+  readonly details: readonly DetailedFailure[];
   /** The run to offer for a replay if the campaign has passed. */
   readonly example: UnitResult | undefined;
   /** The runs to repeat to find uncalled functions, if a protocol has passed the campaign. */
@@ -47,59 +43,31 @@ interface Ended {
 
 export async function conclude(ended: Ended): Promise<Publication> {
   if (!isMainThread) process.stdout.columns = ended.columns;
-  const { request, sample } = ended;
-  const { flags, calmTails } = request;
-  const report = reportOf(ended);
-  if (report.verdict.exit === EXIT.pass || report.verdict.exit === EXIT.vacuity) {
-    const uncalled = await uncalledNote(request, sample, Boolean(flags.verbose || flags.json));
-    report.result.tally.warn([...calmTails, ...uncalled, ...ended.unreached]);
+  const { request, details, example } = ended;
+  const { flags, words, scenarios } = request;
+  // Without a file of results, no merge can judge the shard.
+  const scope = request.shard.count > 1 && flags.results !== undefined ? 'part' : 'shard';
+  const judged = judge(ended.records, { scope, words, details });
+  const { tally } = judged.result;
+  const { exit } = judged.verdict;
+
+  if (exit === EXIT.pass || exit === EXIT.vacuity) {
+    const showsAll = Boolean(flags.verbose || flags.json);
+    tally.warn([...(await uncalledNote(request, ended.sample, showsAll)), ...ended.unreached]);
   }
-  return await publicationOf(report, flags);
-}
-
-function reportOf(ended: Ended): CampaignReport {
-  const { request, result: sent, failures, example } = ended;
-  const { scenarios, randomScenarios, expected, flags, root, seeds, isOpenEnded } = request;
-  const tally = new CampaignTally();
-  tally.add(sent.tally);
-  tally.warn(request.warnings);
-  const result = { ...sent, tally };
-
-  const deciding = new CampaignTally();
-  deciding.add(ended.deciding ?? sent.tally);
-  const vacuity = checkVacuity(randomScenarios, scenarios.length, deciding, expected);
-  const standard = {
-    strictness: strictnessOf(seedsIn(result.seeds), request.judged, flags),
-    waive: request.waive,
-    scenarios: request.judged,
-  };
-  const units = failures.map(({ unit }) => unit);
-  const verdict = campaignVerdict(result, units, vacuity, standard, deciding);
-  tally.warn(unusedWaiverNotes(verdict, standard));
-  const overview = isOpenEnded &&
-    verdict.exit === EXIT.pass &&
+  const overview = request.isOpenEnded &&
+    exit === EXIT.pass &&
     example && {
-      replay: runCommand(request, example),
-      isShort: seedsIn(result.seeds) < fullSeedsOf(request.judged),
-      gaps: randomScenarios > 0 ? vacuityGaps(tally, expected) : [],
+      replay: judged.lineOf(example),
+      isShort: tally.units < fullSeedsOf(request.judged) * scenarios.length,
+      gaps: request.areRandom.includes(true) ? vacuityGaps(tally, request.expected) : [],
     };
-
-  const rest = { first: result.seeds.last + 1, last: seeds.last };
-  return {
-    result,
-    failures,
-    ...(request.bundle && { known: request.known }),
-    vacuity,
-    verdict,
-    scenarios: scenarios.length,
-    root,
+  const report = {
+    ...judged,
+    result: { ...judged.result, ...ended.effort },
     ...(flags.learn !== undefined && { learn: flags.learn }),
     ...(flags.steer !== undefined && { steer: flags.steer }),
-    seeds: formatSeeds(result.seeds),
-    // Without --seeds no range was requested, so no seeds count as missing.
-    missing: isOpenEnded ? null : formatSeeds(rest),
-    isOpenEnded,
     ...(overview && { overview }),
-    lineOf: (run) => runCommand(request, run),
   };
+  return await publicationOf(report, flags);
 }

@@ -6,10 +6,9 @@ import { outlineOf } from '../campaign/outline.ts';
 import type { RemotePrograms } from '../programs/remote.ts';
 import { conclude } from './conclude.ts';
 import { explain, save } from './failures.ts';
-import { searchAlone } from './search-alone.ts';
 import { survey } from './survey.ts';
 
-const ERRANDS = { survey, searchAlone, outline: outlineOf, save, explain, conclude };
+const ERRANDS = { survey, outline: outlineOf, save, explain, conclude };
 
 export type ErrandName = keyof typeof ERRANDS;
 export type InputOf<Name extends ErrandName> = Parameters<(typeof ERRANDS)[Name]>[0];

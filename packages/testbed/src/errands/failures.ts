@@ -17,6 +17,7 @@ import type { UnitResult } from '../campaign/unit.ts';
 import { systemOf } from '../config/define.ts';
 import { runBundle } from '../config/load.ts';
 import type { BundledConfig } from '../config/locate.ts';
+import { inOwnTask } from '../machine/checks/promises.ts';
 import type { RemotePrograms } from '../programs/remote.ts';
 import { recordPlan } from '../report/record-run.ts';
 import { drawFailure } from '../report/write.ts';
@@ -57,7 +58,7 @@ export async function save(failed: Failed, programs?: RemotePrograms): Promise<S
   const own = programs ?? (await untouchedSystem(failed.bundle));
   const drawn = scenarioToPlan(loadScenario(source), unit.seed, planOptionsOf(own));
   const given = withCalls(drawn, unit);
-  const { result, story } = runWithStory(given, own);
+  const { result, story } = await inOwnTask(() => runWithStory(given, own));
   const plan = withFound(given, result);
   const bundle = programs ? { ...failed.bundle!, attachments: programs } : failed.bundle;
   const folder = shownPath(writeRunFolder(out, { source: source.file, plan, result, bundle }));
@@ -78,9 +79,9 @@ export async function explain(
   programs?: RemotePrograms,
 ): Promise<Pick<DetailedFailure, 'picture' | 'diagnosis' | 'test'>> {
   const own = programs ?? (await untouchedSystem(bundle));
-  const recording = recordPlan(plan, result.rule, own);
+  const recording = await inOwnTask(() => recordPlan(plan, result.rule, own));
   const runs = [{ name: 'raw', plan, replay, recording }] as const;
-  const picture = drawFailure(folder, runs, result.events, own, words);
+  const picture = await inOwnTask(() => drawFailure(folder, runs, result.events, own, words));
   const diagnosis = recording?.header.diagnosis;
   return { picture, diagnosis, test: bundle && testToKeep(diagnosis, bundle.file) };
 }

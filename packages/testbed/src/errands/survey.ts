@@ -21,8 +21,8 @@ import {
 
 export interface Survey extends BundledConfig {
   readonly scenarios: readonly ScenarioSource[];
-  /** The number of scenarios whose settings and faults are all chosen at random. */
-  readonly randomScenarios: number;
+  /** For each scenario: whether its settings and faults are all chosen at random. */
+  readonly areRandom: readonly boolean[];
   readonly expected: Expected;
   readonly known: readonly KnownFinding[];
   readonly waive: Waivers | undefined;
@@ -55,7 +55,7 @@ export async function survey({
     bundle,
     words,
     scenarios,
-    randomScenarios: parsed.filter(isFullyRandom).length,
+    areRandom: parsed.map(isFullyRandom),
     expected: expectedFrom(systemOf(config)),
     known: config?.known ?? [],
     waive: config?.waive,

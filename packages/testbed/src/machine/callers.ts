@@ -67,6 +67,11 @@ function isCaller(value: unknown): boolean {
   }
 }
 
+function hasImpossibleId(value: unknown): boolean {
+  const { id } = Object(value) as { readonly id?: unknown };
+  return typeof id === 'string' && !isCaller({ id });
+}
+
 /** Returns undefined if the generated value is not a valid caller, such as one with an empty id. */
 export function drawCaller(schema: Schema, draw: Draw, sources: Sources): unknown {
   const parsed = parseInput(schema, inputsOfCaller(schema)(draw, sources));
@@ -98,8 +103,9 @@ export function listedCallers(
       const listed: unknown[] = version.read('callers()', rows, time, (state) => [
         ...callers(state),
       ]);
-      const wrong = listed.findIndex((one) => !isCaller(one));
-      if (wrong < 0) return listed;
+      const wrong = listed.findIndex((one) => !isCaller(one) && !hasImpossibleId(one));
+      // Rows may have generated keys that no token could name, such as an empty text.
+      if (wrong < 0) return listed.filter(isCaller);
       throw new UserMistake(
         `callers of the config must return a list of objects with an id, but its list contains ${shown(listed[wrong])}`,
       );

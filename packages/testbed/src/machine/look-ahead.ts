@@ -135,11 +135,15 @@ const TIMES = [TIMER_HORIZON + 1e11, TIMER_HORIZON + 2e11, Date.UTC(2200, 0)];
  * Whether an operation behaves the same at two times before the dates in its input, but differently
  * once the time has passed those dates.
  */
-export function comparesTimeWithDate({ spec, state }: MemberState, request: Request): boolean {
+export function comparesTimeWithDate(
+  { spec, state }: MemberState,
+  request: Request,
+  times = TIMES,
+): boolean {
   const operation = operationNamed(spec, request[0]);
   if (operation === undefined) return false;
   try {
-    const outcomes = TIMES.map((time) => {
+    const outcomes = times.map((time) => {
       const copy = restored(state);
       const returned = perform(operation, copy, request, time);
       return returned instanceof Rejection
@@ -154,5 +158,8 @@ export function comparesTimeWithDate({ spec, state }: MemberState, request: Requ
   }
 }
 
-/** Whether a value holds a Date, or a text that begins with one. */
-export const hasDate = (value: unknown): boolean => /"\d{4}-\d\d-\d\d/.test(shown(value, Infinity));
+/** The Dates in a value, and the texts that are dates, in ms since 1970. */
+export const datesIn = (value: unknown): number[] =>
+  Array.from(shown(value, Infinity).matchAll(/"(\d{4}-\d\d-\d\d[^"]*)"/g), ([, text]) =>
+    Date.parse(text!),
+  );

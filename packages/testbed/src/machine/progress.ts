@@ -7,6 +7,7 @@ import type { HandlerCount } from '../../../../sim/src/index.ts';
 import type { Answer, Request, Spec } from '../../../machine/src/index.ts';
 import { withCodes } from '../campaign/untested.ts';
 import type { MachineStep } from './step.ts';
+import { TextFields } from './text-fields.ts';
 
 /** A state, with the version of the definition that it belongs to. */
 export interface MemberState {
@@ -33,6 +34,7 @@ export class Progress {
    */
   readonly #ofEarlier = new Map<Count, { accepted: number; rejected: number }>();
   readonly #codes = new Map<Count, Set<string>>();
+  readonly #texts = new Map<string, TextFields>();
   #position = 0;
   /** This is false while a member takes a step that another member has already taken. */
   #isNew = true;
@@ -49,6 +51,8 @@ export class Progress {
     const counts = { accepted: 0, rejected: 0 };
     for (const name of commands.keys())
       this.#operations.set(name, { kind: 'command', name, ...counts });
+    for (const [name, { isInternal }] of commands)
+      if (!isInternal) this.#texts.set(name, new TextFields(name));
     for (const name of queries.keys())
       this.#operations.set(name, { kind: 'query', name, ...counts });
     for (const name of timers.keys()) this.#timers.set(name, { kind: 'timer', name, ...counts });
@@ -59,7 +63,7 @@ export class Progress {
   }
 
   get handlers(): HandlerCount[] {
-    return [
+    const handlers = [
       ...this.#operations.values(),
       ...this.#timers.values(),
       ...this.#migrations.values(),
@@ -74,6 +78,7 @@ export class Progress {
       };
       return withCodes(count, this.#codes.get(one) ?? []);
     });
+    return [...handlers, ...this.#texts.values().flatMap(({ counts }) => counts)];
   }
 
   /** Returns undefined for an operation that only the earlier version has. */
@@ -120,7 +125,10 @@ export class Progress {
   answered(step: MachineStep, answer: Answer | null, isEarlier = false): void {
     const count = 'request' in step ? this.#operations.get(step.request[0]) : undefined;
     const code = answer?.[1];
-    this.#add(count, code === undefined ? 'accepted' : 'rejected', isEarlier);
+    const outcome = code === undefined ? 'accepted' : 'rejected';
+    this.#add(count, outcome, isEarlier);
+    if ('request' in step && !isEarlier)
+      this.#texts.get(step.request[0])?.take(step.request, outcome);
     if (count !== undefined && code !== undefined && !isEarlier)
       this.#codes.set(count, (this.#codes.get(count) ?? new Set<string>()).add(code));
   }

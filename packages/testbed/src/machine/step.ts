@@ -19,7 +19,7 @@ import {
   type Request,
 } from '../../../machine/src/index.ts';
 import { RESULT } from './checks/hooks.ts';
-import { noticingPromises } from './checks/promises.ts';
+import { ignoringPromises } from './checks/promises.ts';
 import { showRequest, showReturned } from './view.ts';
 
 /** The outcome of a step must depend only on the step and the state. */
@@ -42,7 +42,7 @@ export function takeStep(machine: DefinedMachine, step: MachineStep): Answer | n
     untaken = null;
     return firstExecution(() => takeStep(machine, step));
   }
-  return noticingPromises(() => {
+  return ignoringPromises(() => {
     if (step.kind === 'command') return machine.apply(step.request, step);
     if (step.kind === 'query') return machine.query(step.request, step);
     machine.onTime(step.time);

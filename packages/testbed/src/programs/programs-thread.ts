@@ -26,7 +26,7 @@ const { waitAsync } = Atomics as unknown as {
 export class ProgramsThread {
   readonly #work = new MessageChannel();
   readonly #errors = new MessageChannel();
-  readonly #signal = new Int32Array(new SharedArrayBuffer(8));
+  readonly #signal = new Int32Array(new SharedArrayBuffer(12));
   readonly #guard: Worker;
   isClosed = false;
 
@@ -84,8 +84,8 @@ export class ProgramsThread {
         receiveMessageOnPort(this.#work.port1) ?? receiveMessageOnPort(this.#errors.port1);
       if (received !== undefined) return received.message as Answer | Progress;
       if ((yield limit) !== 'timed-out' || signal[1] !== steps) continue;
-      const error = `a program has run for over ${limit / 1000} s without returning to the event loop. Look for an endless loop.`;
-      return { error, isUsage: true };
+      const error = `has run for over ${limit / 1000} s without returning to the event loop. Look for an endless loop`;
+      return { error, host: signal[2]! };
     }
     return { error: 'the run was abandoned' };
   }

@@ -16,7 +16,7 @@ import type {
 import type { ProgramsConfig } from '../../../programs/src/index.ts';
 import { impossibleFaults, machinesOf } from '../../../programs/src/index.ts';
 import type { Attached, Attachments } from '../../../support/src/index.ts';
-import { UsageError } from '../../../support/src/index.ts';
+import { EndlessProgram, UsageError } from '../../../support/src/index.ts';
 import { type OnProgress, ProgramsThread } from './programs-thread.ts';
 import { changedSince, type Location } from './project.ts';
 import { withSplitAdvice } from './split-writes.ts';
@@ -35,6 +35,8 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   location: Location | null = null;
   /** For the warning about a slow run: which hosts keep exchanging messages, or null if unknown. */
   exchange: string | null = null;
+  /** The hashes of the files that a campaign's runs have read, by path. Copies share them. */
+  filesRead = new Map<string, string>();
   readonly #config: ProgramsConfig;
   readonly #bundle: Work['bundle'];
   /** The recorded replies of real servers, by `keyOf` a plan. */
@@ -61,7 +63,9 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
    * Returns a copy with its own worker thread, started on first use, so that both can run at once.
    */
   withOwnThread(): RemotePrograms {
-    return new RemotePrograms(this.#config, this.#bundle);
+    const copy = new RemotePrograms(this.#config, this.#bundle);
+    copy.filesRead = this.filesRead;
+    return copy;
   }
 
   /** Runs a plan. Observers receive its faults in order, but only after the run has ended. */
@@ -104,7 +108,9 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
         if ('exchange' in progress) this.exchange = progress.exchange;
       },
     );
-    return unwrap<RunAnswer>(answer).result;
+    const { result, filesRead = [] } = this.#unwrap<RunAnswer>(answer);
+    for (const [file, hash] of filesRead) this.filesRead.set(file, hash);
+    return result;
   }
 
   /** Ends the thread. The next request starts one that has run nothing. */
@@ -155,18 +161,23 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   }
 
   #request<T>(request: Request, onProgress?: OnProgress): T {
-    return unwrap(this.#thread().ask(request, onProgress));
+    return this.#unwrap(this.#thread().ask(request, onProgress));
   }
 
   #thread(): ProgramsThread {
     if (this.#started?.isClosed !== false) this.#started = new ProgramsThread(this.#bundle);
     return this.#started;
   }
-}
 
-function unwrap<T>(answer: Answer): T {
-  if (!('error' in answer)) return answer.value as T;
-  throw answer.isUsage === true ? new UsageError(answer.error) : new Error(answer.error);
+  #unwrap<T>(answer: Answer): T {
+    if (!('error' in answer)) return answer.value as T;
+    if ('host' in answer) {
+      const name = this.machines[answer.host - 1];
+      const other = answer.host > 0 ? 'a client' : 'a program';
+      throw new EndlessProgram(`${name ? `the program on ${name}` : other} ${answer.error}`);
+    }
+    throw answer.isUsage === true ? new UsageError(answer.error) : new Error(answer.error);
+  }
 }
 
 /** What a plan expects changes only the verdict of its run. */

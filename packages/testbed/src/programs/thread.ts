@@ -92,6 +92,7 @@ let runs = 0;
 /** Shows the caller that this thread is not stuck. */
 function countStep(): void {
   signal[1]! += 1;
+  signal[2] = 0;
 }
 
 let rules: ReturnType<typeof freshRules> | null = null;
@@ -135,6 +136,9 @@ async function executeOnce(request: RunRequest, sendsTrace = true): Promise<RunA
   const faults: FaultEvent[] = [];
   const system = new ProgramsSystem(plan, { ...loaded, ...(links && { servers: links }) }, options);
   const { world } = system;
+  world.onEnter = ({ id }) => {
+    signal[2] = id;
+  };
   const onFault = (...fault: FaultEvent['fault']): void =>
     void faults.push({ at: world.now, fault });
   const range = rangeOf(options.record?.trace);
@@ -199,7 +203,10 @@ async function valueFor(request: Request): Promise<unknown> {
   loading ??= load();
   const { files, servers } = await loading;
   if ('prepare' in request) return await servers.prepare();
-  if (!('attachmentsOf' in request)) return await execute(request);
+  if (!('attachmentsOf' in request)) {
+    const ran = await execute(request);
+    return request.isOfCampaign ? { ...ran, filesRead: files.takeHashes() } : ran;
+  }
 
   const { attachmentsOf: plan } = request;
   if (JSON.stringify(plan) !== lastPlan) await execute({ plan, options: {}, isRecorded: false });

@@ -11,7 +11,10 @@ import type { Bundle } from '../../../support/src/index.ts';
 
 export interface Work {
   readonly bundle: Pick<Bundle, 'file' | 'module'>;
-  /** Shared memory: 1 when an answer has been posted, then a count of the steps of all runs. */
+  /**
+   * Shared memory: 1 when an answer has been posted, a count of the steps of all runs, and the id
+   * of the host whose program is running, or 0.
+   */
   readonly signal: Int32Array;
 }
 
@@ -59,6 +62,8 @@ export interface RunAnswer {
   readonly result: RunResult;
   readonly faults: readonly FaultEvent[];
   readonly recording: Recording | null;
+  /** For a campaign: the hashes of the files that this thread has not reported yet, by path. */
+  readonly filesRead?: readonly (readonly [string, string])[];
 }
 
 export type Answer =
@@ -67,4 +72,6 @@ export type Answer =
       /** Set if a program has changed built-in objects for good, and the thread ends. */
       readonly isLast: boolean;
     }
-  | { readonly error: string; readonly isUsage?: boolean };
+  | { readonly error: string; readonly isUsage?: boolean }
+  /** What the program on this host has done in place of returning. */
+  | { readonly error: string; readonly host: number };

@@ -8,6 +8,12 @@ import { mostFrequent, number, plural, unwrapped } from './layout.ts';
 
 const UNTESTED_SHOWN = 12;
 
+const GIVE_EXAMPLES =
+  'If generated inputs cannot get past the checks of a handler, give it valid ones: examples: [...]';
+
+const isAlwaysRejected = ({ kind, sentence, waived }: Untested): boolean =>
+  (kind === 'command' || kind === 'query') && !waived && sentence.includes('was never accepted');
+
 export const untestedText = ({ sentence, waived }: Untested): string =>
   sanitizeLine(
     waived === undefined ? `not tested: ${sentence}` : `waived: ${sentence} (${waived})`,
@@ -21,6 +27,7 @@ export function untestedLines(parts: readonly Untested[], isVerbose: boolean): s
   const more = untested.length - shown.length;
   const lines = shown.map(untestedText);
   if (more > 0) lines.push(`not tested: ${plural(more, 'other part')} (--verbose)`);
+  if (parts.some(isAlwaysRejected)) lines.push(GIVE_EXAMPLES);
   return [...lines.map((line) => yellow(line)), ...waiverLines(parts).map(unwrapped)];
 }
 

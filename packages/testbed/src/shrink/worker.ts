@@ -7,6 +7,7 @@ import type { ShrinkProgress } from '../../../../sim/src/index.ts';
 import { systemOf } from '../config/define.ts';
 import { globalState, loadsOtherModules } from '../config/global-state.ts';
 import { runBundle } from '../config/load.ts';
+import { inOwnTask } from '../machine/checks/promises.ts';
 import { findSmallest, samplesFor } from './shrink-run.ts';
 import type { ShrinkMessage, ShrinkWork } from './work.ts';
 
@@ -22,9 +23,11 @@ const options = {
   onProgress: (progress: ShrinkProgress) => post({ progress, smallest: {} }),
 };
 
-function sampleSeeds(smallest: NonNullable<typeof shrunk>, own: typeof options.own): void {
+function sampleSeeds(smallest: NonNullable<typeof shrunk>, own: typeof options.own): Promise<void> {
   post({ smallest: {}, beginsSampling: true });
-  for (const sample of samplesFor(smallest, plan, failure, own)) post({ smallest: { sample } });
+  return inOwnTask(() => {
+    for (const sample of samplesFor(smallest, plan, failure, own)) post({ smallest: { sample } });
+  });
 }
 
 /**
@@ -34,16 +37,19 @@ function sampleSeeds(smallest: NonNullable<typeof shrunk>, own: typeof options.o
  */
 async function sampleAfresh(smallest: NonNullable<typeof shrunk>): Promise<void> {
   if (globalState() !== pristine) return;
-  if (config === null || plan.workload.kind === 'programs') sampleSeeds(smallest, options.own);
+  if (config === null || plan.workload.kind === 'programs')
+    await sampleSeeds(smallest, options.own);
   else if (!loadsOtherModules(config)) {
     const fresh = await runBundle(config, 'seeds').catch(() => null);
-    if (fresh !== null) sampleSeeds(smallest, systemOf(fresh, wanted));
+    if (fresh !== null) await sampleSeeds(smallest, systemOf(fresh, wanted));
   }
 }
 
 if (shrunk === undefined) {
-  const smallest = findSmallest(plan, failure, options, (smaller) => post({ smallest: smaller }));
+  const smallest = await inOwnTask(() =>
+    findSmallest(plan, failure, options, (smaller) => post({ smallest: smaller })),
+  );
   post({ smallest: { timed: undefined, ...smallest } });
   if (smallest.plan.calls === undefined) await sampleAfresh(smallest);
-} else sampleSeeds(shrunk, options.own);
+} else await sampleSeeds(shrunk, options.own);
 post({ smallest: {}, isLast: true });

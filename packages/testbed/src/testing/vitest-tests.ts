@@ -4,7 +4,11 @@
  */
 
 import { afterAll, describe, type TestContext, test } from 'vitest';
-import { isUndecidedHistory, type ScenarioInput } from '../../../../sim/src/index.ts';
+import {
+  isBrokenAfterLimit,
+  isUndecidedHistory,
+  type ScenarioInput,
+} from '../../../../sim/src/index.ts';
 import { packageManager, shellWord, shownPath } from '../../../support/src/index.ts';
 import { assertPass } from './failure-message.ts';
 import {
@@ -59,8 +63,10 @@ function declareTests(runs: readonly SeedRun[], timeout: number): void {
       // Not awaited: Vitest does that itself, and an await here could let a timeout hide the
       // failure.
       void annotate(`seed ${seed}, hash ${result.hash}`, 'seedraft');
-      if (result.verdict === 'inconclusive' && !isUndecidedHistory(result.reason ?? ''))
-        skip(`not decided: ${result.reason}`);
+      const mayHoldBug = [isUndecidedHistory, isBrokenAfterLimit].some((is) =>
+        is(result.reason ?? ''),
+      );
+      if (result.verdict === 'inconclusive' && !mayHoldBug) skip(`not decided: ${result.reason}`);
       if (known !== null) skip(known);
       if (result.verdict !== 'pass') assertPass(result, details());
     });

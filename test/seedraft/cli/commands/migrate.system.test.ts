@@ -6,7 +6,7 @@ import { getHeapStatistics } from 'node:v8';
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, test } from 'vitest';
 import { checkedInvariants } from '../../../../packages/seedraft/src/cli/commands/migrate-preview.ts';
-import { spyOn, terminalWithMember } from './terminal.ts';
+import { terminalWithMember } from './terminal.ts';
 
 const STATE = "users: table().index('age', (user) => user.age), notes: table(), total: 0";
 
@@ -171,8 +171,7 @@ describe('a backup with tables', () => {
     );
   });
 
-  test('skips the invariants with a warning if the rows would not fit into the heap', () => {
-    const written = spyOn(process.stderr, 'write').mockReturnValue(true);
+  test('fails for the invariants, as not tested, if the rows would not fit into the heap', () => {
     const mebibytes = Math.ceil(getHeapStatistics().heap_size_limit / 2 ** 20);
     const check = (invariants) => {
       const machine = defineMachine({
@@ -182,9 +181,9 @@ describe('a backup with tables', () => {
       });
       return checkedInvariants(machine(), [], mebibytes * 2 ** 20, []);
     };
-    expect([check({}), check({ never: () => false })]).toEqual([[], []]);
-    expect(written.mock.calls).toEqual([
-      [expect.stringContaining(`--max-old-space-size=${20 * mebibytes}.`)],
+    expect(check({})).toEqual({ checked: [], untested: [] });
+    expect(check({ never: () => false }).untested).toMatchObject([
+      { fails: true, sentence: expect.stringContaining(`--max-old-space-size=${20 * mebibytes}`) },
     ]);
   });
 });

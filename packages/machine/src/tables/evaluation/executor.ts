@@ -91,7 +91,10 @@ export class Executor {
   declarations: Declarations;
   readonly tuning: Tuning;
   /** This hook wraps each task. The simulator uses it to seed the clock and randomness. */
-  around: (task: Task, run: () => Outcome) => Outcome = (_, run) => run();
+  around: (task: Task, run: (onBegin?: (begun: Transaction) => void) => Outcome) => Outcome = (
+    _,
+    run,
+  ) => run();
   /** Tells whether the running task has passed its deadline. It is set only during a job. */
   isLate: TransactionContext['isLate'];
   readonly #state: object;
@@ -106,7 +109,7 @@ export class Executor {
     this.declarations = declarationsOf(spec, initial);
     this.#state = stateFor(this.declarations, () => {
       if (this.#running !== null) return this.#running;
-      throw new Error('the state can be used only until its handler returns');
+      return Transaction.refuseLateUse('the state can be used only until its handler returns');
     });
   }
 
@@ -161,7 +164,11 @@ export class Executor {
       uncheckedIndexes,
       isLate,
     };
-    return this.around(task, () => this.#transact(task, new Transaction(context)));
+    return this.around(task, (onBegin) => {
+      const transaction = new Transaction(context);
+      onBegin?.(transaction);
+      return this.#transact(task, transaction);
+    });
   }
 
   #transact(task: Task, transaction: Transaction): Outcome {

@@ -94,6 +94,10 @@ export class TableRows {
     }
   }
 
+  get objects(): unknown[] {
+    return Array.from(this.#cells.values(), ({ value }) => value);
+  }
+
   get size(): number {
     const count = this.#transaction.read(this.#table.layout.count);
     return (count === undefined ? 0 : (decodeOrThrow(count) as number)) + this.#added;

@@ -45,6 +45,16 @@ export interface Change {
 const WRITE_OVERHEAD = 8;
 
 export class Transaction {
+  /** The simulator sets this to learn of such a use even if the user's code catches its error. */
+  static onLateUse: ((error: Error) => void) | null = null;
+
+  /** Refuses a use of the state after its handler has returned. */
+  static refuseLateUse(message: string): never {
+    const error = new Error(message);
+    Transaction.onLateUse?.(error);
+    throw error;
+  }
+
   readonly context: TransactionContext;
   /**
    * The first error that a table threw. It fails the transaction even if the handler catches it.
@@ -174,7 +184,13 @@ export class Transaction {
 
   assertOpen(): void {
     if (this.failure !== null) throw this.failure.thrown;
-    if (!this.#isOpen) throw new Error('this iterator belongs to a handler that has returned');
+    if (!this.#isOpen)
+      Transaction.refuseLateUse('this iterator belongs to a handler that has returned');
+  }
+
+  /** The rows and fields that the handler has got, and could still change. */
+  get objects(): unknown[] {
+    return [this.#fields?.value, ...this.#tables.values().map((rows) => rows.objects)];
   }
 
   close(): void {

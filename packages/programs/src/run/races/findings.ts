@@ -92,6 +92,8 @@ function effectOfRetry({ nearest, differences }: Failure): string {
 function headline({ kind, steps }: Race, failure: Failure, { crash, schedule }: Trial): string {
   const { cause, differences } = failure;
   const [one, other] = steps.map(({ name }) => `"${name}"`);
+  if (kind === 'retry' && cause === 'crash')
+    return `${one} crashes ${crash!.split(' ')[0]} if its connection breaks`;
   if (kind === 'retry')
     return `${one} ${effectOfRetry(failure)} if it is repeated after its answer was lost`;
   const how = schedule.isConcurrent ? 'at once' : 'in turn';

@@ -75,13 +75,17 @@ export const judge: Judge = (trial, sequences, isAllowed) => {
   return isEqual ? null : state;
 };
 
-/** A request and its retry must do what one request does, or nothing if both fail. */
+/** A request and its retry must do what one request does, or nothing if both fail, and crash no service. */
 export const judgeRetry: Judge = (trial, sequences) => {
   const masks = new Masks(sequences);
   const singles = sequences.filter(({ start }) => start === trial.start);
   const candidates = trial.replies.some(isOk) ? singles : [...singles, withoutRequests(trial)];
   const state = findNearest(candidates, (one) => masks.differences(trial, one));
-  return state.differences.length === 0 ? null : state;
+  if (state.differences.length > 0) return state;
+  // A service may exit by itself when it has lost its database.
+  return trial.crash === null || trial.crash.endsWith(' exits')
+    ? null
+    : { ...state, cause: 'crash' };
 };
 
 export function findBreakdown({ crash, replies }: Trial): 'crash' | 'no answer' | null {

@@ -131,6 +131,7 @@ interface ChaosInput {
   readonly plan: Plan;
   readonly network: Partial<NetworkKnobs>;
   readonly hasSlowCallers?: boolean;
+  readonly needsFaults: boolean;
 }
 
 async function chaos(names: readonly string[], flags: ChaosFlags): Promise<number> {
@@ -165,7 +166,7 @@ async function chaos(names: readonly string[], flags: ChaosFlags): Promise<numbe
 }
 
 async function execute(
-  { plan, network, hasSlowCallers = false }: ChaosInput,
+  { plan, network, hasSlowCallers = false, needsFaults }: ChaosInput,
   {
     apis,
     machine,
@@ -186,6 +187,7 @@ async function execute(
       apis,
       machine,
       hasSlowCallers,
+      needsFaults,
       folder,
       signal,
       onEvent: (line) => isQuiet || status.print(dim(sanitizeLine(line))),
@@ -201,7 +203,7 @@ async function execute(
   const { histories } = folder;
   const report = { scenario, seed, result, folder: shownPath(folder.path), histories, machine };
   folder.writeEnd(chaosJson(report), result.story);
-  if (result.verdict === 'pass' && !flags.save) folder.dropEvidence();
+  if (['pass', 'untested'].includes(result.verdict) && !flags.save) folder.dropEvidence();
   else if (folder.dropSecretData())
     note(
       "The members' data holds a secret, so it is not kept. To keep it outside of the run folder, add --data chaos-data.",
@@ -225,7 +227,12 @@ function randomRun(seed: string, flags: ChaosFlags, hasTables: boolean): ChaosIn
   const classes = parseClasses(flags.faults, hasTables);
   const scheduled = classes.filter((name) => name !== SLOW_CLASS);
   const faults = drawSchedule(seed, scheduled, plan.duration, every * 1000);
-  return { plan: { ...plan, faults }, network: {}, hasSlowCallers: classes.includes(SLOW_CLASS) };
+  return {
+    plan: { ...plan, faults },
+    network: {},
+    hasSlowCallers: classes.includes(SLOW_CLASS),
+    needsFaults: classes.length > 0,
+  };
 }
 
 function parseState(text = 'memory'): 'memory' | 'disk' {
@@ -323,8 +330,12 @@ function scenarioRuns(
   return scenarios.map((scenario) => ({
     plan: chaosPlan(scenario, seed),
     network: networkOf(scenario),
+    needsFaults: scenario.faults.length > 0 && !waivesFault(scenario),
   }));
 }
+
+const waivesFault = ({ waive = {} }: Scenario): boolean =>
+  Object.keys(waive).some((item) => item.startsWith('fault '));
 
 function networkOf({ network: { latency, drop } }: Scenario): Partial<NetworkKnobs> {
   return { ...(latency !== undefined && { latency }), ...(drop !== undefined && { drop }) };
@@ -342,7 +353,14 @@ function dataFolder(data: string | undefined): string | null {
 // --- the result
 
 /** Exit codes, from most to least severe. */
-const SEVERITY = [EXIT.safety, EXIT.liveness, EXIT.interrupted, EXIT.inconclusive, EXIT.pass];
+const SEVERITY = [
+  EXIT.safety,
+  EXIT.liveness,
+  EXIT.interrupted,
+  EXIT.inconclusive,
+  EXIT.vacuity,
+  EXIT.pass,
+];
 
 function worstExitCode(reports: readonly ChaosReport[]): number {
   const exits = new Set(reports.map(({ result }) => result.exit));

@@ -10,6 +10,7 @@ import {
   explanationNdjson,
   explanationText,
   historyEvents,
+  inOwnTask,
   shivizLog,
   systemOf,
   verdictExit,
@@ -65,9 +66,11 @@ async function explainRun(name: string, flags: ExplainFlags): Promise<number> {
   const { plan, activeConfig } = one;
 
   // A scenario that documents a known-bad configuration is explained like any other failure.
-  const { result, recording } = record(
-    { ...plan, expect: 'pass' },
-    { record: { history: true }, own: systemOf(activeConfig.config, one.finding) },
+  const { result, recording } = await inOwnTask(() =>
+    record(
+      { ...plan, expect: 'pass' },
+      { record: { history: true }, own: systemOf(activeConfig.config, one.finding) },
+    ),
   );
   compareWithRecorded(one, result);
 

@@ -40,7 +40,10 @@ export function addFuzz(program: CliCommand): void {
       'real-time limit for a single run; a run that exceeds it stops the campaign; 0 disables the limit',
       DEFAULT_UNIT_TIMEOUT,
     )
-    .option('--shard <i/n>', 'run the i-th of n parts of the seed range')
+    .option(
+      '--shard <i/n>',
+      'run the i-th of n parts of --seeds, or without it, seeds that no other shard runs',
+    )
     .option(
       '--root <text>',
       'prefix for the seeds; a new prefix gives new runs; "random" picks one and prints it',
@@ -61,6 +64,7 @@ export function addFuzz(program: CliCommand): void {
       ['fuzz swarm --seeds 3000 --shard 2/3 --results 2.ndjson', 'on one of three hosts'],
       ['fuzz members --seeds 20', 'the real server code on simulated sockets and disks'],
       ['fuzz --root random --for 8h', 'fresh seeds, all night'],
+      ['fuzz --root n417 --for 8h --shard 2/3 --results 2.ndjson', 'the same on three hosts'],
       ['fuzz swarm --learn seeds.json --root random --for 1h', 'collect high-coverage seeds'],
       ['fuzz swarm --steer seeds.json', 'run those seeds first'],
     )

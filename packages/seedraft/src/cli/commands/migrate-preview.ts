@@ -10,7 +10,7 @@ import {
   toJson,
 } from '../../../../machine/src/index.ts';
 import { sanitizeLine, timeLimit } from '../../../../support/src/index.ts';
-import { plural } from '../../../../testbed/src/index.ts';
+import { plural, type Untested } from '../../../../testbed/src/index.ts';
 import { warn } from '../output.ts';
 
 /** In ms. */
@@ -62,27 +62,31 @@ export function previewJson({ example, lostValues, ...counts }: Preview): object
   };
 }
 
-/** Warns of those that it cannot check, and leaves them out. Throws SnapshotError. */
+/** Returns those that it cannot check as `untested`. Throws SnapshotError. */
 export function checkedInvariants(
   machine: TableMachine,
   chunks: Iterable<unknown>,
   bytes: number,
   changedIndexes: readonly string[],
-): CheckedInvariant[] {
-  if (machine.spec.invariants.size === 0) return [];
+): { readonly checked: CheckedInvariant[]; readonly untested: Untested[] } {
+  const unchecked = (name: string, why: string): Untested => {
+    const sentence = `the invariant "${name}" was not checked, since ${why}`;
+    return { kind: 'rule', name, item: `rule ${name}`, sentence, fails: true };
+  };
+  const names = [...machine.spec.invariants.keys()];
   const heap = HEAP_PER_BYTE * bytes;
-  if (heap > getHeapStatistics().heap_size_limit) {
-    warn(
-      `the invariants are not checked, since that needs all rows in memory. If you have enough, set NODE_OPTIONS=--max-old-space-size=${Math.ceil(heap / 2 ** 20)}.`,
-    );
-    return [];
+  if (names.length === 0 || heap > getHeapStatistics().heap_size_limit) {
+    const why = `that needs all rows in memory. If you have enough, set NODE_OPTIONS=--max-old-space-size=${Math.ceil(heap / 2 ** 20)}`;
+    return { checked: [], untested: names.map((name) => unchecked(name, why)) };
   }
   const all = checkInvariants(machine, chunks, changedIndexes, timeLimit(INVARIANT_TIMEOUT));
-  for (const { name } of all.filter(({ outcome }) => outcome === 'timeout')) {
-    const why = `it has not returned within ${INVARIANT_TIMEOUT / 1000} s`;
-    warn(sanitizeLine(`the invariant "${name}" is not checked: ${why}.`));
-  }
-  return all.filter(({ outcome }) => outcome !== 'timeout');
+  const why = `it has not returned within ${INVARIANT_TIMEOUT / 1000} s. Let it read fewer rows`;
+  return {
+    checked: all.filter(({ outcome }) => outcome !== 'timeout'),
+    untested: all.flatMap(({ name, outcome }) =>
+      outcome === 'timeout' ? unchecked(name, why) : [],
+    ),
+  };
 }
 
 /** Returns null if it holds. Without a migration, the backup itself breaks the invariant. */

@@ -36,7 +36,7 @@ import {
   timeLimit,
   UsageError,
 } from '../../../../support/src/index.ts';
-import { plural } from '../../../../testbed/src/index.ts';
+import { plural, untestedText, verdictExit } from '../../../../testbed/src/index.ts';
 import type { CliCommand } from '../command.ts';
 import { note, out, outObject, warn } from '../output.ts';
 import { holdBackup } from '../shared/local-backup.ts';
@@ -66,7 +66,7 @@ export function addMigrate(program: CliCommand): void {
         'version, shows what it changes, and checks the invariants on the migrated rows. ' +
         'On a backup of a definition without tables, converts each Map to the table of ' +
         'its name. The backup itself is never changed. ' +
-        'Exits with 1 if a row cannot be migrated, or an invariant does not hold.',
+        'Exits with 1 if a row cannot be migrated, or an invariant does not hold, and with 14 if one could not be checked.',
     )
     .argument('<backup>', 'a backup file or s3://BUCKET/KEY')
     .use(addEndpointOption)
@@ -157,7 +157,12 @@ function dryRun(
   previews.forEach(warnOfLostValues);
 
   const chunks = { [Symbol.iterator]: open };
-  const checked = checkedInvariants(machine, chunks, backup.chunks.size, changedIndexes);
+  const { checked, untested } = checkedInvariants(
+    machine,
+    chunks,
+    backup.chunks.size,
+    changedIndexes,
+  );
   const broken = checked.flatMap((one) => describeBroken(one, from !== to) ?? []);
   if (broken.length > 0 && from === to)
     broken.push(
@@ -165,16 +170,29 @@ function dryRun(
     );
   if (broken.length > 0) return failed(broken.join('\n'), flags);
 
+  const exit = verdictExit({ verdict: 'pass', untested });
   if (flags.json) {
     const [changes, invariants] = [previews.map(previewJson), checked.map(({ name }) => name)];
-    outObject({ passed: true, from, to, rows, changedIndexes, dropped, changes, invariants });
+    const passed = exit === EXIT.pass;
+    outObject({
+      passed,
+      from,
+      to,
+      rows,
+      changedIndexes,
+      dropped,
+      changes,
+      invariants,
+      ...(!passed && { untested }),
+    });
   } else {
     const versions = from === to ? `of version ${to}` : `from version ${from} to ${to}`;
     const subject = from === to ? 'The rows' : 'The migrated rows';
     if (checked.length > 0) out(`${subject} keep ${plural(checked.length, 'invariant')}.`);
     out(`The dry run ${versions} has passed on ${plural(rows, 'row')}.`);
+    for (const part of untested) out(`FAIL ${untestedText(part)}`);
   }
-  return EXIT.pass;
+  return exit;
 }
 
 async function convert(

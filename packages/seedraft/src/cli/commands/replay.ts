@@ -14,8 +14,10 @@ import {
   wholeNumber,
 } from '../../../../support/src/index.ts';
 import {
+  type ActiveConfig,
   agreementOf,
   configNeeded,
+  inOwnTask,
   lacksConfig,
   type RunFolder,
   readRunFolder,
@@ -73,6 +75,10 @@ function breakpointOf(text: string | undefined, { plan, record }: RunFolder): nu
 
 async function replay(path: string, flags: ReplayFlags): Promise<number> {
   const activeConfig = await configForRun(path, flags.config, 'replay');
+  return await inOwnTask(() => replayWith(activeConfig, path, flags));
+}
+
+function replayWith(activeConfig: ActiveConfig, path: string, flags: ReplayFlags): number {
   const { config, bundle, words } = activeConfig;
   const kept = readRunFolder(path, bundle);
 

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { commandLine, EXIT, shownPath } from '../../../../support/src/index.ts';
 import {
   type ActiveConfig,
+  inOwnTask,
   RECORD_FILE,
   REPORT_FILE,
   readRecordedRun,
@@ -48,10 +49,11 @@ export function addReport(program: CliCommand): void {
 
 async function report(name: string, flags: ReportFlags): Promise<number> {
   const one = await selectRun(name, flags, 'report');
-  const drawn =
+  const drawn = await inOwnTask(() =>
     one.folder === null
       ? [scenarioRun(one, flags.seed!)]
-      : folderRuns(one.folder, one.activeConfig);
+      : folderRuns(one.folder, one.activeConfig),
+  );
   if (drawn === null) return EXIT.nondeterminism;
   const file =
     one.folder === null

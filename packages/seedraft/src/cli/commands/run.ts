@@ -20,6 +20,7 @@ import {
   drawFailure,
   findConfig,
   findScenarios,
+  inOwnTask,
   type KeptRun,
   knownNotes,
   loadScenario,
@@ -117,7 +118,7 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
   const own = systemOf(config);
   const execute = () => followRun(drawn, own, flags);
   const isMachine = config !== null && 'machine' in config;
-  const { result: ran, story } = isMachine ? await withWatchdog(execute) : execute();
+  const { result: ran, story } = isMachine ? await withWatchdog(execute) : await inOwnTask(execute);
   const plan = withFound(drawn, ran);
   const warnings = [
     ...warningsOf(config),
@@ -134,8 +135,7 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
     { ...flags, waive: config?.waive },
   );
 
-  // Saving and explaining repeat the run. Ctrl-C must not lose the verdict meanwhile.
-  return await interruptible(async () => {
+  const conclude = (): number => {
     const saved = saveRun(
       { source: source.file, plan, result, bundle: activeConfig.bundle },
       flags,
@@ -166,7 +166,9 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
     else out(runText(report, flags.verbose === true));
     if (note !== null) warn(note);
     return exitWith(verdictExit(result), note !== null);
-  });
+  };
+  // Saving and explaining repeat the run. Ctrl-C must not lose the verdict meanwhile.
+  return await interruptible(() => inOwnTask(conclude));
 }
 
 /** Saves the run if it failed or --save is set. A write error becomes a note beside the result. */

@@ -22,6 +22,7 @@ import {
   assertWritable,
   drawFailure,
   importPath,
+  inOwnTask,
   plural,
   readRunFolder,
   recordFailure,
@@ -112,13 +113,15 @@ async function shrink(name: string, flags: ShrinkFlags): Promise<number> {
   activeConfig.bundle?.attachments?.prepareServers();
 
   const record = { choices: true, history: true };
-  const first = run(plan, { record, own: systemOf(activeConfig.config) });
+  const runFor = (finding?: FindingIdentity): Promise<RunResult> =>
+    inOwnTask(() => run(plan, { record, own: systemOf(activeConfig.config, finding) }));
+  const first = await runFor();
   // A run may hit several bugs, and by default reports the first. If the folder was saved for a
   // different bug, tell the shrinker to look for that one. Otherwise name no bug, so that a plain
   // run of the shrunk scenario still reports the saved one.
   const isHidden = one.finding && first.identity && !isSameFinding(one.finding, first.identity);
   const wanted = isHidden ? one.finding : undefined;
-  const result = wanted ? run(plan, { record, own: systemOf(activeConfig.config, wanted) }) : first;
+  const result = wanted ? await runFor(wanted) : first;
   compareWithRecorded(one, result);
   if (failureOf(result) === null) return refuseUnbroken(name, one, result, 'shrunk');
 
@@ -157,7 +160,7 @@ export async function shrinkFolder(
 ): Promise<string | null> {
   const activeConfig = await reload(bundled);
   const { plan } = readRunFolder(folder, activeConfig.bundle);
-  const result = run(plan, { own: systemOf(activeConfig.config) });
+  const result = await inOwnTask(() => run(plan, { own: systemOf(activeConfig.config) }));
   const budget = budgetOf({ runs: DEFAULT_RUNS, for: DEFAULT_TIME });
   const report = await shrinkAndSave({ plan, result, folder, activeConfig }, budget, json);
   if (!json) out(shrunkText(report, { isVerbose: verbose, isTold: true }));
@@ -193,11 +196,14 @@ async function shrinkAndSave(raw: RawRun, budget: Budget, quiet: boolean): Promi
 
     const imported = bundle && { config: importPath('.', bundle.file) };
     const origin = { scenario: plan.scenario, seed: plan.seed, ...imported };
-    const shrunk = shrunkRunOf(smallest, result, { own: systemOf(config, wanted), origin });
+    const shrunk = await inOwnTask(() =>
+      shrunkRunOf(smallest, result, { own: systemOf(config, wanted), origin }),
+    );
     const interrupted = signal.aborted && !shrunk.finished;
     return { shrunk, seconds: (performance.now() - began) / 1000, interrupted };
   });
-  return { ...outcome, ...saveShrunk(outcome.shrunk, raw), raw: shownPath(folder) };
+  const saved = await inOwnTask(() => saveShrunk(outcome.shrunk, raw));
+  return { ...outcome, ...saved, raw: shownPath(folder) };
 }
 
 type Saved = Pick<ShrunkReport, 'folder' | 'replay' | 'picture' | 'note' | 'diagnosis'>;

@@ -3,7 +3,6 @@ import { sanitizeLine } from '../../../../support/src/index.ts';
 import type { CampaignOptions, CampaignResult, UnitResult } from '../../../../testbed/src/index.ts';
 import {
   brokenText,
-  CampaignTally,
   campaignProgress,
   DETAILED_FAILURES,
   Driver,
@@ -39,7 +38,12 @@ export function runCampaign(
   onSeed: (seed: number, results: readonly UnitResult[]) => void,
 ): Promise<CampaignResult> {
   const { flags, seeds, scenarios, bundle } = request;
-  const work = { ...request, ...(bundle && { config: bundle }) };
+  const work = {
+    ...request,
+    ...(bundle && { config: bundle }),
+    firstSeed: request.shard.whole.first,
+    endsWithSearch: true,
+  };
   const runs = request.isOpenEnded ? Infinity : seedsIn(seeds) * scenarios.length;
   const quiet = flags.json === true && !process.stderr.isTTY;
   const status = statusLine(quiet);
@@ -51,7 +55,6 @@ export function runCampaign(
       // The time limit covers the whole command, from process start until the last run is saved.
       forMilliseconds: request.forMilliseconds - performance.now(),
       savedFailures: DETAILED_FAILURES,
-      endsWithSearch: flags.results === undefined,
       ...(guide && { guide }),
       ...(request.isOpenEnded && flags.for === undefined && { maxFailures: MAX_FAILURES }),
       signal,
@@ -60,7 +63,7 @@ export function runCampaign(
       onFirstFailure: async (result, thread) => {
         // Save a failure before printing it, since a CI job may be killed at any time.
         const replay = await saver.saveNow(result, thread);
-        const isLast = runs === 1 || (isFoundBySearch(result) && flags.results === undefined);
+        const isLast = runs === 1 || isFoundBySearch(result);
         if (quiet || isLast) return;
         status.print(runLine(request, result, `failed (${result.rule ?? result.verdict})`));
         status.print(causeLine(result));
@@ -83,15 +86,7 @@ export function runCampaign(
     if (!quiet && request.suggestsMachine) remark(machineHint(request));
     const loading = loadBeforeLimit(request);
     try {
-      // First test the state machine without a cluster. A bug found there ends the campaign, since
-      // most seeds would only find it again. Skip this with --results, whose file can only list
-      // seeds.
-      const early = flags.results === undefined ? await threads.ask('searchAlone', work) : null;
-      const result = early?.ended
-        ? { ...early.ended, tally: new CampaignTally() }
-        : await campaign(signal);
-      for (const one of early?.known ?? []) result.tally.tolerate(one);
-      return result;
+      return await campaign(signal);
     } finally {
       status.stop();
       clearTimeout(loading);

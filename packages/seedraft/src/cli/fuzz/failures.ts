@@ -15,8 +15,7 @@ export function failuresOf(
   saver: FailureSaver,
   signal: AbortSignal,
 ): Promise<DetailedFailure[]> {
-  const all = [...tally.failures, ...beyond];
-  const units = flags.results === undefined ? withoutRepeatsOfSearch(all, scenarios.length) : all;
+  const units = withoutRepeatsOfSearch([...tally.failures, ...beyond], scenarios.length);
   // Saving a failed run means running it again. When whole Node programs are simulated, that takes
   // long enough to look like a hang.
   const isSlow = units.length > 0 && bundle?.attachments !== undefined;

@@ -2,16 +2,17 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { shownPath, TOP } from '../../../../support/src/index.ts';
+import { shownPath, TOP, UsageError } from '../../../../support/src/index.ts';
 import type { PublishFlags } from '../../../../testbed/src/index.ts';
 import {
   assertWritable,
   type FuzzRequest,
   fullSeedsOf,
   locateConfig,
+  seedsOfShard,
   type Threads,
 } from '../../../../testbed/src/index.ts';
-import { parseWorkers, seedRange } from '../shared/arguments.ts';
+import { parseWorkers, shardOf } from '../shared/arguments.ts';
 import { prepareJunit } from '../shared/publish.ts';
 import type { ScenarioFlags, UntestedFlag } from '../shared/scenario-flags.ts';
 import { assertNoConflicts, type SteeringFlags } from '../shared/steering-flags.ts';
@@ -52,6 +53,12 @@ export async function readRequest(
 ): Promise<Request> {
   const began = performance.now();
   assertNoConflicts(flags);
+  const shard = shardOf(flags.seeds, flags.shard);
+  if (flags.root === 'random' && shard.count > 1 && flags.results !== undefined) {
+    throw new UsageError(
+      '--root random would give each shard another root, and their results could not be merged. Give all shards one new root, such as the number of the CI run: --root night-417',
+    );
+  }
   const isMembers = given[0] === MEMBERS && !existsSync(MEMBERS);
   const names = isMembers ? given.slice(1) : given;
   const members = path.join(TOP, 'packages/chaos/dist/members/config.js');
@@ -71,7 +78,8 @@ export async function readRequest(
 
   const request = {
     ...survey,
-    seeds: seedRange(flags.seeds, flags.shard),
+    shard,
+    seeds: seedsOfShard(shard),
     isOpenEnded,
     forMilliseconds: time === null ? Infinity : parseTime('--for', time),
     ...(isPlain && { minSeeds: fullSeedsOf(survey.judged) }),

@@ -5,10 +5,10 @@ import { UsageError, wholeNumber } from '../../../../support/src/index.ts';
 import {
   formatSeeds,
   HIGHEST_SEED,
+  OPEN_SEEDS,
   parseSeeds,
-  type SeedRange,
+  type Shard,
   seedsIn,
-  shardOf,
 } from '../../../../testbed/src/index.ts';
 
 export function parseWorkers(text: string | undefined): number {
@@ -26,25 +26,22 @@ function parseShard(text: string): { index: number; count: number } {
 }
 
 /** The seeds to run; without --seeds, as many as the time allows. */
-export function seedRange(seeds: string | undefined, shard: string | undefined): SeedRange {
-  if (seeds === undefined) {
-    if (shard !== undefined) {
-      throw new UsageError('--shard splits a seed range: give --seeds too.');
-    }
-    return { first: 1, last: HIGHEST_SEED };
-  }
-  const range = parseSeeds(seeds);
-  if (range === null) {
+export function shardOf(seeds: string | undefined, shard = '1/1'): Shard {
+  const { index, count } = parseShard(shard);
+  const whole = seeds === undefined ? { first: 1, last: count * OPEN_SEEDS } : parseSeeds(seeds);
+  if (whole === null) {
     throw new UsageError(
       `--seeds ${seeds}: say how many (--seeds 1000), or which, the lower first (--seeds 5001..6000); seeds go up to ${HIGHEST_SEED}.`,
     );
   }
-  if (shard === undefined) return range;
-  const { index, count } = parseShard(shard);
-  if (count > seedsIn(range)) {
+  if (whole.last > HIGHEST_SEED) {
+    const most = Math.floor(HIGHEST_SEED / OPEN_SEEDS);
+    throw new UsageError(`--shard ${shard}: without --seeds, there can be at most ${most} shards.`);
+  }
+  if (count > seedsIn(whole)) {
     throw new UsageError(
-      `--shard ${shard}: --seeds ${formatSeeds(range)} has fewer seeds than shards, so some would test nothing.`,
+      `--shard ${shard}: --seeds ${formatSeeds(whole)} has fewer seeds than shards, so some would test nothing.`,
     );
   }
-  return shardOf(range, index, count);
+  return { whole, index, count };
 }

@@ -1,21 +1,14 @@
-/** Opens the files of `--learn`, `--steer` and `--results`. This module imports the simulator. */
+/** Opens the files of `--learn` and `--steer`. This module imports the simulator. */
 import type { PlanOptions } from '../../../../../sim/src/index.ts';
 import type { CampaignWork, FuzzRequest } from '../../../../testbed/src/index.ts';
-import {
-  CorpusRecorder,
-  campaignLine,
-  Learning,
-  planOptions,
-  reload,
-  Steering,
-} from '../../../../testbed/src/index.ts';
+import { Learning, planOptions, reload, Steering } from '../../../../testbed/src/index.ts';
 import { warn } from '../output.ts';
 import type { SteeringFlags } from './steering-flags.ts';
 
 export interface SeedFiles {
   readonly guide?: Learning | Steering;
   readonly learning?: Learning;
-  readonly recorder?: CorpusRecorder;
+  readonly learned?: Steering['learned'];
 }
 
 /** Throws UsageError. */
@@ -23,14 +16,10 @@ export async function openSeedFiles(
   request: FuzzRequest,
   flags: SteeringFlags,
 ): Promise<SeedFiles> {
-  const { scenarios, root, warnings } = request;
   const active = await reload(request);
   const guide = guideOf(flags, request, planOptions(active.config));
   if (guide instanceof Learning) return { guide, learning: guide };
-  const steered = guide ? { guide } : {};
-  if (flags.results === undefined) return steered;
-  const campaign = campaignLine(scenarios, root, active, guide?.learned ?? []);
-  return { ...steered, recorder: new CorpusRecorder(flags.results, campaign, warnings) };
+  return guide ? { guide, learned: guide.learned } : {};
 }
 
 /**

@@ -7,6 +7,7 @@
 import {
   AmbientAccess,
   type Difference,
+  describeThrown,
   errorText,
   exceptionOf,
   firstDifferingPart,
@@ -25,7 +26,9 @@ import {
   type Taken,
   type Thrown,
 } from './hooks.ts';
+import { LateCallback } from './promises.ts';
 import { ConstantChanged } from './schema-constants.ts';
+import { NO_DATE, NO_PROMISE, TimeAsDate } from './watch.ts';
 
 export const MACHINE_CHECKS: readonly MachineCheck[] = [
   {
@@ -161,6 +164,25 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
       const changed = `changed ${path}, which the whole process shares`;
       const advice = inheritedKeyAdvice(given.operation) ?? USE_A_MAP;
       return { ...blamed({ ...given, location: null }, changed), advice, path };
+    },
+  },
+  {
+    id: 'MACHINE.promise',
+    onThrow(given) {
+      if (!(given.thrown instanceof LateCallback)) return null;
+      const { cause } = given.thrown;
+      const did =
+        'cause' in given.thrown ? `failed with ${describeThrown(cause)}` : 'changed the state';
+      const left = `returned, and then a promise that it had left behind ${did}`;
+      return { ...blamed({ ...given, location: null }, left), advice: `${NO_PROMISE}.` };
+    },
+  },
+  {
+    id: 'MACHINE.date',
+    onThrow(given) {
+      if (!(given.thrown instanceof TimeAsDate)) return null;
+      const made = `made a Date of the cluster time, which is in 1970, at ${given.thrown.message}`;
+      return { ...blamed({ ...given, location: null }, made), advice: `${NO_DATE}.` };
     },
   },
   {

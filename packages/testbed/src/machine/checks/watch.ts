@@ -10,26 +10,45 @@ import {
   type HostUse,
   HostUses,
   isFromNode,
+  runCallbacks,
   TIMER_HORIZON,
 } from '../../../../../sim/src/index.ts';
 import type { Operation, Schema, Spec } from '../../../../machine/src/index.ts';
 import { BuiltIns } from './built-ins.ts';
-import { noticingPromises } from './promises.ts';
+import { checkCallbacks, collectingPromises, ignoreRejections } from './promises.ts';
 import { SchemaConstants } from './schema-constants.ts';
 
 export const NO_DATE =
   'Cluster time counts milliseconds from 0, and is not a date. Let the caller send a duration, or the current date';
 
-const NO_PROMISE =
+export const NO_PROMISE =
   'An error in the promise does not fail the call, and its callbacks have no time limit. Remove async from the functions that the handler calls';
 
 const blockingText = (handler: string, called: string): string =>
   `${handler} calls ${called}, which blocks. The member cannot answer other requests during that call, and stops a handler at its time limit. Do that work before the call, or in an effect`;
 
-/** The warning needs this many distinct Dates, since a few could come from random inputs. */
+/**
+ * A few Dates near the cluster time could come from random inputs. This many get a warning, and are
+ * a finding if they all have the same distance from the time.
+ */
 const DATES_OF_TIME = 5;
+const MAX_DISTANCES = 256;
 /** A deadline in the years 2000 to 2100 is taken to be a date. A later one may mean "never". */
 const CALENDAR = [Date.UTC(2000, 0), Date.UTC(2100, 0)] as const;
+
+/**
+ * Returns the parts of the state that a handler's callbacks could change, or null if they are not
+ * to be judged, since the handler itself has failed.
+ */
+type Held<T> = (returned: T) => unknown[] | null;
+
+const holding =
+  (state: unknown): Held<unknown> =>
+  (returned) =>
+    returned instanceof Promise ? null : [state];
+
+/** A handler has made Dates of the cluster time. */
+export class TimeAsDate extends Error {}
 
 const outputOf = (result: object): unknown => ('value' in result ? result.value : undefined);
 
@@ -44,6 +63,9 @@ export class Watch extends HostUses {
   readonly #builtIns = new BuiltIns();
   readonly #constants = new SchemaConstants();
   readonly #dates = new Map<string, Set<number>>();
+  /** The times at which a handler has made a Date, by its name and that Date's distance. */
+  readonly #distances = new Map<string, Set<number>>();
+  #timeAsDate: TimeAsDate | null = null;
 
   /**
    * Suppresses warnings about the host and dates, as for probes at times that no cluster reaches.
@@ -60,8 +82,8 @@ export class Watch extends HostUses {
   /**
    * Runs code that may depend on the host: an invariant, or any function of a machine with tables.
    */
-  anywhere<T>(handler: string, run: () => T): T {
-    return this.quietly(() => this.#handle(handler, Infinity, run));
+  anywhere<T>(handler: string, run: () => T, held: Held<T> = () => []): T {
+    return this.quietly(() => this.#handle(handler, Infinity, run, held));
   }
 
   of(spec: Spec): Spec {
@@ -90,7 +112,7 @@ export class Watch extends HostUses {
       ...operation,
       input: input && this.#schema(`the schema of ${name}`, input),
       run: (state, given, context) =>
-        this.#handle(handler, context.time, () => run(state, given, context)),
+        this.#handle(handler, context.time, () => run(state, given, context), holding(state)),
     };
   }
 
@@ -111,7 +133,8 @@ export class Watch extends HostUses {
     handler: string,
     run: (state: State, context: Context) => void,
   ): typeof run {
-    return (state, context) => this.#handle(handler, context.time, () => run(state, context));
+    return (state, context) =>
+      this.#handle(handler, context.time, () => run(state, context), holding(state));
   }
 
   #deadline<State, At>(name: string, at: (state: State) => At): typeof at {
@@ -133,15 +156,25 @@ export class Watch extends HostUses {
     };
   }
 
-  #handle<T>(handler: string, time: number, run: () => T): T {
+  #handle<T>(handler: string, time: number, run: () => T, held: Held<T>): T {
     this.#time = time;
     this.failedTimer = null;
+    const promises: Promise<unknown>[] = [];
+    let objects: unknown[] | null = null;
     try {
-      return noticingPromises(
-        () => this.during(handler, run),
-        () => this.warn(`${handler} promise`, () => `${handler} creates a promise. ${NO_PROMISE}`),
-      );
+      const returned = collectingPromises(promises, () => this.during(handler, run));
+      if (promises.length > 0) objects = held(returned);
+      if (objects !== null) checkCallbacks(objects);
+      if (this.#timeAsDate !== null && !this.#isQuiet) throw this.#timeAsDate;
+      return returned;
     } finally {
+      if (promises.length > 0)
+        this.warn(`${handler} promise`, () => `${handler} creates a promise. ${NO_PROMISE}`);
+      if (promises.length > 0 && objects === null) {
+        ignoreRejections(promises);
+        // Otherwise the next handler would be blamed for them.
+        runCallbacks();
+      }
       this.#time = Infinity;
       // If this throws, it replaces any other exception, since the pollution is the likely cause.
       this.#builtIns.restore();
@@ -174,6 +207,12 @@ export class Watch extends HostUses {
     if (epoch < this.#time || epoch > TIMER_HORIZON) return;
 
     const handler = current.handler!;
+    const key = `${handler} ${epoch - this.#time}`;
+    if (this.#distances.size < MAX_DISTANCES) this.#distances.getOrInsert(key, new Set());
+    const times = this.#distances.get(key)?.add(this.#time);
+    if (times?.size === DATES_OF_TIME)
+      this.#timeAsDate ??= new TimeAsDate(culpritOf(use) ?? handler);
+
     const dates = this.#dates.get(handler) ?? new Set();
     if (dates.size === DATES_OF_TIME) return;
     this.#dates.set(handler, dates.add(epoch));

@@ -133,7 +133,7 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
     const request = query as Request;
     if (request[0] === EMPTY_READ.f) return encodeAnswer(null);
     const step: MachineStep = { kind: 'query', request, index, time };
-    this.#shared.dates.before(this.#member, request);
+    this.#shared.dates.before(this.#member, request, index);
     markNew(step);
     const answer = this.#take(step, (given) =>
       this.#shared.onQueried?.({ index, query, answer: given }),
@@ -201,7 +201,7 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
   #change(position: number, step: MachineStep): Answer | null {
     const { progress, dates, sampled, onApplied } = this.#shared;
     const isFirst = progress.begin(position, this.#member, step.time);
-    if (isFirst && 'request' in step) dates.before(this.#member, step.request);
+    if (isFirst && 'request' in step) dates.before(this.#member, step.request, step.index);
     if (isFirst) markNew(step);
     const answer = this.#take(step, (given) => {
       if (isFirst && 'request' in step)

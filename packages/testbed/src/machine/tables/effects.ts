@@ -7,6 +7,7 @@ import type { Randomness, Stream } from '../../../../../sim/src/index.ts';
 import {
   type Backlog,
   BrokenRule,
+  MachineFailure,
   type MachineHost,
   msg,
   ref,
@@ -227,14 +228,8 @@ export class Effects {
       note('makes its command fail');
       if (abandoned && !version.isEarlier)
         version.effects.checkAbandonment(this.#parts.checker, effect, abandoned);
-      // Other failures are findings. A duplicate key may be transient, so it gets only a warning.
-      if (answerOf(kept)[1] === 'DUPLICATE_KEY') {
-        this.#parts.checker.watch.warn(
-          `result ${name}`,
-          () =>
-            `the command ${name} fails with DUPLICATE_KEY when it receives a result, so the effect ${effect.name} is retried for as long as the conflicting row exists. Check for that row in the command, and return or reject instead of writing`,
-        );
-      }
+      // Other failures are findings at once.
+      if (answerOf(kept)[1] === 'DUPLICATE_KEY') this.#onDuplicateKey(effect, task, place);
     } else if (returned instanceof BuiltInAnswer) note('is ignored');
     else {
       const how = returned instanceof Rejection ? showReturned(returned) : 'it changes nothing';
@@ -250,6 +245,22 @@ export class Effects {
       effect.hasEndedAbandoned = abandoned !== null;
       if (abandoned) effect.terms!.checkDelivery(abandoned, effect.runs.length, index);
     }
+  }
+
+  /** It is a finding once the clients have ended, if nothing else could remove the row. */
+  #onDuplicateKey(effect: Effect, { name }: Task, { index, version }: Place): void {
+    const { maxAttempts, maxAge } = version.spec.effects.get(effect.name) ?? {};
+    const mayEnd =
+      (maxAttempts ?? maxAge) !== undefined ||
+      (version.spec.timers.size > 0 && this.#parts.untilTimer() < Infinity) ||
+      this.#unfinished.values().some(({ failedResults }) => failedResults === 0);
+    const problem = `command ${name} fails with DUPLICATE_KEY when it receives a result, so the effect ${effect.name} is retried for as long as the conflicting row exists.`;
+    const advice = 'Check for that row in the command, and return or reject instead of writing';
+    if (this.#isHealed && !mayEnd && !version.isEarlier) {
+      const finding = { problem: `The ${problem}`, advice: `${advice}.`, effect: effect.name };
+      throw new MachineFailure(index, 'MACHINE.effect', { ...finding, operation: name });
+    }
+    this.#parts.checker.watch.warn(`result ${name}`, () => `the ${problem} ${advice}`);
   }
 
   #onEnd(effect: Effect, index: number): void {

@@ -11,6 +11,7 @@ import {
   type Spec,
   Table,
   type Task,
+  type Transaction,
   type Tuning,
 } from '../../../../machine/src/index.ts';
 import type { Watch } from '../checks/watch.ts';
@@ -102,7 +103,7 @@ export class Version {
   around(
     task: Task,
     seed: Seed,
-    run: () => Outcome,
+    run: Parameters<Executor['around']>[1],
     { onAmbient, clocks = () => clocksAt(task.time) }: Partial<Conditions> = {},
   ): Outcome {
     const isSeeded = SEEDED.has(task.kind) || (task.kind === 'bookkeeping' && task.name === 'salt');
@@ -115,7 +116,18 @@ export class Version {
           : `the ${task.kind} ${task.name}`;
     const called = this.#blocking.get(task.name);
     if (called !== undefined && substitutes !== null) this.#watch.noteBlocking(handler, called);
-    return this.#watch.anywhere(handler, () => withSubstitutes(substitutes, run));
+    let transaction: Transaction | undefined;
+    return this.#watch.anywhere(
+      handler,
+      () => withSubstitutes(substitutes, () => run((begun) => (transaction = begun))),
+      // The current version may be the fix of the earlier one.
+      ({ failure }) =>
+        failure !== null || this.isEarlier
+          ? null
+          : task.mode === 'write'
+            ? transaction!.objects
+            : [],
+    );
   }
 
   run(task: Task, view: RowView, conditions: Conditions): Outcome {

@@ -1,0 +1,3 @@
+name: brief
+swarm: machine
+workload: { for: 200ms }

@@ -1,0 +1,2 @@
+name: calm
+workload: { for: 300ms }

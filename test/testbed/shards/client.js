@@ -1,0 +1,3 @@
+import { operation } from 'seedraft/programs';
+
+export default () => operation('charge', async () => (await fetch('http://shop/')).text());
