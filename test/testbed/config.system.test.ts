@@ -168,7 +168,7 @@ describe('a machine that never returns', () => {
       '12',
       '--verbose',
     );
-    expect([merged.code, merged.stdout]).toEqual([13, expect.stringContaining(hash!)]);
+    expect([merged.code, merged.stdout]).toEqual([15, expect.stringContaining(hash!)]);
   });
 
   test('is named when the time is over, and by an interruption', async () => {
