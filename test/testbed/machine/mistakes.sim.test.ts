@@ -474,9 +474,9 @@ test.each([
   ],
   ['a stray error', seatsWith, () => void Promise.reject(new Error('stray')), 'MACHINE.promise'],
   [
-    'an async handler',
+    'a handler that returns it',
     seatTable,
-    async ({ seats }) => seats.set(1, await 'x'),
+    ({ seats }) => Promise.resolve().then(() => seats.set(1, 'x')),
     'MACHINE.exception',
   ],
   ['a callback that reads the clock', seatTable, () => later(() => Date.now()), undefined],

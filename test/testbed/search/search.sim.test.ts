@@ -261,6 +261,8 @@ test('a machine that trusts its callers fails for a made-up one, and passes once
   }
   const fewVisits = { few: ({ result }) => result !== 3 };
   expect(search({ machine, callers, rules: fewVisits }).calls).toHaveLength(4);
+  const withImpossible = (state) => [{ id: '\ud800' }, { id: '' }, ...callers(state)];
+  expect(search({ machine, callers: withImpossible })).toMatchObject(PASS);
   expect(search({ machine, callers: () => ['ann'] }).reason).toContain(
     'a list of objects with an id',
   );

@@ -21,6 +21,7 @@ import {
 import { BuiltInChanged } from '../checks/built-ins.ts';
 import type { Checker } from '../checks/checker.ts';
 import { RESULT, type ReferenceStep } from '../checks/hooks.ts';
+import { LateCallback } from '../checks/promises.ts';
 import { showReturned } from '../view.ts';
 import type { RunParts } from './application.ts';
 import { hasRefusedResult } from './harsh-effects.ts';
@@ -83,7 +84,7 @@ export class Judge {
     try {
       return run();
     } catch (thrown) {
-      if (!(thrown instanceof BuiltInChanged)) throw thrown;
+      if (!(thrown instanceof BuiltInChanged || thrown instanceof LateCallback)) throw thrown;
       return this.#checker.blame(taskText(task), thrown);
     }
   }

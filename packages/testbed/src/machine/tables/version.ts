@@ -117,16 +117,19 @@ export class Version {
     const called = this.#blocking.get(task.name);
     if (called !== undefined && substitutes !== null) this.#watch.noteBlocking(handler, called);
     let transaction: Transaction | undefined;
+    const onBegin = (begun: Transaction): void => {
+      transaction = begun;
+    };
+    // Only a leader's own run is judged, and not its repetitions by `run`. A bug of the earlier
+    // version is no finding, since the current one may be its fix.
+    const held = ({ failure }: Outcome): unknown[] | null => {
+      if (transaction === undefined || failure !== null || this.isEarlier) return null;
+      return task.mode === 'write' ? transaction.objects : [];
+    };
     return this.#watch.anywhere(
       handler,
-      () => withSubstitutes(substitutes, () => run((begun) => (transaction = begun))),
-      // The current version may be the fix of the earlier one.
-      ({ failure }) =>
-        failure !== null || this.isEarlier
-          ? null
-          : task.mode === 'write'
-            ? transaction!.objects
-            : [],
+      () => withSubstitutes(substitutes, () => run(onBegin)),
+      held,
     );
   }
 
