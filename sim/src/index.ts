@@ -273,6 +273,7 @@ export type { Scenario, ScenarioInput } from './scenario/schema.ts';
 export { hasSearch, searchPlan } from './scenario/search.ts';
 export { variedSeed } from './scenario/variation.ts';
 export { drawSlowDisk, drawWriteFault } from './scenario/write-faults.ts';
+export { ALIASES, GLOBALS, MODULES, namesIn } from './seal/builtin-names.ts';
 export { ddmin } from './shrink/ddmin.ts';
 export { withoutSplitWrites } from './shrink/edits.ts';
 export {
@@ -294,12 +295,12 @@ export type { ScheduleShrink } from './shrink/shrink-steps.ts';
 export { formatStep, type ScheduleStep } from './steps/step.ts';
 export {
   AmbientAccess,
+  failingIfRefused,
   type Substitutes,
-  setTraps,
   withAmbient,
-  withoutAmbient,
   withSubstitutes,
-} from './time/ambient.ts';
+} from './time/access.ts';
+export { setTraps, withoutAmbient } from './time/ambient.ts';
 export {
   type Choice,
   ChoiceLog,

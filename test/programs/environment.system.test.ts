@@ -4,12 +4,7 @@
 import { builtinModules } from 'node:module';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import {
-  ALIASES,
-  GLOBALS,
-  MODULES,
-  namesIn,
-} from '../../packages/programs/src/shims/builtin-names.ts';
+import { ALIASES, GLOBALS, MODULES, namesIn } from '../../sim/src/seal/builtin-names.ts';
 import { inSimulator, onNode } from './project.ts';
 
 const simulate = (text: string, options = {}) => inSimulator({ 'main.mjs': text }, options);

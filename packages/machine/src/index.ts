@@ -79,7 +79,13 @@ export { callTask } from './tables/evaluation/calls.ts';
 export type { EntryWithSteps } from './tables/evaluation/draft.ts';
 export type { DroppedRows } from './tables/evaluation/drop-table.ts';
 export { handleOf, namedOwner, storedOwner } from './tables/evaluation/effect-labels.ts';
-export { BuiltInAnswer, Executor, type Outcome, type Task } from './tables/evaluation/executor.ts';
+export {
+  BuiltInAnswer,
+  Executor,
+  failed,
+  type Outcome,
+  type Task,
+} from './tables/evaluation/executor.ts';
 export type { Failure } from './tables/evaluation/failure.ts';
 export { errorOf, UNSUPERVISED } from './tables/evaluation/supervised.ts';
 export { deadlineTask } from './tables/evaluation/tasks.ts';

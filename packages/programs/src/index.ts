@@ -28,3 +28,4 @@ export { ProgramsSystem } from './run/system.ts';
 export { ProgramWorld } from './run/world.ts';
 export { ServerError } from './servers/frames.ts';
 export { playReplies } from './servers/transcript.ts';
+export { seededCryptoOf } from './shims/crypto/seeded.ts';

@@ -10,7 +10,7 @@ import {
   removeTemporaryDirectory,
 } from '../../../packages/store/src/index.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
-import { withAmbient } from '../time/ambient.ts';
+import { ownDirectories, withAmbient } from '../time/access.ts';
 import { runUserCode } from './system.ts';
 
 const OPEN = 'ownDirectory.open';
@@ -46,6 +46,7 @@ export class Directories {
         throw thrown;
       }
       this.#open.set(machine, { directory, release });
+      ownDirectories.add(directory);
     });
     return machine;
   }
@@ -54,6 +55,7 @@ export class Directories {
     const open = this.#open.get(machine);
     if (open === undefined) return;
     this.#open.delete(machine);
+    ownDirectories.delete(open.directory);
     withAmbient(() => {
       for (const step of [open.release, () => machine.ownDirectory!.close()]) {
         try {

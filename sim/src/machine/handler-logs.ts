@@ -5,7 +5,7 @@
  * line is shown once.
  */
 import { logLine, withConsole } from '../engine/log-lines.ts';
-import { withAmbient } from '../time/ambient.ts';
+import { failingIfRefused, withAmbient } from '../time/access.ts';
 import { current } from '../time/host.ts';
 
 const OPERATION = /^(the (command|query|timer) |(apply|query|onTime)$)/;
@@ -31,7 +31,7 @@ export function asHandler<T>(handler: string, action: () => T): T {
   calls += 1;
   call = calls;
   try {
-    return action();
+    return failingIfRefused(action);
   } finally {
     current.handler = outer;
     call = outerCall;

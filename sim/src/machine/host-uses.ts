@@ -4,7 +4,7 @@
  */
 import { parseFrame } from '../../../packages/basics/src/index.ts';
 import { locationOf } from '../engine/stop-reason.ts';
-import { callingLibrary } from '../time/ambient.ts';
+import { callingLibrary } from '../time/access.ts';
 import { current, type HostUse } from '../time/host.ts';
 import { asHandler } from './handler-logs.ts';
 

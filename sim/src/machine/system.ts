@@ -17,6 +17,7 @@ import type { PlayOptions, RunResult } from '../engine/result.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import type { Plan, WrittenCall } from '../plan/plan.ts';
 import { isSearchSeed, type PlannedCall } from '../plan/search.ts';
+import { failingIfRefused } from '../time/access.ts';
 import type { Root } from '../time/random.ts';
 import { shown } from '../values/show.ts';
 import type { FindingIdentity } from '../violations/identity.ts';
@@ -259,7 +260,7 @@ export function acceptedInput(machine: StateMachine, kind: InputKind, input: unk
 /** Runs the user's code; `what` is the beginning of the error message if it throws. */
 export function runUserCode<T>(what: string, action: () => T): T {
   try {
-    return action();
+    return failingIfRefused(action, 'I/O');
   } catch (thrown) {
     if (thrown instanceof UserMistake || thrown instanceof Violation) throw thrown;
     throw new UserMistake(`${what} threw`, thrown);

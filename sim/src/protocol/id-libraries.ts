@@ -1,6 +1,6 @@
 import { UserMistake } from '../engine/stop-reason.ts';
 import { FIRST_DATE } from '../plan/wall-clocks.ts';
-import { type Substitutes, withSubstitutes } from '../time/ambient.ts';
+import { type Substitutes, withSubstitutes } from '../time/access.ts';
 import { escapeOf, isIdLibraryAtWork } from '../time/id-libraries.ts';
 import { SUBSTITUTES } from '../time/substitutes.ts';
 

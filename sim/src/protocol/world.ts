@@ -14,7 +14,7 @@ import { HostUses } from '../machine/host-uses.ts';
 import type { CrashFate, MemberView, Observer, WorldView } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
-import { withAmbient } from '../time/ambient.ts';
+import { withAmbient } from '../time/access.ts';
 import { EventKind } from '../time/choices.ts';
 import { Clock, seconds } from '../time/clock.ts';
 import { millisOfDate } from '../time/units.ts';

@@ -5,7 +5,8 @@
  * variables their initial values again, and the library then takes new bytes from the seed.
  */
 import { framesIn, packageAround } from '../../../packages/basics/src/index.ts';
-import { currentSubstitutes, type Substitutes, trapStored, withAmbient } from './ambient.ts';
+import { access, type Substitutes, withAmbient } from './access.ts';
+import { trapStored } from './ambient.ts';
 
 /** The hooks are a global under `Symbol.for(ID_HOOKS)`. Saved bundles rely on their names. */
 export const ID_HOOKS = 'seedraft.ids';
@@ -51,7 +52,7 @@ const LOAD_CONFIG =
   "Load the config with await loadConfig('seedraft.config.ts') instead of importing it";
 
 function currentUse(): Use | undefined {
-  const handler = currentSubstitutes();
+  const handler = access.substitutes;
   if (handler === null) return undefined;
   if (!uses.has(handler)) uses.set(handler, { resets: new Map(), depth: 0, escape: null });
   return uses.get(handler);

@@ -9,7 +9,7 @@ export const MACHINE_PROMISES = {
   'MACHINE.query': 'A query changes nothing.',
   'MACHINE.value': 'States and results hold only values that can be stored.',
   'MACHINE.ambient':
-    'The machine does not use the system clock, random numbers, or timers such as `setTimeout`. With tables, handlers may use the clock and random numbers, but still no such timers.',
+    'The machine does no I/O, and does not use the system clock, random numbers, or timers such as `setTimeout`. With tables, handlers may use the clock and random numbers.',
   'MACHINE.host': 'An operation has the same outcome in every time zone and locale.',
   'MACHINE.prototype': 'No input makes the machine change a built-in object.',
   'MACHINE.promise':

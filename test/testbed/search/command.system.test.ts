@@ -114,12 +114,16 @@ test("a campaign with a file of results ends at a search's finding too", async (
   expect(failures.map(({ seed }) => seed)).toEqual(['1+search']);
 });
 
+/** Gets past the simulator's guards, as a native addon does. */
+const unguarded = (code) =>
+  `process.getBuiltinModule('node:async_hooks')[Symbol.for('seedraft.seal')].storage.exit(() => ${code})`;
+
 /** Ends the process as a fatal error of V8 does, after a while in the handler. */
 const ABORT = `Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5000);
-  process.kill(process.pid, 'SIGKILL')`;
+  ${unguarded("process.kill(process.pid, 'SIGKILL')")}`;
 
 test.each([
-  ['its worker', 'process.exit(3)', /its worker died in the command redeem/],
+  ['its worker', unguarded('process.exit(3)'), /its worker died in the command redeem/],
   ['the process', ABORT, /seedraft has died in the command redeem/],
 ])('a handler that ends %s is named', async (_, statement, message) => {
   const { cwd } = projectWith(statement);

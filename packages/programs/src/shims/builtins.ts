@@ -1,9 +1,9 @@
-/** Puts a built-in module together from its shim and the lists of builtin-names.ts. */
+/** Puts a built-in module together from its shim and the lists of sim/src/seal/builtin-names.ts. */
 import { createRequire } from 'node:module';
+import { MODULES, namesIn } from '../../../../sim/src/index.ts';
 import { FS_CONSTANTS } from '../kernel/constants.ts';
 import { outside } from '../kernel/context.ts';
 import { refused } from '../loader/refusal.ts';
-import { MODULES, namesIn } from './builtin-names.ts';
 import { watchShared } from './realm/shared-objects.ts';
 
 type Values = Record<string, unknown>;

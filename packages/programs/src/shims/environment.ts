@@ -3,10 +3,10 @@
  * randomness, network and files of its machine. Each is created on first use.
  */
 import { isBuiltin } from 'node:module';
+import { ALIASES, GLOBALS, namesIn } from '../../../../sim/src/index.ts';
 import * as definitions from '../define.ts';
 import { refused } from '../loader/refusal.ts';
 import { asyncHooksOf, diagnosticsChannelOf } from './async-context.ts';
-import { ALIASES, GLOBALS, namesIn } from './builtin-names.ts';
 import { completeModule } from './builtins.ts';
 import { consoleOf } from './console.ts';
 import { cryptoOf } from './crypto/crypto.ts';

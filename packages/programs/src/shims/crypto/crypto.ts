@@ -2,34 +2,21 @@
  * `node:crypto` and the global `crypto`: Node's own, with random numbers from the run's seed. Work
  * of the thread pool is computed at once, and answers after a drawn time.
  */
-import real, {
-  type BinaryToTextEncoding,
-  type DiffieHellman,
-  type ECDH,
-  type KeyObject,
-} from 'node:crypto';
-import { Writable } from 'node:stream';
+import real from 'node:crypto';
 import { isDeepStrictEqual, promisify } from 'node:util';
 import { assertInteger, assertType, invalidType, outOfRange } from '../../kernel/errors.ts';
 import type { ThreadHost } from '../thread-host.ts';
-import { curveNamed, type KeyOptions, keyGeneratorOf, scalarOf } from './keys.ts';
-import { primeOf, type RandomBytes, toBytes, toNumber } from './numbers.ts';
-import { publicEncrypt, sign } from './randomised.ts';
+import { keyGeneratorOf } from './keys.ts';
+import { MAX_BYTES, toBytes, toNumber } from './numbers.ts';
+import { seededCryptoOf } from './seeded.ts';
 import { subtleOf } from './subtle.ts';
 
 type Done = (error: unknown, ...results: unknown[]) => void;
 type Call = (...args: never[]) => unknown;
 type Binary = ArrayBufferView | ArrayBuffer;
 
-interface PairOptions extends KeyOptions {
-  readonly publicKeyEncoding?: never;
-  readonly privateKeyEncoding?: never;
-}
-
 // Node redefines it on first use, which would be taken for a change by the program.
 void real.constants.defaultCipherList;
-
-const MAX_BYTES = 2 ** 31 - 1;
 
 function randomOf(host: ThreadHost) {
   const fill = <T extends Uint8Array>(bytes: T): T => {
@@ -78,103 +65,6 @@ function randomOf(host: ThreadHost) {
   return { randomBytes, randomFillSync, randomInt, randomUUID, randomUUIDv7 };
 }
 
-function generatePrimeOf(random: RandomBytes) {
-  const numberOf = (given: unknown): bigint | undefined =>
-    typeof given === 'object' ? toNumber(new Uint8Array(given as ArrayBuffer)) : (given as bigint);
-  return (bits: number, options: real.GeneratePrimeOptions = {}): bigint | ArrayBuffer => {
-    assertInteger('size', bits, 2, MAX_BYTES);
-    const { safe = false, add, rem, bigint } = options;
-    const prime = primeOf(random, bits, { safe, add: numberOf(add), rem: numberOf(rem) });
-    return bigint === true ? prime : Uint8Array.from(toBytes(prime)).buffer;
-  };
-}
-
-/** The classes for key exchange, whose `generateKeys` draws from the seed. */
-function exchangeOf(random: RandomBytes): object {
-  function createECDH(curve: string): ECDH {
-    const ecdh = real.createECDH(curve);
-    const generateKeys = (encoding: BinaryToTextEncoding, format: never): unknown => {
-      ecdh.setPrivateKey(scalarOf(random, curveNamed(curve)));
-      return ecdh.getPublicKey(encoding, format);
-    };
-    return Object.assign(ecdh, { generateKeys });
-  }
-
-  function createDiffieHellman(prime: unknown, ...rest: unknown[]): DiffieHellman {
-    const safe = { safe: true, add: 24n, rem: 23n };
-    const given = typeof prime === 'number' ? toBytes(primeOf(random, prime, safe)) : prime;
-    const exchange = Reflect.apply(real.createDiffieHellman, null, [
-      given,
-      ...rest,
-    ]) as DiffieHellman;
-    const { generateKeys: derive, setPrivateKey } = exchange;
-    let hasKey = false;
-    return Object.assign(exchange, {
-      setPrivateKey: (...args: unknown[]) => {
-        hasKey = true;
-        return Reflect.apply(setPrivateKey, exchange, args);
-      },
-      generateKeys: (...args: unknown[]) => {
-        if (!hasKey) exchange.setPrivateKey(random(exchange.getPrime().length - 1));
-        return Reflect.apply(derive, exchange, args);
-      },
-    });
-  }
-
-  function getDiffieHellman(name: string): DiffieHellman {
-    const group = real.getDiffieHellman(name);
-    return createDiffieHellman(group.getPrime(), group.getGenerator());
-  }
-
-  createECDH.prototype = real.ECDH.prototype;
-  createECDH.convertKey = real.ECDH.convertKey;
-  createDiffieHellman.prototype = real.DiffieHellman.prototype;
-  return {
-    createECDH,
-    createDiffieHellman,
-    getDiffieHellman,
-    ECDH: createECDH,
-    DiffieHellman: createDiffieHellman,
-    DiffieHellmanGroup: getDiffieHellman,
-    createDiffieHellmanGroup: getDiffieHellman,
-  };
-}
-
-function signingOf(random: RandomBytes): object {
-  class Sign extends Writable {
-    readonly #algorithm: string;
-    readonly #parts: Buffer[] = [];
-
-    constructor(algorithm: string, options?: object) {
-      super(options);
-      // Node checks the name.
-      real.createSign(algorithm);
-      this.#algorithm = algorithm;
-    }
-
-    override _write(chunk: Buffer, _: unknown, done: () => void): void {
-      this.update(chunk);
-      done();
-    }
-
-    update(data: string | ArrayBufferView, encoding?: BufferEncoding): this {
-      const view = typeof data === 'string' ? Buffer.from(data, encoding) : data;
-      this.#parts.push(Buffer.from(new Uint8Array(view.buffer, view.byteOffset, view.byteLength)));
-      return this;
-    }
-
-    sign(key: unknown, encoding?: BufferEncoding | 'buffer'): Buffer | string {
-      const signature = sign(random, this.#algorithm, Buffer.concat(this.#parts), key);
-      return !encoding || encoding === 'buffer' ? signature : signature.toString(encoding);
-    }
-  }
-  return {
-    Sign,
-    createSign: (algorithm: string, options?: object) => new Sign(algorithm, options),
-    publicEncrypt: (key: unknown, data: Uint8Array) => publicEncrypt(random, key, data),
-  };
-}
-
 const REMEMBERED = 8;
 
 /** A login derives the same key as the sign-up before it, which takes most of a run's CPU time. */
@@ -217,19 +107,8 @@ export function cryptoOf(host: ThreadHost): object {
 
   const { randomBytes, randomFillSync, randomInt, randomUUID, randomUUIDv7 } = randomOf(host);
   const generate = keyGeneratorOf(randomBytes);
-  const generatePrimeSync = generatePrimeOf(randomBytes);
-  const generateKeySync = (_type: string, { length }: { length: number }): KeyObject =>
-    real.createSecretKey(randomBytes(length >> 3));
-
-  const generateKeyPairSync = (type: string, options: PairOptions = {}) => {
-    const secret = generate(type, options);
-    const open = real.createPublicKey(secret);
-    const { publicKeyEncoding, privateKeyEncoding } = options;
-    return {
-      publicKey: publicKeyEncoding === undefined ? open : open.export(publicKeyEncoding),
-      privateKey: privateKeyEncoding === undefined ? secret : secret.export(privateKeyEncoding),
-    };
-  };
+  const seeded = seededCryptoOf(randomBytes, generate);
+  const { generateKeySync, generateKeyPairSync, generatePrimeSync } = seeded;
   const generatePair = inPool('heavy', generateKeyPairSync);
   const generateKeyPair = (...args: unknown[]): void => {
     const done = args.pop() as Done;
@@ -250,23 +129,19 @@ export function cryptoOf(host: ThreadHost): object {
   ) as object;
 
   const own: Record<string, unknown> = {
-    ...exchangeOf(randomBytes),
-    ...signingOf(randomBytes),
+    ...seeded,
     webcrypto,
     subtle,
     getRandomValues,
     randomUUID,
     randomUUIDv7,
     randomFillSync,
-    generateKeySync,
     generateKeyPair,
-    generateKeyPairSync,
-    generatePrimeSync,
     generateKey: inPool('light', generateKeySync),
     generatePrime: inPool('heavy', generatePrimeSync),
     randomFill: inPool('light', randomFillSync),
     randomInt: inPool('light', randomInt, false),
-    sign: inPool('light', sign.bind(null, randomBytes), false),
+    sign: inPool('light', seeded.sign, false),
     verify: inPool('light', real.verify, false),
     diffieHellman: inPool('light', real.diffieHellman, false),
   };

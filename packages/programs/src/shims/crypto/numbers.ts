@@ -3,6 +3,8 @@ import { checkPrimeSync } from 'node:crypto';
 
 export type RandomBytes = (size: number) => Buffer;
 
+export const MAX_BYTES = 2 ** 31 - 1;
+
 export const toNumber = (bytes: Uint8Array): bigint =>
   BigInt(`0x0${Buffer.from(bytes).toString('hex')}`);
 

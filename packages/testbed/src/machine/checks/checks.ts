@@ -147,8 +147,9 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
     id: 'MACHINE.ambient',
     onThrow(given, { ambient }) {
       if (!(given.thrown instanceof AmbientAccess)) return null;
-      const called = `called ${given.thrown.called}()${placeText(given)}${ambient.consequence}`;
-      return { ...blamed(given, called), advice: ambient.advice };
+      const called = `called ${given.thrown.called}()${placeText(given)}`;
+      if (given.thrown.isOutside) return { ...blamed(given, called), advice: USE_AN_EFFECT };
+      return { ...blamed(given, called + ambient.consequence), advice: ambient.advice };
     },
   },
   {
@@ -309,6 +310,8 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
   },
 ];
 
+const USE_AN_EFFECT =
+  'The simulator has refused the call. On a member it would act also if the command is not committed, or runs again. Do I/O in an effect (docs/applications/effects.md), and read fixed data while your file loads.';
 const USE_A_MAP = 'Use a Map instead of an object when the keys come from an input.';
 const MIGRATE =
   'A cluster could not migrate to the new version. migrate and the index functions must accept every row that the earlier version can write.';

@@ -7,8 +7,10 @@ import {
   type Root,
   SUBSTITUTES,
   type Substitutes,
+  withAmbient,
 } from '../../../../../sim/src/index.ts';
 import { hash64 } from '../../../../codec/src/index.ts';
+import { seededCryptoOf } from '../../../../programs/src/index.ts';
 import { noteCall } from './library-state.ts';
 
 /**
@@ -61,10 +63,18 @@ export function seeded(
     stream ??= new Randomness([hi, lo, hi, lo]).own('handler', hi, lo);
     return stream.uint32();
   };
+  let crypto: Readonly<Record<string, unknown>> | undefined;
+  const ofCrypto = (name: string): ReturnType<Substitutes> => {
+    crypto ??= seededCryptoOf((size) => Buffer.from(Uint8Array.from({ length: size }, word)));
+    const found = crypto[name] as ReturnType<Substitutes>;
+    // These call Node's own functions, to check their arguments.
+    return found && ((...given) => withAmbient(() => found(...given)));
+  };
   return (name) => {
     onUse?.();
     const substitute = SUBSTITUTES.get(name);
-    if (substitute === undefined) return undefined;
+    if (substitute === undefined)
+      return name.startsWith('crypto.') ? ofCrypto(name.slice('crypto.'.length)) : undefined;
     return (...given) => {
       noteCall(name);
       return substitute({ clocks, word }, ...given);

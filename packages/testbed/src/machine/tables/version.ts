@@ -1,9 +1,16 @@
 /** One version of a definition with tables, run with the simulated clock and seeded randomness. */
 
-import { type ClockReading, FIRST_DATE, withSubstitutes } from '../../../../../sim/src/index.ts';
+import {
+  AmbientAccess,
+  type ClockReading,
+  FIRST_DATE,
+  failingIfRefused,
+  withSubstitutes,
+} from '../../../../../sim/src/index.ts';
 import {
   callTask,
   Executor,
+  failed,
   type Outcome,
   Rejection,
   type Request,
@@ -128,7 +135,7 @@ export class Version {
     };
     return this.#watch.anywhere(
       handler,
-      () => withSubstitutes(substitutes, () => run(onBegin)),
+      () => withSubstitutes(substitutes, () => unlessRefused(() => run(onBegin))),
       held,
     );
   }
@@ -178,6 +185,16 @@ export class Version {
     const { failure, returned } = this.#second.run(task, { view, maxBytes, changedIndexes });
     if (failure !== null) throw failure.thrown;
     return returned;
+  }
+}
+
+/** A task fails if the simulator has refused one of its calls, also if it has caught the error. */
+function unlessRefused(run: () => Outcome): Outcome {
+  try {
+    return failingIfRefused(run);
+  } catch (thrown) {
+    if (thrown instanceof AmbientAccess) return failed(thrown);
+    throw thrown;
   }
 }
 

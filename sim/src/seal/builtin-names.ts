@@ -1,13 +1,28 @@
 /**
- * What programs get for each name of Node's modules. A name is pure (Node's own, which only
- * computes), simulated (the module's shim has it), or refused (calling it throws). A name that is
- * in no list is refused too, and fails a test. Numbers, strings and symbols are pure unless a shim
- * has them.
+ * What users' code gets in a simulation for each name of Node's modules, and for each global.
+ *
+ * | name     | a service gets | a machine or a protocol gets                |
+ * | -------- | -------------- | ------------------------------------------- |
+ * | pure     | Node's own     | Node's own                                  |
+ * | harmless | its shim       | Node's own                                  |
+ * | refused  | an error       | an error                                    |
+ * | other    | its shim       | an error, or the run's clock and randomness |
+ *
+ * A name without a shim that is neither pure nor refused fails a test, as does each name that a new
+ * Node adds. Numbers, strings and symbols are pure unless a shim has them.
  */
 
 export interface Names {
-  /** Node's module is loaded only if this is set: loading some of them has real effects. */
+  /**
+   * These only compute. For a service, Node's module is loaded only if this is set: loading some of
+   * them has real effects.
+   */
   readonly pure?: string;
+  /**
+   * A call of these reaches nothing outside the process by itself. Machines and protocols may call
+   * them even if they are refused to services. `*` stands for all names.
+   */
+  readonly harmless?: string;
   readonly refused?: string;
 }
 
@@ -22,6 +37,8 @@ const UTIL: Names = {
     inherits inspect isArray isDeepStrictEqual isPartialDeepStrictEqual markPromiseAsHandled
     MIMEParams MIMEType parseEnv promisify stripVTControlCharacters TextDecoder TextEncoder
     toUSVString types`,
+  harmless: `debug debuglog deprecate getCallSites getSystemErrorMessage getSystemErrorName
+    parseArgs styleText`,
   refused: `debounce setTraceSigInt throttle transferableAbortController
     transferableAbortSignal`,
 };
@@ -30,7 +47,7 @@ const INSPECTOR: Names = {
 };
 
 export const MODULES: Readonly<Record<string, Names>> = {
-  _http_agent: { refused: 'hasPendingRead' },
+  _http_agent: { harmless: 'Agent', refused: 'hasPendingRead' },
   _http_client: {},
   _http_common: {
     pure: `_checkInvalidHeaderChar _checkIsHttpToken calculateLenientFlags chunkExpression
@@ -51,15 +68,16 @@ export const MODULES: Readonly<Record<string, Names>> = {
   _tls_wrap: { refused: 'connect createServer Server TLSSocket' },
   assert: { pure: ASSERT },
   'assert/strict': { pure: ASSERT },
-  async_hooks: { pure: 'asyncWrapProviders executionAsyncResource' },
+  async_hooks: { pure: 'asyncWrapProviders executionAsyncResource', harmless: '*' },
   buffer: {
     pure: 'atob Blob btoa Buffer constants INSPECT_MAX_BYTES isAscii isLatin1 isUtf8 transcode',
+    harmless: '*',
   },
   child_process: {
     refused: '_forkChild ChildProcess exec execFile execFileSync execSync fork spawn spawnSync',
   },
   cluster: { refused: 'disconnect fork setupMaster setupPrimary Worker' },
-  console: {},
+  console: { harmless: '*' },
   constants: { pure: '' },
   crypto: {
     pure: `argon2Sync Certificate checkPrimeSync Cipheriv constants createCipheriv createDecipheriv
@@ -67,13 +85,16 @@ export const MODULES: Readonly<Record<string, Names>> = {
       Decipheriv fips getCipherInfo getCiphers getCurves getFips getHashes getMacs Hash hash
       hkdfSync Hmac KeyObject parsePKCS12 pbkdf2Sync privateDecrypt privateEncrypt publicDecrypt
       scryptSync timingSafeEqual Verify X509Certificate`,
+    harmless: `argon2 checkPrime createDiffieHellman createDiffieHellmanGroup createECDH createSign
+      DiffieHellman diffieHellman DiffieHellmanGroup ECDH generatePrime getDiffieHellman
+      hkdf pbkdf2 publicEncrypt scrypt Sign sign verify`,
     refused: 'decapsulate encapsulate secureHeapUsed setEngine setFips',
   },
   dgram: {},
-  diagnostics_channel: { pure: 'Channel' },
+  diagnostics_channel: { pure: 'Channel', harmless: '*' },
   dns: { pure: '' },
   'dns/promises': { pure: '' },
-  domain: { refused: 'create createDomain Domain' },
+  domain: { harmless: '*', refused: 'create createDomain Domain' },
   events: {
     pure: `addAbortListener captureRejections defaultMaxListeners EventEmitter
       EventEmitterAsyncResource getEventListeners getMaxListeners init listenerCount on once
@@ -86,40 +107,48 @@ export const MODULES: Readonly<Record<string, Names>> = {
       setInt32 setInt64 setInt8 setUint16 setUint32 setUint64 setUint8 toArrayBuffer toBuffer
       toString types`,
   },
-  fs: { pure: 'constants', refused: 'Utf8Stream' },
+  fs: { pure: 'constants', harmless: '_toUnixTimestamp Dirent Stats', refused: 'Utf8Stream' },
   'fs/promises': { pure: 'constants' },
   http: {
     pure: `IncomingMessage isValidHeaderName isValidHeaderValue maxHeaderSize METHODS
       OutgoingMessage ServerResponse STATUS_CODES validateHeaderName validateHeaderValue
       websocketMask websocketUnmask`,
+    harmless: 'Agent',
     refused: 'setGlobalProxyFromEnv',
   },
   http2: {
     pure: `constants getDefaultSettings getPackedSettings getUnpackedSettings Http2ServerRequest
       Http2ServerResponse`,
   },
-  https: { pure: '' },
+  https: { pure: '', harmless: 'Agent' },
   inspector: INSPECTOR,
   'inspector/promises': INSPECTOR,
   module: {
     pure: 'builtinModules constants isBuiltin SourceMap',
+    harmless: '*',
     refused: `_initPaths _preloadModules _readPackage _resolveLookupPaths _stat
       findPackageJSON register registerHooks runMain stripTypeScriptTypes`,
   },
   net: {
     pure: 'BlockList isIP isIPv4 isIPv6 SocketAddress',
+    harmless: `_normalizeArgs Server Socket Stream getDefaultAutoSelectFamily
+      getDefaultAutoSelectFamilyAttemptTimeout`,
     refused: '_createServerHandle _TransferredBoundSocket BoundSocket',
   },
-  os: { pure: '' },
-  path: { pure: PATH },
-  'path/posix': { pure: PATH },
-  'path/win32': { pure: PATH },
+  os: { pure: '', harmless: 'arch endianness machine platform tmpdir type' },
+  path: { pure: PATH, harmless: '*' },
+  'path/posix': { pure: PATH, harmless: '*' },
+  'path/win32': { pure: PATH, harmless: '*' },
   perf_hooks: {
     pure: 'constants createHistogram importHistogram',
+    harmless: `Performance PerformanceEntry PerformanceMark PerformanceMeasure PerformanceObserver
+      PerformanceObserverEntryList PerformanceResourceTiming`,
     refused: 'createSlidingWindowHistogram timerify',
   },
   process: {
     pure: 'allowedNodeEnvironmentFlags config features release versions',
+    harmless: `_fatalException _rawDebug _tickCallback cwd emitWarning getBuiltinModule
+      hasUncaughtExceptionCaptureCallback nextTick ref unref`,
     refused: `_debugEnd _debugProcess _fatalException _kill _linkedBinding
       _startProfilerIdleNotifier _stopProfilerIdleNotifier _tickCallback execve finalization
       initgroups setegid seteuid setgid setgroups setuid`,
@@ -134,7 +163,7 @@ export const MODULES: Readonly<Record<string, Names>> = {
   repl: {
     refused: '_builtinLibs builtinModules isValidSyntax Recoverable REPLServer start writer',
   },
-  sea: { refused: 'getAsset getAssetAsBlob getAssetKeys getRawAsset' },
+  sea: { harmless: '*', refused: 'getAsset getAssetAsBlob getAssetKeys getRawAsset' },
   sqlite: { refused: 'backup constants Database DatabaseSync Session Statement StatementSync' },
   stream: {
     pure: `_isArrayBufferView _isUint8Array _uint8ArrayToBuffer addAbortSignal compose destroy
@@ -150,14 +179,16 @@ export const MODULES: Readonly<Record<string, Names>> = {
       ReadableStreamDefaultController ReadableStreamDefaultReader ReadableStreamTee
       TextDecoderStream TextEncoderStream TransformStream TransformStreamDefaultController
       WritableStream WritableStreamDefaultController WritableStreamDefaultWriter`,
+    harmless: '*',
   },
   string_decoder: { pure: 'StringDecoder' },
   test: {
+    harmless: '*',
     refused: `after afterEach assert before beforeEach describe expectFailure getTestContext it mock
       only run skip snapshot suite test todo`,
   },
   'test/reporters': { refused: 'dot junit lcov spec tap' },
-  timers: {},
+  timers: { harmless: 'clearImmediate clearInterval clearTimeout' },
   'timers/promises': {},
   tls: {
     pure: `checkServerIdentity convertALPNProtocols getCertificateCompressionAlgorithms getCiphers
@@ -165,10 +196,11 @@ export const MODULES: Readonly<Record<string, Names>> = {
     refused: 'getCACertificates setDefaultCACertificates',
   },
   trace_events: { refused: 'createTracing' },
-  tty: { refused: 'ReadStream WriteStream' },
+  tty: { harmless: '*', refused: 'ReadStream WriteStream' },
   url: {
     pure: `domainToASCII domainToUnicode format parse resolve
       resolveObject URL Url URLPattern URLSearchParams urlToHttpOptions`,
+    harmless: '*',
   },
   util: UTIL,
   'util/types': {
@@ -189,16 +221,20 @@ export const MODULES: Readonly<Record<string, Names>> = {
   },
   vm: {
     pure: 'compileFunction constants isContext runInContext runInThisContext',
+    harmless: '*',
     refused: 'measureMemory',
   },
   wasi: { refused: 'WASI' },
   worker_threads: {
+    harmless: `getEnvironmentData isMarkedAsUntransferable markAsUncloneable markAsUntransferable
+      MessageChannel MessagePort receiveMessageOnPort`,
     refused: 'moveMessagePortToContext postMessageToThread',
   },
   zlib: {
     pure: `brotliCompressSync brotliDecompressSync codes constants crc32 crc32c deflateRawSync
       deflateSync gunzipSync inflateRawSync inflateSync unzipSync zstdCompressSync
       zstdDecompressSync`,
+    harmless: '*',
     refused: `createZipArchive createZipArchiveSync getMaxZipContentSize setMaxZipContentSize
       ZipBuffer ZipEntry ZipFile zipFiles`,
   },
@@ -208,8 +244,8 @@ export const MODULES: Readonly<Record<string, Names>> = {
 export const ALIASES: Readonly<Record<string, string>> = { sys: 'util' };
 
 /**
- * The same for globals. The clock and the locale that some pure ones read are replaced inside them
- * (realm/).
+ * The same for globals. Where a pure or harmless one reads the clock or the locale, that is replaced
+ * inside it.
  */
 export const GLOBALS: Names = {
   pure: `AbortController AbortSignal AggregateError Array ArrayBuffer AsyncDisposableStack atob
@@ -226,6 +262,15 @@ export const GLOBALS: Names = {
     Uint16Array Uint32Array Uint8Array Uint8ClampedArray undefined unescape URIError URL URLPattern
     URLSearchParams WeakMap WeakSet WritableStream WritableStreamDefaultController
     WritableStreamDefaultWriter`,
+  harmless: `Atomics clearImmediate clearInterval clearTimeout CloseEvent CompressionStream console
+    crypto DecompressionStream ErrorEvent File FinalizationRegistry FormData Function global
+    globalThis Headers localStorage MessageChannel MessageEvent MessagePort Navigator navigator
+    Performance performance PerformanceEntry PerformanceMark PerformanceMeasure PerformanceObserver
+    PerformanceObserverEntryList PerformanceResourceTiming process Request Response sessionStorage
+    Storage Temporal WeakRef WebAssembly`,
 };
+
+/** The globals that reach outside. They are listed, since tests and users add globals of their own. */
+export const OUTSIDE_GLOBALS = 'BroadcastChannel fetch WebSocket';
 
 export const namesIn = (list = ''): string[] => list.split(/\s+/).filter((name) => name !== '');

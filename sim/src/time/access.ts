@@ -1,0 +1,133 @@
+/** Decides what happens when code asks the host for the time, for randomness or for I/O. */
+import { framesIn, packageAround } from '../../../packages/basics/src/index.ts';
+import { type SealedRun, sealedIn } from '../seal/context.ts';
+import { current, type HostUse } from './host.ts';
+
+/** Thrown when a trapped or guarded function is called. */
+export class AmbientAccess extends Error {
+  /** The function, such as `Date.now`. */
+  readonly called: string;
+  /** Whether it would have reached outside the simulation, as `fetch` does. */
+  readonly isOutside: boolean;
+
+  constructor(name: string, isOutside = false) {
+    const library = withAmbient(() => callingLibrary(new Error()));
+    const by = library === null ? '' : `, by the package ${library}`;
+    const remedy = isOutside
+      ? 'a simulation reaches nothing real. Do I/O in an effect (docs/applications/effects.md) or in a client, and read fixed data while your file loads'
+      : library === null
+        ? 'take time and random values from the run instead'
+        : 'see "Libraries that use the clock or random numbers" in docs/fuzzing/properties.md';
+    super(`${name} was called during a simulated run${by}: ${remedy}`);
+    this.name = 'AmbientAccess';
+    this.called = name;
+    this.isOutside = isOutside;
+  }
+}
+
+/** Returns the package that made a trapped call, unless the user's own code made it. */
+export function callingLibrary({ stack }: Error): string | null {
+  const caller = framesIn(stack).find(({ owner }) => owner === 'user' || owner === 'library');
+  return caller?.owner === 'library' ? packageAround(caller.file) : null;
+}
+
+/** What trapped functions return in place of throwing, by names such as `Date.now`. */
+export type Substitutes = (name: string) => ((...given: never[]) => unknown) | undefined;
+
+export const access: {
+  isRunning: boolean;
+  substitutes: Substitutes | null;
+  /** The first refusal that the running function of the user's has got; I/O comes first. */
+  refused: AmbientAccess | null;
+} = { isRunning: false, substitutes: null, refused: null };
+
+/** Whether a trap has anything to do. */
+export const isWatched = (): boolean =>
+  access.isRunning || access.substitutes !== null || current.listener !== null;
+
+/** With null, the traps throw again. */
+export function withSubstitutes<T>(given: Substitutes | null, action: () => T): T {
+  const outer = access.substitutes;
+  access.substitutes = given;
+  try {
+    return action();
+  } finally {
+    access.substitutes = outer;
+  }
+}
+
+/**
+ * Runs `action` with the real functions, even during a run. Modules are loaded this way, since a
+ * hook of `require` may read the clock.
+ */
+export function withAmbient<T>(action: () => T): T {
+  const { isRunning } = access;
+  const { listener } = current;
+  access.isRunning = false;
+  current.listener = null;
+  try {
+    return sealedIn(undefined, () => withSubstitutes(null, action));
+  } finally {
+    access.isRunning = isRunning;
+    current.listener = listener;
+  }
+}
+
+function refusal(called: string, isOutside: boolean): AmbientAccess {
+  const refused = new AmbientAccess(called, isOutside);
+  if (access.isRunning && (access.refused === null || (isOutside && !access.refused.isOutside)))
+    access.refused = refused;
+  return refused;
+}
+
+/**
+ * Runs a function of the user's, and throws its refusal even if it has caught that. In production
+ * the call would have succeeded, so the code that caught the error never runs there. Around a
+ * workload only I/O counts, since the simulator tries out schemas there that may read the clock.
+ */
+export function failingIfRefused<T>(action: () => T, counted: 'all' | 'I/O' = 'all'): T {
+  const outer = access.refused;
+  const refused = (): AmbientAccess | null =>
+    counted === 'all' || access.refused?.isOutside ? access.refused : null;
+  access.refused = null;
+  try {
+    const result = action();
+    if (refused() !== null) throw refused();
+    return result;
+  } catch (thrown) {
+    throw refused() ?? thrown;
+  } finally {
+    access.refused = outer;
+  }
+}
+
+/**
+ * Returns the run's substitute for the function `like`, which `called` uses. In a run without one,
+ * this throws. Outside of runs it returns undefined, and the real function applies.
+ */
+export function substituteFor(
+  called: string,
+  like: string,
+  trap: HostUse['trap'],
+): ((...given: unknown[]) => unknown) | undefined {
+  const substitute = access.substitutes?.(like);
+  if (substitute !== undefined) return substitute as (...given: unknown[]) => unknown;
+  if (access.isRunning) throw refusal(called, false);
+  current.listener?.({ kind: 'ambient', called: `${called}()`, trap });
+  return undefined;
+}
+
+/** Like `substituteFor`, for a function that returns a number. */
+export function numberFrom(like: string, called: string): number | undefined {
+  return substituteFor(called, like, numberFrom)?.() as number | undefined;
+}
+
+/** The directories that classes own at the moment. */
+export const ownDirectories = new Set<string>();
+
+export const SEALED_RUN: SealedRun = {
+  refuse: (called) => refusal(called, true),
+  now: (called) => numberFrom('Date.now', called),
+  random: (called) => numberFrom('Math.random', called),
+  directories: ownDirectories,
+};
