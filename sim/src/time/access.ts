@@ -11,7 +11,7 @@ export class AmbientAccess extends Error {
   readonly isOutside: boolean;
 
   constructor(name: string, isOutside = false) {
-    const library = withAmbient(() => callingLibrary(new Error()));
+    const library = withAmbient(() => callingLibrary(withDeepStack(() => new Error())));
     const by = library === null ? '' : `, by the package ${library}`;
     const remedy = isOutside
       ? 'a simulation reaches nothing real. Do I/O in an effect (docs/applications/effects.md) or in a client, and read fixed data while your file loads'
@@ -22,6 +22,18 @@ export class AmbientAccess extends Error {
     this.name = 'AmbientAccess';
     this.called = name;
     this.isOutside = isOutside;
+  }
+}
+
+/** The usual ten frames may all be those of a trap and of a library. */
+export function withDeepStack<T>(create: () => T): T {
+  const v8 = Error as { stackTraceLimit?: number | undefined };
+  const { stackTraceLimit } = v8;
+  v8.stackTraceLimit = 30;
+  try {
+    return create();
+  } finally {
+    v8.stackTraceLimit = stackTraceLimit;
   }
 }
 
@@ -74,7 +86,7 @@ export function withAmbient<T>(action: () => T): T {
 }
 
 function refusal(called: string, isOutside: boolean): AmbientAccess {
-  const refused = new AmbientAccess(called, isOutside);
+  const refused = withDeepStack(() => new AmbientAccess(called, isOutside));
   if (access.isRunning && (access.refused === null || (isOutside && !access.refused.isOutside)))
     access.refused = refused;
   return refused;

@@ -5,7 +5,7 @@
  * variables their initial values again, and the library then takes new bytes from the seed.
  */
 import { framesIn, packageAround } from '../../../packages/basics/src/index.ts';
-import { access, type Substitutes, withAmbient } from './access.ts';
+import { access, type Substitutes, withAmbient, withDeepStack } from './access.ts';
 import { trapStored } from './ambient.ts';
 
 /** The hooks are a global under `Symbol.for(ID_HOOKS)`. Saved bundles rely on their names. */
@@ -121,7 +121,7 @@ export function isIdLibraryAtWork(handler: Substitutes): boolean {
 
 /** The library may call the trapped function through a further package. */
 function callingIdLibrary(): string | undefined {
-  for (const { owner, file } of framesIn(new Error().stack)) {
+  for (const { owner, file } of framesIn(withDeepStack(() => new Error()).stack)) {
     if (owner === 'user') break;
     const name = packageAround(file);
     if (isIdPackage(name)) return name!;

@@ -93,7 +93,7 @@ test('under a test runner, the same holds, and the test itself still reaches its
   onTestFinished(() => void idle.destroy());
   for (const subject of [SUBJECTS.tables, SUBJECTS.class, SUBJECTS.protocol]) {
     for (const [name, way] of Object.entries(OUTSIDE))
-      expect.soft(simulate(subject(caught(way)), SHORT, 1).sentence, name).toMatch(REFUSED);
+      expect.soft(`${simulate(subject(caught(way)), SHORT, 1).sentence}`, name).toMatch(REFUSED);
     expect(simulate(subject(onlyOnce(harmless)), SHORT, 1).verdict).toBe('pass');
   }
   assertUntouched();
