@@ -2,12 +2,14 @@
  * Proves: a secret that programs read, send and print is in no output and in no file of a run
  * folder, and the run still replays exactly, but only with the same `.env`.
  */
+import { createHash, createHmac, generateKeyPairSync, scryptSync, verify } from 'node:crypto';
 import { chmodSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync, inflateRawSync } from 'node:zlib';
 import { loadConfig, scenarioTests } from 'seedraft';
 import { expect, test } from 'vitest';
+import { issue, files as pemFiles } from '../tools/certificates.ts';
 import { runSeedraft } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { type Files, writeProject } from './project.ts';
@@ -113,6 +115,84 @@ test('no command or test prints or keeps a secret of a .env that only a program 
   const kept = everythingIn(path.join(folder, 'runs'));
   expect(kept).toContain('prints: {\\"value\\":\\"<API_KEY>');
   expect(kept.includes(MARKER)).toBe(false);
+});
+
+test('programs get stand-ins: what they sign is invalid outside, and all that fitted still fits', async () => {
+  const values = {
+    JWT_SECRET: `${MARKER}2mXv9LkT4bNw8YcH3dFs6GjP1aUe`,
+    API_KEY: `sk_live_${MARKER}B8vC2xZ6mK9jH4gF7dS3a`,
+    AES_KEY: 'c0ffee12'.repeat(8),
+    DB_PASSWORD: `${MARKER}kq2L/7b`,
+    ADMIN_PASSWORD: `${MARKER}admin1`,
+  };
+  const hmacOf = (text) => createHmac('sha256', values.JWT_SECRET).update(text).digest('base64url');
+  const rsa = generateKeyPairSync('rsa', { modulusLength: 1024 });
+  const ec = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const pem = (key) =>
+    key.export({ type: key.type === 'public' ? 'spki' : 'pkcs8', format: 'pem' });
+  const tls = pemFiles([issue('app')], []);
+  const fixtures = {
+    token: `eyJh.eyJi.${hmacOf('eyJh.eyJi')}`,
+    apiHash: createHash('sha256').update(values.API_KEY).digest('hex'),
+    adminHash: scryptSync(values.ADMIN_PASSWORD, 'salt', 16, { N: 2 }).toString('hex'),
+    rsa: pem(rsa.publicKey),
+    ec: ec.publicKey.export({ format: 'jwk' }),
+  };
+  const folder = projectWith(
+    {
+      '.env': `${Object.entries(values)
+        .map((pair) => pair.join('='))
+        .join('\n')}
+        DATABASE_URL=postgres://shop:${encodeURIComponent(values.DB_PASSWORD)}@db/shop
+        EC_KEY="${pem(ec.privateKey).replaceAll('\n', '\\n')}"`,
+      'keys/rsa.pem': pem(rsa.privateKey),
+      'tls.key': tls.key,
+      'tls.crt': tls.cert,
+      'fixtures.json': JSON.stringify(fixtures),
+      'app.js': `import assert from 'node:assert';
+        import crypto from 'node:crypto';
+        import fs from 'node:fs';
+        import http from 'node:http';
+        import fixtures from './fixtures.json' with { type: 'json' };
+        process.loadEnvFile();
+        const { env } = process;
+        const hmac = (text) => crypto.createHmac('sha256', env.JWT_SECRET).update(text).digest('base64url');
+        const signed = (key) => crypto.sign('sha256', Buffer.from('admin'), key);
+        const [rsa, ec] = [signed(fs.readFileSync('keys/rsa.pem')), signed(env.EC_KEY)];
+        assert(crypto.verify('sha256', Buffer.from('admin'), fixtures.rsa, rsa));
+        assert(crypto.verify('sha256', Buffer.from('admin'), { key: fixtures.ec, format: 'jwk' }, ec));
+        assert(fixtures.token.endsWith(hmac('eyJh.eyJi')));
+        assert.equal(env.OF_CONFIG, hmac('config'));
+        assert.equal(env.REPEATED, env.API_KEY);
+        assert.match(env.API_KEY, /^sk_live_\\w{25}$/);
+        assert.equal(crypto.hash('sha256', env.API_KEY), fixtures.apiHash);
+        assert.equal(crypto.scryptSync(env.ADMIN_PASSWORD, 'salt', 16, { N: 2 }).toString('hex'), fixtures.adminHash);
+        assert.equal(decodeURIComponent(new URL(env.DATABASE_URL).password), env.DB_PASSWORD);
+        assert(new crypto.X509Certificate(fs.readFileSync('tls.crt')).checkPrivateKey(crypto.createPrivateKey(fs.readFileSync('tls.key'))));
+        crypto.createCipheriv('aes-256-gcm', Buffer.from(env.AES_KEY, 'hex'), Buffer.alloc(12));
+        console.log(env.ADMIN_PASSWORD, [...env.DB_PASSWORD].reverse().join(''));
+        const answer = ['signed', hmac('admin'), rsa.toString('hex'), ec.toString('hex')].join(' ');
+        http.createServer((_, response) => response.end(answer)).listen(80);`,
+    },
+    `app: program('./app.js', { env: { REPEATED: '${values.API_KEY}', OF_CONFIG: derived } })`,
+    `import { createHmac } from 'node:crypto';
+    import { readFileSync } from 'node:fs';
+    import { parseEnv } from 'node:util';
+    const { JWT_SECRET } = parseEnv(readFileSync('.env', 'utf8'));
+    const derived = createHmac('sha256', JWT_SECRET).update('config').digest('base64url');`,
+  );
+
+  expect(await seedraft(folder, 'run calm --seed 1')).toEqual(failing('signed'));
+  const kept = everythingIn(path.join(folder, 'runs'));
+  const [, hmac, ...signatures] = /signed ([\w-]{43}) (\w{256}) (\w+)/.exec(kept);
+  expect(hmac).not.toBe(hmacOf('admin'));
+  for (const [at, { publicKey }] of [rsa, ec].entries())
+    expect(
+      verify('sha256', Buffer.from('admin'), publicKey, Buffer.from(signatures[at], 'hex')),
+    ).toBe(false);
+  expect(kept).toContain('<ADMIN_PASSWORD>');
+  expect(kept).not.toMatch(new RegExp(`${MARKER}|x7qZ|${fixtures.token}`));
+  expect(await seedraft(folder, 'replay runs/calm-seed-1')).toEqual(failing(AGREES));
 });
 
 test('a replay needs the same .env, and names one that differs or is missing', async () => {

@@ -5,7 +5,7 @@ export { enumFaultInBundle } from './loader/enums.ts';
 export { OwnCode } from './loader/own-code.ts';
 export { withAddonsSummarized } from './loader/packages.ts';
 export { machinePathOf, realPathOf } from './loader/paths.ts';
-export { withPortableNames } from './loader/portable-bundle.ts';
+export { type Cut, cutsIn, fromPackage, withPortableNames } from './loader/portable-bundle.ts';
 export { Program } from './loader/program.ts';
 export { Project, type SavedProject } from './loader/project.ts';
 export { Resolver } from './loader/resolver.ts';

@@ -77,6 +77,14 @@ function commitOfCheckout(): string {
   return git(top, 'status', '--porcelain', '--', 'packages', 'sim') === '' ? commit : `${commit}+`;
 }
 
+/** The commit of a user's project, in the form of `BuildIdentity.commit`. */
+export function projectCommit(folder: string): string {
+  const commit = git(folder, 'rev-parse', '--verify', '--quiet', 'HEAD');
+  return commit && git(folder, 'status', '--porcelain', '--untracked-files=no')
+    ? `${commit}+`
+    : commit;
+}
+
 let known: BuildIdentity | undefined;
 
 export function buildIdentity(): BuildIdentity {

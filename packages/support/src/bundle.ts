@@ -14,11 +14,12 @@ import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { BuildOptions, Message, Plugin } from 'esbuild';
 import type { Plan } from '../../../sim/src/index.ts';
-import { enumFaultInBundle, withPortableNames } from '../../programs/src/index.ts';
+import { cutsIn, enumFaultInBundle, withPortableNames } from '../../programs/src/index.ts';
 import { addonPackages } from './addon-packages.ts';
 import { buildError } from './build-error.ts';
 import { UsageError } from './exit-codes.ts';
 import { readText } from './read-text.ts';
+import { savedMapBeside, savedMapOf, withSavedMap } from './saved-map.ts';
 import type { SecretFiles } from './secrets/learn.ts';
 import { shownPath } from './shell.ts';
 
@@ -27,6 +28,8 @@ export interface Bundle {
   readonly file: string;
   /** The bundled code, the same on every machine. Imports of seedraft are unchanged. */
   readonly text: string;
+  /** The source map of the text (saved-map.ts). */
+  readonly map?: string | undefined;
   /** The first 16 hex digits of the text's SHA-256. */
   readonly hash: string;
   /**
@@ -65,13 +68,29 @@ const HEADER = '// A seedraft.config as it was bundled for a run; its hash is in
 /** Bundles a config. Throws UsageError with the file, line and column of compile errors. */
 export async function bundleConfig(file: string, plugins: readonly Plugin[] = []): Promise<Bundle> {
   const source = readText(file, { name: `--config ${file}` });
-  const isSavedBundle = source.startsWith(HEADER);
-  const text = isSavedBundle
-    ? source.replaceAll('\r\n', '\n')
-    : `${HEADER}\n${withPortableNames(await build(file, { plugins: [...plugins, projectFiles(false), externalSeedraft((name) => name), addonPackages(false)], minifyWhitespace: true }))}`;
+  const { text, map } = source.startsWith(HEADER)
+    ? { text: source.replaceAll('\r\n', '\n'), map: savedMapBeside(file) }
+    : await bundleToSave(file, plugins);
 
   const hash = createHash('sha256').update(text).digest('hex').slice(0, 16);
-  return { ...(await bundleToImport(file, '--config', plugins)), text, hash };
+  return { ...(await bundleToImport(file, '--config', plugins)), text, map, hash };
+}
+
+async function bundleToSave(file: string, plugins: readonly Plugin[]): Promise<Built> {
+  const { text, map } = await build(file, {
+    plugins: [
+      ...plugins,
+      projectFiles(false),
+      externalSeedraft((name) => name),
+      addonPackages(false),
+    ],
+    minifyWhitespace: true,
+    sourcemap: 'external',
+    sourcesContent: false,
+    outdir: '.',
+  });
+  const header = `${HEADER}\n`;
+  return { text: header + withPortableNames(text), map: savedMapOf(map!, header, cutsIn(text)) };
 }
 
 /** Like `bundleConfig`, for code that is only imported, and never saved with a run. */
@@ -88,12 +107,12 @@ export async function bundleToImport(
 }
 
 /** Returns the text of `Bundle.module`, for a file at the path `module`. Throws UsageError. */
-export function bundleModule(
+export async function bundleModule(
   file: string,
   module: string,
   plugins: readonly Plugin[] = [],
 ): Promise<string> {
-  return build(file, {
+  const { text } = await build(file, {
     // `@seedraft/core` is the same as `seedraft/core`.
     plugins: [
       ...plugins,
@@ -106,6 +125,7 @@ export function bundleModule(
     sourcemap: 'inline',
     outfile: module,
   });
+  return text;
 }
 
 /** Removed when the process ends. */
@@ -130,14 +150,16 @@ function temporaryFolder(): string {
 const requireFrom = (name: string, location: string): string =>
   `import { createRequire as ${name} } from 'node:module'; const require = ${name}(${location});`;
 
-async function build(file: string, options: BuildOptions): Promise<string> {
-  const text = await buildAsIs(file, options);
-  const found = enumFaultInBundle(text);
+type Built = Pick<Bundle, 'text' | 'map'>;
+
+async function build(file: string, options: BuildOptions): Promise<Built> {
+  const built = await buildAsIs(file, options);
+  const found = enumFaultInBundle(built.text);
   if (found !== null) {
     const source = path.resolve(path.dirname(file), found.file);
     throw new UsageError(`${shownPath(source)}: ${found.fault}`);
   }
-  if (!text.includes('Dynamic require of')) return text;
+  if (!built.text.includes('Dynamic require of')) return built;
   // The names differ, since a saved bundle is bundled again when it is loaded.
   const definition = options.outfile
     ? requireFrom('seedraft_requireFrom', JSON.stringify(path.resolve(file)))
@@ -149,10 +171,10 @@ async function build(file: string, options: BuildOptions): Promise<string> {
 /** Some systems save files with upper-case extensions. */
 const UPPER_CASE_LOADERS = { '.TS': 'ts', '.MTS': 'ts', '.JS': 'js', '.MJS': 'js' } as const;
 
-async function buildAsIs(file: string, options: BuildOptions): Promise<string> {
+async function buildAsIs(file: string, options: BuildOptions): Promise<Built> {
   const esbuild = await import('esbuild');
   try {
-    const { outputFiles } = await esbuild.build({
+    const { outputFiles = [] } = await esbuild.build({
       entryPoints: [path.resolve(file)],
       absWorkingDir: path.dirname(path.resolve(file)),
       bundle: true,
@@ -169,7 +191,9 @@ async function buildAsIs(file: string, options: BuildOptions): Promise<string> {
       loader: UPPER_CASE_LOADERS,
       ...options,
     });
-    return outputFiles?.[0]?.text ?? '';
+    const isMap = ({ path: name }: { readonly path: string }): boolean => name.endsWith('.map');
+    const text = outputFiles.find((one) => !isMap(one))?.text ?? '';
+    return { text, map: outputFiles.find(isMap)?.text };
   } catch (error) {
     const { errors } = error as { errors?: readonly Message[] };
     if (errors === undefined) throw error;
@@ -207,7 +231,9 @@ function projectFiles(keepsPaths: boolean): Plugin {
       build.onLoad({ filter, namespace: 'file' }, ({ path: file }) => {
         const isDependency = file.includes(`${path.sep}node_modules${path.sep}`);
         if (isDependency && !keepsPaths) return null;
-        const text = readText(file, { name: shownPath(file), isLenient: isDependency });
+        let text = readText(file, { name: shownPath(file), isLenient: isDependency });
+        if (text.startsWith(HEADER))
+          text = withSavedMap(text.replaceAll('\r\n', '\n'), savedMapBeside(file));
         return {
           contents: keepsPaths ? withLocationVariables(file, text) : text,
           loader: 'default',

@@ -1,6 +1,6 @@
 /** What other packages import. */
 
-export { type BuildIdentity, buildIdentity } from './build-identity.ts';
+export { type BuildIdentity, buildIdentity, projectCommit } from './build-identity.ts';
 export {
   type Attached,
   type Attachments,
@@ -59,6 +59,12 @@ export {
   withSlashes,
 } from './shell.ts';
 export { INTERRUPTIBLE_LOOPS, SIMULATING, SIMULATOR_FLAGS } from './simulator-flags.ts';
+export {
+  loadWithStandIns,
+  mayChangeSize,
+  useStandIns,
+  withStandIns,
+} from './stand-ins/stand-ins.ts';
 export { ROW_TIMEOUT, timeLimit } from './time-limit.ts';
 export { setV8Flags } from './v8-flags.ts';
 export { wholeNumber } from './whole-number.ts';

@@ -7,6 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { threadId } from 'node:worker_threads';
 import type { OwnCode } from '../../programs/src/index.ts';
 import { ownCode } from './own-code.ts';
+import { usesStandIns, withStandIns } from './stand-ins/stand-ins.ts';
 
 const INSTALLATION = new URL('../../..', import.meta.url).href;
 const IMPORTED = /(?<=\b(?:from |import[ (]))"(file:[^"]+\.js)"/g;
@@ -33,11 +34,12 @@ export async function importBundle(
   text?: string,
 ): Promise<{ readonly default?: unknown }> {
   const query = instance && `?${instance}`;
-  if (ownCode === undefined && text === undefined) {
+  const source = text ?? (usesStandIns() || ownCode ? readFileSync(module, 'utf8') : undefined);
+  let linked = source && String(withStandIns(Buffer.from(source)));
+  if (linked === undefined || (linked === source && text === undefined && !ownCode)) {
     return await import(pathToFileURL(module).href + query);
   }
 
-  let linked = text ?? readFileSync(module, 'utf8');
   for (const [, url = ''] of ownCode === undefined ? [] : linked.matchAll(IMPORTED)) {
     if (!url.startsWith(INSTALLATION) || url === NEEDS_NODE) continue;
     const passing = JSON.stringify(await passingOn(url, ownCode!));

@@ -2,7 +2,7 @@
  * Collects the secrets that masked.ts hides. One thread may read a file while another prints what
  * came of it, so each thread tells the others what it learns.
  */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import fs, { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { BroadcastChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { observeReads } from '../observe-reads.ts';
@@ -17,7 +17,7 @@ import {
   privateKeysIn,
   variablesIn,
 } from './sources.ts';
-import { type Secret, spellingsOf } from './spellings.ts';
+import { isShortPassword, type Secret, spellingsOf } from './spellings.ts';
 
 /** The contents of files that hold secrets, by their absolute paths. */
 export type SecretFiles = ReadonlyMap<string, Uint8Array>;
@@ -27,7 +27,15 @@ const EXAMPLES = ['.env.example', '.env.sample', '.env.template'];
 /** A public default in plain words, as in `process.env.JWT_SECRET ?? 'change-me'`. */
 const FALLBACK = /(\?\?|\|\||[dD]efault\w*[(:])\s*(['"`])[a-z _-]+\2/g;
 
+/** While a config loads, the module's function may return stand-ins. */
+const { readFileSync } = fs;
+
+/** By value. */
 const learned = new Map<string, Secret>();
+/** By name and value. */
+const variables = new Map<string, Secret>();
+/** Stand-ins, and the values of committed examples. */
+const publicValues = new Set<string>();
 let masks: Masks | null = null;
 let channel: BroadcastChannel | null = null;
 
@@ -49,14 +57,32 @@ function openChannel(): BroadcastChannel {
   return opened;
 }
 
-function learn(secrets: readonly Secret[]): void {
+function mask(secrets: readonly Secret[]): void {
   channel ??= openChannel();
-  const fresh = secrets.filter(({ value }) => value.length >= MIN_LENGTH && !learned.has(value));
-  if (fresh.length === 0) return;
-  for (const secret of fresh) learned.set(secret.value, secret);
-  const spellings = fresh.flatMap(spellingsOf);
+  const spellings = secrets.flatMap(spellingsOf);
+  if (spellings.length === 0) return;
   add(spellings);
   channel.postMessage(spellings);
+}
+
+function learn(all: readonly Secret[]): void {
+  const secrets = all.filter(({ value }) => !publicValues.has(value));
+  const fresh = secrets.filter(({ name, value }) => !variables.has(`${name}=${value}`));
+  for (const secret of fresh) {
+    variables.set(`${secret.name}=${secret.value}`, secret);
+    if (secret.value.length >= MIN_LENGTH) learned.getOrInsert(secret.value, secret);
+  }
+  mask(fresh);
+}
+
+/** The variables that this thread has learned, also those that are too short to be masked. */
+export const learnedVariables = (): Secret[] => [...variables.values()];
+
+/** Masks stand-ins like the credentials that they replace, without taking them for credentials. */
+export function maskAlso(all: readonly Secret[]): void {
+  const fresh = all.filter(({ value }) => !publicValues.has(value));
+  for (const { value } of fresh) publicValues.add(value);
+  mask(fresh);
 }
 
 /** Returns null for a file that is missing or unreadable, and for a folder or a pipe. */
@@ -75,9 +101,8 @@ export function learnFile(file: string, bytes: Buffer, isEnv = isEnvFile(file)):
     const examples = EXAMPLES.flatMap((name) =>
       variablesIn(name, contentsOf(path.join(file, '..', name)) ?? Buffer.alloc(0)),
     );
-    const isSecret = (variable: Secret): boolean =>
-      !isSetting(variable) && !examples.some(({ value }) => value === variable.value);
-    learn(variablesIn(file, bytes).filter(isSecret));
+    for (const { value } of examples) publicValues.add(value);
+    learn(variablesIn(file, bytes).filter((variable) => !isSetting(variable)));
     return true;
   }
   if (isLoginFile(file)) {
@@ -85,7 +110,8 @@ export function learnFile(file: string, bytes: Buffer, isEnv = isEnvFile(file)):
     return true;
   }
   const keys = isOfPackage(file) ? [] : privateKeysIn(file, bytes);
-  learn(keys);
+  for (const key of keys) learned.getOrInsert(key.value, key);
+  mask(keys);
   return keys.length > 0;
 }
 
@@ -105,7 +131,8 @@ export function learnedCredentials(): Secret[] {
 /** Whether code has a credential or a private key in it, as after a bundler has inlined one. */
 export function holdsCredential(code: Buffer): boolean {
   if (privateKeysIn('', code).length > 0) return true;
-  return learnedCredentials().some(
+  const short = credentialsAmong(learnedVariables()).filter(({ value }) => isShortPassword(value));
+  return [...learnedCredentials(), ...short].some(
     ({ value }) => code.includes(value) && String(code).replace(FALLBACK, '').includes(value),
   );
 }

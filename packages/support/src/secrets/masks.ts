@@ -2,6 +2,8 @@
 
 /** A shorter value, such as `3000` or `production`, also occurs by chance. */
 export const MIN_LENGTH = 12;
+/** A password is masked from this length on, if it is no word or number. */
+export const MIN_PASSWORD_LENGTH = 8;
 
 /** One way in which a secret may be written. */
 export interface Spelling {
@@ -63,6 +65,8 @@ export class Masks {
   readonly #tails = new Map<string, string>();
   /** Where each sequence of `MIN_LENGTH` characters occurs in the spellings. */
   readonly #positions = new Map<string, Position[]>();
+  /** The spellings that are too short for that index. */
+  readonly #short: Spelling[] = [];
   readonly #usedSlots = new Uint8Array(0x10000);
 
   constructor(spellings: readonly Spelling[] = []) {
@@ -72,8 +76,12 @@ export class Masks {
   add(spellings: readonly Spelling[]): void {
     for (const spelling of spellings) {
       const { name, text, isOnlyWhole } = spelling;
-      if (text.length < MIN_LENGTH || this.#texts.has(text)) continue;
+      if (text.length < MIN_PASSWORD_LENGTH || this.#texts.has(text)) continue;
       this.#texts.add(text);
+      if (text.length < MIN_LENGTH) {
+        this.#short.push(spelling);
+        continue;
+      }
       for (let length = MIN_REMAINDER; length < LONG_PART && !isOnlyWhole; length += 1) {
         const [head, tail] = [text.slice(0, length), text.slice(-length)];
         if (!isShortWord(head)) this.#heads.set(head, name);
@@ -108,6 +116,10 @@ export class Masks {
   /** Finds whole secrets, and parts that cannot be ordinary words. */
   #occurrences(text: string): Found[] {
     const found: Found[] = [];
+    for (const { name, text: short } of this.#short) {
+      for (let at = text.indexOf(short); at >= 0; at = text.indexOf(short, at + 1))
+        found.push({ name, from: at, to: at + short.length });
+    }
     for (let at = 0; at + MIN_LENGTH <= text.length; at += 1) {
       if (this.#usedSlots[slotAt(text, at)] === 0) continue;
       const positions = this.#positions.get(text.slice(at, at + MIN_LENGTH)) ?? [];

@@ -2,7 +2,7 @@
 import path from 'node:path';
 import { parseEnvFile } from '../env-file.ts';
 import { isToken, MIN_LENGTH } from './masks.ts';
-import { passwordsIn, type Secret } from './spellings.ts';
+import { CREDENTIAL_WORD, isCredentialName, passwordsIn, type Secret } from './spellings.ts';
 
 const ENV_FILE = /^\.env([._-].*|rc)?$|\.env$|^\.dev\.vars(\..*)?$/i;
 /** Such a file is committed, and shows which variables to set. */
@@ -10,8 +10,6 @@ const EXAMPLE = /(^|[._-])(example|sample|template|dist)([._-]|$)/i;
 const LOGIN_FILE = /^\.(npmrc|netrc|pgpass)$|\.(p12|pfx)$/i;
 /** In JSON, as in the key of a service account, the line breaks are escaped. */
 const PRIVATE_KEY = /PRIVATE KEY-----((?:[\w\s+/=:,\\]|-(?!-)){60,})-----END /g;
-const CREDENTIAL_WORD = '(SECRET|TOKEN|PASS(WORD|WD|PHRASE)?|(^|_|API)KEY|CREDENTIALS|_DSN|_PWD?)';
-const CREDENTIAL_NAME = new RegExp(`${CREDENTIAL_WORD}$`, 'i');
 /** Fits `SECRET_KEY_BASE`, and `TOKEN_URL` too, so the value decides. */
 const MAYBE_CREDENTIAL_NAME = new RegExp(`${CREDENTIAL_WORD}_`, 'i');
 
@@ -62,7 +60,7 @@ export function privateKeysIn(file: string, bytes: Buffer): Secret[] {
 export function credentialsAmong(variables: readonly Secret[]): Secret[] {
   return variables.flatMap(({ name, value }) => {
     // Some of these variables name the file that has the secret.
-    if (CREDENTIAL_NAME.test(name) && !/^[./].*\.\w{2,4}$/.test(value)) return { name, value };
+    if (isCredentialName(name) && !/^[./].*\.\w{2,4}$/.test(value)) return { name, value };
     if (MAYBE_CREDENTIAL_NAME.test(name) && isToken(value)) return { name, value };
     const passwords = passwordsIn(value);
     // A short password can be recognised only within the whole value.
@@ -73,7 +71,7 @@ export function credentialsAmong(variables: readonly Secret[]): Secret[] {
 /** Whether a variable holds a plain name, as `SERVICE_NAME=order-service` does. */
 export const isSetting = ({ name, value }: Secret): boolean =>
   /^[A-Z]?[a-z]{1,19}([-_.]([a-z]{1,19}|v?\d{1,2})){0,2}$/.test(value) &&
-  !CREDENTIAL_NAME.test(name) &&
+  !isCredentialName(name) &&
   !MAYBE_CREDENTIAL_NAME.test(name);
 
 export const credentialsOfEnvironment = (): Secret[] =>

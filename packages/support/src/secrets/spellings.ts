@@ -1,6 +1,6 @@
 /** Lists the ways in which programs send and print a secret. */
 import { unescape as percentDecoded } from 'node:querystring';
-import { MIN_LENGTH, type Spelling } from './masks.ts';
+import { MIN_LENGTH, MIN_PASSWORD_LENGTH, type Spelling } from './masks.ts';
 
 export interface Secret {
   /** The variable, or else the file, that a mask names. */
@@ -11,6 +11,14 @@ export interface Secret {
 /** `URL` refuses the several hosts of a database's URL, and changes how a password is written. */
 const URL_PARTS = /^[a-z][a-z\d+.:-]*:\/\/(?:([^:/@]*)(?::(.*))?@)?[^/?#]*(.*)$/is;
 
+const WORDS_OR_NUMBER = /^([A-Z]?[a-z_. -]+|[A-Z_]+|\d+)$/;
+
+export const CREDENTIAL_WORD =
+  '(SECRET|TOKEN|PASS(WORD|WD|PHRASE)?|(^|_|API)KEY|CREDENTIALS|_DSN|_PWD?)';
+const CREDENTIAL_NAME = new RegExp(`${CREDENTIAL_WORD}$`, 'i');
+
+export const isCredentialName = (name: string): boolean => CREDENTIAL_NAME.test(name);
+
 /** A field of a connection string or of JSON. */
 const SECRET_FIELD = /(?:password|pwd|secret|key|token)"? ?[=:] ?"?([^;,&"]+)/gi;
 
@@ -20,11 +28,19 @@ export function passwordsIn(value: string): string[] {
   return password ? [password] : [...value.matchAll(SECRET_FIELD)].map(([, field]) => field!);
 }
 
+/** Whether a password is shorter than other masked values, and still does not occur by chance. */
+export const isShortPassword = (text: string): boolean =>
+  text.length >= MIN_PASSWORD_LENGTH && text.length < MIN_LENGTH && !WORDS_OR_NUMBER.test(text);
+
 export function spellingsOf({ name, value }: Secret): Spelling[] {
-  const spell = (text: string, isOnlyWhole: boolean): Spelling[] =>
-    text.length < MIN_LENGTH
-      ? []
-      : encodingsOf(text).map((one) => ({ name, text: one, isOnlyWhole }));
+  const passwords = isCredentialName(name) ? [value, ...passwordsIn(value)] : passwordsIn(value);
+  const spell = (text: string, isOnlyWhole: boolean): Spelling[] => {
+    const least =
+      passwords.includes(text) && isShortPassword(text) ? MIN_PASSWORD_LENGTH : MIN_LENGTH;
+    if (text.length < least) return [];
+    const texts = encodingsOf(text).filter((one) => one.length >= least);
+    return texts.map((one) => ({ name, text: one, isOnlyWhole }));
+  };
   const [url, user = '', password, rest = ''] = URL_PARTS.exec(value) ?? [];
   if (url === undefined) return [value, ...passwordsIn(value)].flatMap((one) => spell(one, false));
 

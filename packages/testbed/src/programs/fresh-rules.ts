@@ -4,7 +4,12 @@
  */
 import { readFileSync } from 'node:fs';
 import type { ProgramsConfig } from '../../../programs/src/index.ts';
-import { defaultOf, importBundle, repeatable } from '../../../support/src/index.ts';
+import {
+  defaultOf,
+  importBundle,
+  loadWithStandIns,
+  repeatable,
+} from '../../../support/src/index.ts';
 
 /** What `withPrograms` has appended to the module. */
 const ADDED = /\nexport const seedraftLocation = (?![\s\S]*\n\/\/# sourceMappingURL=)[\s\S]*$/;
@@ -21,5 +26,5 @@ export async function freshRules(
   const { default: evaluate } = (await importBundle(module, 'rules', text)) as {
     readonly default: () => Promise<{ readonly default: unknown }>;
   };
-  return async () => defaultOf(await evaluate()) as ProgramsConfig;
+  return async () => defaultOf(await loadWithStandIns(evaluate)) as ProgramsConfig;
 }

@@ -1,39 +1,45 @@
-/** A project that notices which of the files that programs read hold secrets, and saves none. */
+/** A project whose programs read stand-ins for credentials, and that saves no file with secrets. */
 import { Project, type SavedProject } from '../../../programs/src/index.ts';
 import {
+  contentsOf,
   holdsCredential,
   isEnvFile,
   isOfPackage,
   learnFile,
+  mayChangeSize,
   type SecretFiles,
+  withStandIns,
 } from '../../../support/src/index.ts';
 import { digest } from '../corpus/identity.ts';
 
 export class GuardedProject extends Project {
   /** The files that programs know as `.env`, although the project has them under another name. */
   readonly envFiles = new Set<string>();
-  /** For each file that was read, whether its kind holds secrets. */
-  readonly #isSecret = new Map<string, boolean>();
+  /** For each file that was read, what programs get, and whether its kind holds secrets. */
+  readonly #seen = new Map<string, { readonly bytes: Buffer; readonly isSecret: boolean }>();
   readonly #unreported: string[] = [];
 
   override stat(path: string): ReturnType<Project['stat']> {
     const entry = super.stat(path);
     if (entry?.target !== undefined && isEnvFile(path)) {
       // Programs may have read the target under its own name before.
-      if (!this.envFiles.has(entry.target)) this.#isSecret.delete(entry.target);
+      if (!this.envFiles.has(entry.target)) this.#seen.delete(entry.target);
       this.envFiles.add(entry.target);
     }
-    return entry;
+    const real = entry?.kind === 'file' ? this.realPath(path)! : '';
+    const bytes = mayChangeSize(real) ? contentsOf(real) : null;
+    if (bytes === null) return entry;
+    return { ...entry!, size: entry!.size + withStandIns(bytes).length - bytes.length };
   }
 
   override read(path: string): Buffer {
-    const bytes = super.read(path);
-    if (!this.#isSecret.has(path)) {
-      const isEnv = isEnvFile(path) || this.envFiles.has(path);
-      this.#isSecret.set(path, learnFile(this.realPath(path)!, bytes, isEnv));
+    return this.#seen.getOrInsertComputed(path, () => {
+      const [real, file] = [super.read(path), this.realPath(path)!];
+      const isOfKind = learnFile(file, real, isEnvFile(path) || this.envFiles.has(path));
+      const bytes = isOfPackage(file) ? real : withStandIns(real);
       this.#unreported.push(path);
-    }
-    return bytes;
+      return { bytes, isSecret: isOfKind || bytes !== real };
+    }).bytes;
   }
 
   /** Hashes the files that were read since the last call. A hash would let others guess a secret. */
@@ -46,7 +52,7 @@ export class GuardedProject extends Project {
 
   #holdsSecret(path: string): boolean {
     const bytes = this.read(path);
-    if (this.#isSecret.get(path)) return true;
+    if (this.#seen.get(path)!.isSecret) return true;
     return !isOfPackage(this.realPath(path)!) && holdsCredential(bytes);
   }
 
@@ -59,7 +65,7 @@ export class GuardedProject extends Project {
     return {
       // An entry has the size of its file, which tells the length of a password.
       saved: { entries: others(entries), folders, files: others(files) },
-      secretFiles: new Map([...secret].map((path) => [this.realPath(path)!, this.read(path)])),
+      secretFiles: new Map([...secret].map((path) => [this.realPath(path)!, super.read(path)])),
     };
   }
 }

@@ -23,9 +23,16 @@ import {
   withAddonsSummarized,
 } from '../../../programs/src/index.ts';
 import type { Attached } from '../../../support/src/index.ts';
-import { importBundle, ownCode, UsageError } from '../../../support/src/index.ts';
+import {
+  importBundle,
+  loadWithStandIns,
+  ownCode,
+  UsageError,
+  useStandIns,
+} from '../../../support/src/index.ts';
 import { runBundle } from '../config/load.ts';
 import { PROJECT_FILE, REPLIES_FILE, SERVERS_FILE } from '../run-folder/record.ts';
+import { rootFor } from '../run-folder/secret-files.ts';
 import type { Added } from './bundle.ts';
 import { envFilesAmong, readCopies } from './copies.ts';
 import { freshRules } from './fresh-rules.ts';
@@ -61,7 +68,8 @@ const EXCHANGE_EVERY = 1_000;
 const EXCHANGE_EVERY_TRACED = 500;
 
 async function load() {
-  const config = (await runBundle(bundle)) as ProgramsConfig;
+  useStandIns(rootFor(bundle.file), bundle.file);
+  const config = (await loadWithStandIns(() => runBundle(bundle))) as ProgramsConfig;
   const added = (await importBundle(bundle.module, '')) as Added;
   const { seedraftPrograms, seedraftSources, seedraftLayout: layout } = added;
   const programs = new Map(

@@ -338,12 +338,17 @@ function assertSameConfig(
     : `seedraft.config, or another version of a file that it imports (hash ${config}; ${now})`;
   const kept = withSlashes(path.join(folder, SAVED_CONFIG_FILE));
   throw new UsageError(
-    `${folder} was recorded with another ${other}. ` +
+    `${folder} was recorded with another ${other}${commitText(record)}. ` +
       (existsSync(kept)
         ? `${command === 'replay' ? 'Replay it with' : 'Use'} the recorded one: ${commandLine(command, folder, '--config', kept)}\n`
         : 'The folder has no copy of the recorded config, since that config held a secret.\n') +
       `To test the current code, ${freshRunAdvice(record, here)}`,
   );
+}
+
+function commitText({ commit }: RunRecord): string {
+  if (commit === undefined) return '';
+  return `, at commit ${commit.slice(0, 12)}${commit.endsWith('+') ? ' with further changes' : ''}`;
 }
 
 /** Programs use much of Node itself, which differs between versions. */

@@ -2,7 +2,7 @@
  * The format of run folders, which contain everything needed to replay a run exactly and to verify
  * it. Files: run.json (scenario, verdict, identity, checksums of the other files and of itself),
  * plan.json, choices.bin (16 bytes per event), history.ndjson, and config.mjs with the bundled
- * config, if there was one. run.json is written last, by a rename: a folder without it, or whose
+ * config, if there was one, beside its source map. run.json is written last, by a rename: a folder without it, or whose
  * files do not match it, is incomplete, and is refused.
  */
 import { createHash } from 'node:crypto';
@@ -41,6 +41,8 @@ export interface RunRecord extends Pick<RunResult, 'verdict' | 'rule' | 'hash' |
   readonly config: string | null;
   /** The file of that config, for printed commands. */
   readonly configFile?: string;
+  /** The commit of that file's repository. It ends in `+` if tracked files were changed. */
+  readonly commit?: string;
   /** The version of Node that ran the programs. Absent if the run does not depend on it. */
   readonly node?: string;
   /** Which of the run's findings was saved. Absent if the run has none. */

@@ -35,7 +35,7 @@ export interface Mismatch {
 }
 
 /** The config in a run folder belongs to the project in which the command runs. */
-function rootFor(configFile = 'none'): string {
+export function rootFor(configFile = 'none'): string {
   const folder = path.dirname(configFile);
   return projectRoot(existsSync(path.join(folder, RECORD_FILE)) ? '.' : folder);
 }

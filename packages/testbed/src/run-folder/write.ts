@@ -9,6 +9,7 @@ import {
   buildIdentity,
   holdsCredential,
   masked,
+  projectCommit,
   safeName,
   UsageError,
   withPlaceholders,
@@ -30,7 +31,7 @@ import {
 } from './record.ts';
 import { encrypt, type Fingerprints, fingerprintsOf, repeatsEnvironment } from './secret-files.ts';
 
-export interface SavedBundle extends Pick<Bundle, 'text' | 'hash'> {
+export interface SavedBundle extends Pick<Bundle, 'text' | 'map' | 'hash'> {
   readonly file?: string;
   /** Set if this thread has loaded the config. */
   readonly module?: string;
@@ -141,10 +142,11 @@ function ownParts(bundle: SavedBundle, plan: Plan, { hash }: RunResult): OwnPart
   ]);
   const prints = secretFiles.size === 0 ? null : fingerprintsOf(secretFiles, hash, bundle.file);
   const { [REPLIES_FILE]: replies, ...others } = attached?.files ?? {};
-  const parts: Record<string, string | Uint8Array> = {
-    ...(!holdsCredential(Buffer.from(bundle.text)) && { [SAVED_CONFIG_FILE]: bundle.text }),
-    ...others,
-  };
+  const parts: Record<string, string | Uint8Array> = { ...others };
+  if (!holdsCredential(Buffer.from(bundle.text))) {
+    parts[SAVED_CONFIG_FILE] = bundle.text;
+    if (bundle.map !== undefined) parts[`${SAVED_CONFIG_FILE}.map`] = bundle.map;
+  }
   // Without the replies, a replay starts the real servers.
   if (replies !== undefined && !repeatsEnvironment(replies, secretFiles))
     parts[REPLIES_FILE] = prints === null ? replies : encrypt(replies, prints.key);
@@ -172,6 +174,7 @@ function writeParts(folder: string, { source, plan, result, bundle }: KeptRun): 
   }
 
   const sentence = result.sentence ?? result.reason;
+  const commit = own?.file && projectCommit(path.dirname(own.file));
   const text = encodeRecord({
     format: RUN_FOLDER_FORMAT,
     identity: buildIdentity(),
@@ -180,6 +183,7 @@ function writeParts(folder: string, { source, plan, result, bundle }: KeptRun): 
     seed: plan.seed,
     config: own?.hash ?? null,
     ...(own?.file !== undefined && { configFile: own.file }),
+    ...(commit && { commit }),
     ...(plan.workload.kind === 'programs' && { node: process.version }),
     verdict: result.verdict,
     rule: result.rule,

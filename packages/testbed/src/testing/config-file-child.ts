@@ -62,9 +62,9 @@ async function tryFile(file: string, wanted: Wanted): Promise<SearchResult | nul
     const cause = trappedCallText(file, result);
     return cause === null ? null : { cause };
   }
-  const { file: shown, text, hash: configHash, module } = bundle!;
+  const { file: shown, text, map, hash: configHash, module } = bundle!;
   const secretFiles = [...secretFilesReadBy(module).keys()];
-  return { bundle: { file: shown, text, hash: configHash, secretFiles }, words };
+  return { bundle: { file: shown, text, map, hash: configHash, secretFiles }, words };
 }
 
 const wanted = (await json(process.stdin)) as Wanted;

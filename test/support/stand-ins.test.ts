@@ -1,0 +1,62 @@
+/** Proves: a stand-in has the format of its credential, and tells nothing else of it. */
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { standInFor } from '../../packages/support/src/stand-ins/credentials.ts';
+import { Replacements } from '../../packages/support/src/stand-ins/replacements.ts';
+
+test.for(['hex', 'base64', 'base64url'] as const)('a key in %s keeps its size', (encoding) => {
+  fc.assert(
+    fc.property(fc.uint8Array({ minLength: 32, maxLength: 64 }), (given) => {
+      const key = Buffer.from(given).toString(encoding);
+      const bytes = Buffer.from(standInFor(key, 'KEY'), encoding);
+      expect(bytes).toHaveLength(given.length);
+      expect(bytes.equals(given)).toBe(false);
+    }),
+  );
+});
+
+test.for([
+  ['sk_test_4eC39HqLyjWDarjtT1zdp7dc', /^sk_test_(?!4eC)\w{24}$/],
+  ['JBSWY3DPEHPK3PXP', /^(?!JBS)[A-Z2-7]{16}$/],
+  [
+    '9b1deb4d-3b7d-4bad-9bdd-2b0d7b3dcb6d',
+    /^(?!9b1)[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-9[\da-f-]{16}$/,
+  ],
+  ['Tr0ub4dor&3', /^(?=.*[a-z])(?=.*[A-Z])(?=.*\d)(?!Tr0)\w{9}&\w$/],
+])('%s keeps its format', ([value, format]) => {
+  expect(standInFor(value, 'KEY')).toMatch(format);
+});
+
+test('two values of one format have the same stand-in, so no guess can be tested against it', () => {
+  expect(standInFor('x9T4kq2Lw7b', 'KEY')).toBe(standInFor('Summer2024x', 'KEY'));
+  expect(standInFor('x9T4kq2Lw7b', 'KEY')).not.toBe(standInFor('x9T4kq2Lw7b', 'OTHER'));
+});
+
+test.for([
+  ['SESSION_SECRET', 'keyboard cat of mine', 'keyboard'],
+  ['SIGNING', 'q7Zr2mXv9LkT4bNw8YcH3dFs', 'q7Zr'],
+  ['DATABASE_URL', 'postgres://shop:p%40ssw0rd@db/shop', 'ssw0rd'],
+  ['HOOK', 'https://hooks.example/services/abcDEF789abcDEF789abc', 'abcDEF'],
+  ['SQL', 'Server=db;Password=Correct4Horse;Database=shop', 'Correct'],
+])('%s gets a stand-in', ([name, value, part]) => {
+  const replacements = new Replacements();
+  replacements.add([{ name, value }], '/home/shop');
+  const replaced = replacements.apply(value);
+  expect(replaced).toHaveLength(value.length);
+  expect(replaced).not.toContain(part);
+  if (/[:;]/.test(value)) expect(replaced.slice(0, 10)).toBe(value.slice(0, 10));
+});
+
+test.for([
+  ['DB_PASSWORD', 'postgres'],
+  ['SORT_KEY', 'created_at_desc'],
+  ['TLS_KEY', 'certs/server1.key'],
+  ['ADMIN_PASSWORD', 'x9T4kq2Lw7b'],
+  ['ADMIN_PASSWORD_HASH', '9f86d081884c7d659a2feaa0c55ad015'],
+  ['DATABASE_URL', `postgres://shop:\${DB_PASSWORD}@db/shop`],
+  ['DB_PASSWORD', 'shop2024'],
+])('%s=%s stays', ([name, value]) => {
+  const replacements = new Replacements();
+  replacements.add([{ name, value }], '/home/shop2024');
+  expect(replacements.apply(value)).toBe(value);
+});
