@@ -18,7 +18,7 @@ export type {
 } from './engine/fault.ts';
 export { HeldFinding, passingKnown, RunFindings, seeking, soughtBy } from './engine/findings.ts';
 export { Injector } from './engine/injector.ts';
-export { callbacks, failLate, runCallbacks } from './engine/late.ts';
+export { callbacks, runCallbacks } from './engine/late.ts';
 export type { Flight, Link } from './engine/link.ts';
 export { linkWaitText } from './engine/link-wait.ts';
 export { withConsole } from './engine/log-lines.ts';
@@ -314,6 +314,7 @@ export { type DatedTimers, type FarDeadlines, TIMER_HORIZON } from './time/deadl
 export { formatDuration } from './time/format-duration.ts';
 export { current, HOSTS, type Host, type HostUse, onHost, setHostTraps } from './time/host.ts';
 export { ID_HOOKS, isIdPackage, noteHooked } from './time/id-libraries.ts';
+export { failLate } from './time/late.ts';
 export type { LatencyKnobs } from './time/latency.ts';
 export { sampleLatency } from './time/latency.ts';
 export { EventQueue } from './time/queue.ts';

@@ -13,6 +13,7 @@ import { runCallbacks } from '../engine/late.ts';
 import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
 import type { PlayOptions, RunResult } from '../engine/result.ts';
 import {
+  describeThrown,
   expected,
   mistake,
   outcomeOfError,
@@ -32,6 +33,7 @@ import { ProtocolSystem } from '../protocol/system.ts';
 import { RaftSystem } from '../raft/system.ts';
 import { knobClassesOf } from '../scenario/knob-classes.ts';
 import { StepsSystem } from '../steps/system.ts';
+import { AmbientAccess } from '../time/access.ts';
 import { setRunTraps, withoutAmbient } from '../time/ambient.ts';
 import { seconds } from '../time/clock.ts';
 import { type KnownFinding, knownEntryOf } from '../violations/identity.ts';
@@ -391,7 +393,11 @@ export class Run {
     const finished = this.#attempt(() => {
       const late = this.#options.own === undefined ? [] : runCallbacks();
       system.world.finish();
-      if (late[0] instanceof Violation) throw late[0];
+      if (late[0] instanceof AmbientAccess)
+        throw new Violation(
+          'S22',
+          `your code has left a promise behind, which then failed with ${describeThrown(late[0])}`,
+        );
       if (late.length > 0)
         throw new UserMistake(
           'your code has left a promise behind, which then failed with',

@@ -2,6 +2,7 @@
 import { framesIn, packageAround } from '../../../packages/basics/src/index.ts';
 import { type SealedRun, sealedIn } from '../seal/context.ts';
 import { current, type HostUse } from './host.ts';
+import { failLate } from './late.ts';
 
 /** Thrown when a trapped or guarded function is called. */
 export class AmbientAccess extends Error {
@@ -87,7 +88,8 @@ export function withAmbient<T>(action: () => T): T {
 
 function refusal(called: string, isOutside: boolean): AmbientAccess {
   const refused = withDeepStack(() => new AmbientAccess(called, isOutside));
-  if (access.isRunning && (access.refused === null || (isOutside && !access.refused.isOutside)))
+  if (!access.isRunning) failLate(refused);
+  else if (access.refused === null || (isOutside && !access.refused.isOutside))
     access.refused = refused;
   return refused;
 }

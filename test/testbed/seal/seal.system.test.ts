@@ -11,7 +11,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { simulate } from 'seedraft';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { GLOBALS, MODULES, namesIn, OUTSIDE_GLOBALS } from '../../../sim/src/seal/builtin-names.ts';
-import { runProgram } from '../../tools/command.ts';
+import { runProgram, runSeedraft } from '../../tools/command.ts';
 import { temporaryFolder } from '../../tools/members.ts';
 import { caught, once as onlyOnce, SUBJECTS } from './subjects.mjs';
 
@@ -68,7 +68,8 @@ test('in simulate, each way outside fails although it is caught, and clocks are 
   expect(stdout, stderr).not.toBe('');
   assertUntouched();
 
-  const { tables, ...others } = JSON.parse(stdout);
+  const { tables, late, ...others } = JSON.parse(stdout);
+  expect(late).toEqual(expect.arrayContaining(['http.request', 'fs.writeFileSync']));
   const all = (endings, pattern) => {
     for (const [way, ending] of Object.entries(endings))
       expect.soft(ending, way).toEqual(expect.stringMatching(pattern));
@@ -91,8 +92,10 @@ test('under a test runner, the same holds, and the test itself still reaches its
   vi.stubEnv('TARGET', TARGET);
   const { OUTSIDE, harmless, idle } = await import('./ways.mjs');
   onTestFinished(() => void idle.destroy());
+  // Earlier tests in this process may have run programs, which replace `AbortSignal.timeout`.
+  const { timeout: _, ...ways } = OUTSIDE;
   for (const subject of [SUBJECTS.tables, SUBJECTS.class, SUBJECTS.protocol]) {
-    for (const [name, way] of Object.entries(OUTSIDE))
+    for (const [name, way] of Object.entries(ways))
       expect.soft(`${simulate(subject(caught(way)), SHORT, 1).sentence}`, name).toMatch(REFUSED);
     expect(simulate(subject(onlyOnce(harmless)), SHORT, 1).verdict).toBe('pass');
   }
@@ -101,6 +104,30 @@ test('under a test runner, the same holds, and the test itself still reaches its
   await expect(OUTSIDE.fetch()).rejects.toThrow('fetch failed');
   expect(assertUntouched).toThrow('GET /');
 });
+
+test.for(['tables', 'class', 'protocol'])(
+  'in fuzz, a call in a callback fails too: %s',
+  async (name) => {
+    const { TARGET, assertUntouched } = await watchedTarget();
+    const cwd = temporaryFolder();
+    const imported = (file) => JSON.stringify(path.join(import.meta.dirname, file));
+    fs.writeFileSync(
+      path.join(cwd, 'config.mjs'),
+      `import { SUBJECTS } from ${imported('subjects.mjs')};
+    import { LATE } from ${imported('ways.mjs')};
+    export default SUBJECTS.${name}(() => void LATE.chain());`,
+    );
+    const { code, stdout } = await runSeedraft(
+      { cwd, env: { TARGET } },
+      ...'fuzz --config config.mjs --seeds 1'.split(' '),
+    );
+    expect([code, stdout.replace(/\s+/g, ' ')]).toEqual([
+      10,
+      expect.stringContaining('http.request was called'),
+    ]);
+    assertUntouched();
+  },
+);
 
 test('a class may use files in its own directory, and only there', () => {
   const elsewhere = temporaryFolder();

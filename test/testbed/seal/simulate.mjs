@@ -24,6 +24,9 @@ function returned(subject, use) {
 const map = (all, convert) =>
   Object.fromEntries(Object.entries(all).map(([name, one]) => [name, convert(one)]));
 
+const late = [];
+process.on('unhandledRejection', ({ called }) => late.push(called));
+
 const results = map(SUBJECTS, (subject) => ({
   outside: map(OUTSIDE, (way) => ending(subject, caught(way))),
   late: map(LATE, (way) => ending(subject, once(way))),
@@ -35,4 +38,4 @@ const results = map(SUBJECTS, (subject) => ({
   ),
   harmless: returned(subject, once(harmless)),
 }));
-process.on('exit', () => console.log(JSON.stringify(results)));
+process.on('exit', () => console.log(JSON.stringify({ ...results, late })));

@@ -29,6 +29,7 @@ import { encode } from '../../../codec/src/index.ts';
 import type { StateMachine } from '../../../replica/src/index.ts';
 import { userPositionOf } from '../../../support/src/index.ts';
 import { BuiltIns } from '../machine/checks/built-ins.ts';
+import { inOwnTask } from '../machine/checks/promises.ts';
 import { within } from '../testing/within.ts';
 
 export interface Read {
@@ -117,8 +118,8 @@ export async function loadsDiffer(reads: readonly Read[], load: Load): Promise<s
 
   const one = await load('here', HOSTS[0]);
   const other = await elsewhere(() => load('elsewhere', HOSTS[1]));
-  const where = keepingOpen((directories) =>
-    within(2_000, () => whereLoadsDiffer(one, other, directories)),
+  const where = await inOwnTask(() =>
+    keepingOpen((directories) => within(2_000, () => whereLoadsDiffer(one, other, directories))),
   );
   if (where === null) return null;
   return (

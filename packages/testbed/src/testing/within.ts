@@ -23,7 +23,7 @@ export function within<T>(timeout: number, action: () => T, onStop?: () => void)
     // ones that read the clock, as graceful-fs does.
     const isInTime = withAmbient(() =>
       inTime(() => {
-        result = withoutAmbient(action);
+        result = withoutAmbient(action, true);
       }),
     );
     if (isInTime) return;

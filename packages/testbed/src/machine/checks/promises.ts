@@ -70,6 +70,8 @@ export function inOwnTask<T>(simulate: () => T): Promise<T> {
       } catch (error) {
         reject(error);
       } finally {
+        // What is left comes from repetitions and probes, which are not judged.
+        runCallbacks();
         callbacks.runNow = null;
       }
     }),

@@ -4,12 +4,10 @@
  */
 
 import {
-  callerOf,
   culpritOf,
   current,
   type HostUse,
   HostUses,
-  isFromNode,
   runCallbacks,
   TIMER_HORIZON,
 } from '../../../../../sim/src/index.ts';
@@ -55,7 +53,7 @@ const outputOf = (result: object): unknown => ('value' in result ? result.value 
 export class Watch extends HostUses {
   /** The timer whose `at` has thrown, or has returned no time. */
   failedTimer: string | null = null;
-  /** Counts slow calls, such as password hashing and child processes. */
+  /** Counts slow calls, such as password hashing. */
   slowCalls = 0;
   /** The cluster time that the running handler was given. */
   #time = Infinity;
@@ -182,25 +180,14 @@ export class Watch extends HostUses {
     }
   }
 
-  /**
-   * Reports a blocking library function that cannot be intercepted, but is in a handler's source.
-   */
+  /** Reports a blocking function that a handler has called, or has in its source. */
   noteBlocking(handler: string, called: string): void {
     this.slowCalls += 1;
     this.warn(`${handler} ${called}`, () => blockingText(handler, called));
   }
 
-  #heardBlocking(use: HostUse): void {
-    const [{ called }, { handler }] = [use, current];
-    // File calls are not counted: Node's own, for source maps and lazy modules, vary between runs.
-    if (!called.startsWith('fs.')) this.slowCalls += 1;
-    this.warn(`${handler} ${called}`, () =>
-      isFromNode(callerOf(use)) ? null : blockingText(handler!, called),
-    );
-  }
-
   protected override heard(use: HostUse): void {
-    if (use.kind === 'blocking') this.#heardBlocking(use);
+    if (use.kind === 'blocking') this.noteBlocking(current.handler!, use.called);
     if (this.#isQuiet) return;
     super.heard(use);
     const { epoch = 0 } = use;
