@@ -82,7 +82,7 @@ test.each([
     return to === first ? 8 : 1;
   };
   const effect = { owner: (to) => to, timeout: 600, ...limits };
-  const result = simulate(webhooks('hanging owner', effect, { burst }), scenarioOf('2s', 20), 1);
+  const result = simulate(webhooks('hanging owner', effect, { burst }), scenarioOf('2s', 40), 1);
   expect([result, result.rules.S30 > 25]).toMatchObject([PASS, true]);
 });
 

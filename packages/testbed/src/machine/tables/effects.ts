@@ -150,7 +150,7 @@ export class Effects {
       this.#pauses.at(-1)!.until = index;
     const ofResult = this.#all.get(task.call?.effect ?? '');
     if (ofResult !== undefined) this.#onResult(ofResult, task, kept, place);
-    this.#parts.harsh?.follow(task, this.#unfinished, index);
+    this.#parts.harsh?.follow(task, this.#unfinished, place.version.spec, index);
 
     for (const [name, bytes] of kept.writes) {
       if (!name.startsWith(ROWS)) continue;
@@ -348,10 +348,10 @@ export class Effects {
     }
   }
 
-  #plan(effect: Effect, { host, version, date }: Place, stream: Stream): RunPlan {
+  #plan(effect: Effect, { host, version }: Place, stream: Stream): RunPlan {
     const { harsh } = this.#parts;
     const spec = version.spec.effects.get(effect.name)!;
-    harsh?.checkStart(effect, spec, date);
+    harsh?.checkStart(effect);
     if (harsh && !this.#isHealed) return harsh.plan(effect, spec, host.effectGrace!, stream);
     const plan = this.#usualPlan(effect, spec.timeout, stream);
     if (plan.ending === 'result' || plan.ending === 'timeout') return plan;

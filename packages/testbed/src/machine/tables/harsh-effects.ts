@@ -9,6 +9,7 @@ import {
   type EffectSpec,
   inputOf,
   type Owner,
+  type Spec,
   type Task,
 } from '../../../../machine/src/index.ts';
 import { showEffect } from '../view.ts';
@@ -63,21 +64,12 @@ export class HarshEffects {
       : { ending: 'result', delay };
   }
 
-  /** Call this before a run is planned. `date` is that of the last entry. */
-  checkStart(effect: Effect, spec: EffectSpec, date: number): void {
+  /** Call this before a run is planned. */
+  checkStart(effect: Effect): void {
     if (this.#draw === 'planned handovers' && effect.runs.length > 0)
       throw new BrokenRule(
         'S30.handover',
         msg`${showEffect(effect)}, runs again, although its first run needed only ${effect.runs[0]!.delay} ms`,
-      );
-    if (this.#draw !== 'hanging owner' || effect.owner === this.#hangingOwner) return;
-    // Only if the definition lets one owner have all that it allows, the others wait for a timeout.
-    const mayFillAll = spec.spareSlots === 0 && spec.concurrencyPerOwner === spec.concurrency;
-    const waited = date - effect.emittedAt;
-    if (waited > spec.timeout * (mayFillAll ? 1.5 : 0.5))
-      throw new BrokenRule(
-        'S30.wait',
-        msg`${showEffect(effect)}, has waited for ${waited} ms beside an owner whose attempts hang`,
       );
   }
 
@@ -91,17 +83,33 @@ export class HarshEffects {
   }
 
   /** Call this for each transaction that is applied. */
-  follow(task: Task, pending: ReadonlySet<Effect>, index: number): void {
+  follow(task: Task, pending: ReadonlySet<Effect>, { effects }: Spec, index: number): void {
     if (this.#draw === 'timer backlog') this.#checkShare(task, pending.size, index);
-    if (this.#draw !== 'refused results') return;
-    for (const effect of pending) {
-      const overdue = task.time - (effect.terms?.endsAt ?? Infinity);
-      if (overdue > END_AFTER_MAX_AGE)
-        throw new BrokenRule(
-          'S30.age',
-          msg`${showEffect(effect)}, is still pending at index ${ref.index(index)}, ${overdue} ms after its maxAge`,
-        );
-    }
+    else if (this.#draw === 'hanging owner')
+      for (const effect of pending) this.#checkWait(effect, effects.get(effect.name)!, task.time);
+    else if (this.#draw === 'refused results')
+      for (const effect of pending) this.#checkAge(effect, task.time, index);
+  }
+
+  #checkWait(effect: Effect, spec: EffectSpec, date: number): void {
+    if (effect.runs.length > 0 || effect.owner === this.#hangingOwner) return;
+    // Only if the definition lets one owner have all that it allows, the others wait for a timeout.
+    const mayFillAll = spec.spareSlots === 0 && spec.concurrencyPerOwner === spec.concurrency;
+    const waited = date - effect.emittedAt;
+    if (waited > spec.timeout * (mayFillAll ? 1.5 : 0.5))
+      throw new BrokenRule(
+        'S30.wait',
+        msg`${showEffect(effect)}, has waited for ${waited} ms beside an owner whose attempts hang`,
+      );
+  }
+
+  #checkAge(effect: Effect, date: number, index: number): void {
+    const overdue = date - (effect.terms?.endsAt ?? Infinity);
+    if (overdue > END_AFTER_MAX_AGE)
+      throw new BrokenRule(
+        'S30.age',
+        msg`${showEffect(effect)}, is still pending at index ${ref.index(index)}, ${overdue} ms after its maxAge`,
+      );
   }
 
   #checkShare(task: Task, pending: number, index: number): void {
