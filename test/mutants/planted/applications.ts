@@ -92,9 +92,9 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
   {
     id: 'NO-SPARE-SLOTS',
     title: 'a hanging owner takes every slot of the default concurrency (S30.wait)',
-    file: RUNNER,
-    find: 'startSome(spareSlots + Math.min(free, 0),',
-    replace: 'startSome(0 * spareSlots,',
+    file: 'packages/machine/src/effect-spec.ts',
+    find: 'spareSlots: 16',
+    replace: 'spareSlots: 0',
     test: harsh('a hanging owner leaves room for the others'),
   },
   {

@@ -71,10 +71,10 @@ test.each(Object.keys(HANDOVERS))('%s lets running effects finish', (name) => {
 });
 
 test.each([
-  ['spare slots', {}],
-  ['its limited share', { concurrency: 8, concurrencyPerOwner: 4 }],
-  ['turns', { concurrency: 16 }],
-])('a hanging owner leaves room for the others: %s', (_, limits) => {
+  ['spare slots', {}, 'hanging owner'],
+  ['its limited share', { concurrency: 8, concurrencyPerOwner: 4 }, 'hanging owner'],
+  ['turns', { concurrency: 16 }, 'hanging owner of all slots'],
+])('a hanging owner leaves room for the others: %s', (_, limits, draw) => {
   let first;
   // The owner of the first run hangs.
   const burst = (to) => {
@@ -82,7 +82,7 @@ test.each([
     return to === first ? 8 : 1;
   };
   const effect = { owner: (to) => to, timeout: 600, ...limits };
-  const result = simulate(webhooks('hanging owner', effect, { burst }), scenarioOf('2s', 40), 1);
+  const result = simulate(webhooks(draw, effect, { burst }), scenarioOf('2s', 40), 1);
   expect([result, result.rules.S30 > 25]).toMatchObject([PASS, true]);
 });
 

@@ -17,7 +17,13 @@ import type { RunPlan } from './endings.ts';
 
 export const HARSH: unique symbol = Symbol.for('seedraft.harsh');
 
-export type HarshDraw = 'planned handovers' | 'hanging owner' | 'timer backlog' | 'refused results';
+export type HarshDraw =
+  | 'planned handovers'
+  | 'hanging owner'
+  /** The definition states a `concurrency`, and lets one owner have all of it. */
+  | 'hanging owner of all slots'
+  | 'timer backlog'
+  | 'refused results';
 
 interface Effect {
   readonly key: string;
@@ -57,7 +63,7 @@ export class HarshEffects {
     const delay = stream.below(this.#draw === 'planned handovers' ? grace >> 1 : 20);
     if (this.#draw === 'refused results' && stream.chance(300_000))
       return { ending: 'result', delay, isRefused: true };
-    if (this.#draw !== 'hanging owner') return { ending: 'result', delay };
+    if (!this.#draw.startsWith('hanging owner')) return { ending: 'result', delay };
     this.#hangingOwner ??= effect.owner;
     return effect.owner === this.#hangingOwner
       ? { ending: 'timeout', delay: timeout }
@@ -85,7 +91,7 @@ export class HarshEffects {
   /** Call this for each transaction that is applied. */
   follow(task: Task, pending: ReadonlySet<Effect>, { effects }: Spec, index: number): void {
     if (this.#draw === 'timer backlog') this.#checkShare(task, pending.size, index);
-    else if (this.#draw === 'hanging owner')
+    else if (this.#draw.startsWith('hanging owner'))
       for (const effect of pending) this.#checkWait(effect, effects.get(effect.name)!, task.time);
     else if (this.#draw === 'refused results')
       for (const effect of pending) this.#checkAge(effect, task.time, index);
@@ -93,10 +99,9 @@ export class HarshEffects {
 
   #checkWait(effect: Effect, spec: EffectSpec, date: number): void {
     if (effect.runs.length > 0 || effect.owner === this.#hangingOwner) return;
-    // Only if the definition lets one owner have all that it allows, the others wait for a timeout.
-    const mayFillAll = spec.spareSlots === 0 && spec.concurrencyPerOwner === spec.concurrency;
+    const timeouts = this.#draw === 'hanging owner of all slots' ? 1.5 : 0.5;
     const waited = date - effect.emittedAt;
-    if (waited > spec.timeout * (mayFillAll ? 1.5 : 0.5))
+    if (waited > timeouts * spec.timeout)
       throw new BrokenRule(
         'S30.wait',
         msg`${showEffect(effect)}, has waited for ${waited} ms beside an owner whose attempts hang`,
