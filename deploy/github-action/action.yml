@@ -18,7 +18,7 @@ description: Fuzz a replicated state machine under a seeded, simulated world; fa
 #       steps:
 #         - uses: actions/download-artifact@v8
 #           with: { pattern: seedraft-fuzz-*, path: shards }
-#         - run: find shards -name results.ndjson -exec cat {} + | npx seedraft corpus merge -
+#         - run: npx seedraft corpus merge shards/*/results.ndjson
 #         - run: test '${{ needs.fuzz.result }}' = success
 #
 # Make `merge` the required check. It needs its `if`, since GitHub counts a skipped job as passed.

@@ -183,6 +183,28 @@ test('a program that exhausts memory ends its run, which names the cause', async
   expect(code).toBe(15);
 });
 
+test("a stray error of a cluster's machine breaks ALIVE, although its member survives", async () => {
+  const files = {
+    'careless.js': `import { defineMachine } from 'seedraft';
+      const add = () => void Promise.reject(new Error('oops'));
+      export default defineMachine({ state: () => ({}), commands: { add } });`,
+    'adding.js': `import { operation } from 'seedraft/programs';
+      const add = () => fetch('http://store-1/commands/add', { method: 'POST' });
+      export default () => operation('add', async () => (await add()).text());`,
+    'careless.config.js': `import { cluster, defineConfig } from 'seedraft/programs';
+      const store = cluster({ members: 1, api: { http: 80 }, settings: { machine: './careless.js' } });
+      export default defineConfig({ programs: { store }, client: './adding.js' });`,
+  };
+  for (const [name, text] of Object.entries(files))
+    writeFileSync(path.join(folder.path, name), text);
+  const scenario = { name: 'calm', workload: { for: '300ms' } } as const;
+  const config = await loadConfig(path.join(folder.path, 'careless.config.js'));
+  expect(simulate(config, scenario, 1).identity).toEqual({
+    rule: 'ALIVE',
+    operation: 'The command add',
+  });
+});
+
 describe('a config of programs', () => {
   const text = readFileSync(path.join(TOP, 'test/programs/bank/seedraft.config.ts'), 'utf8');
   test.each([

@@ -12,7 +12,7 @@ import {
   expectedFrom,
   RARE_RUNS,
 } from '../../packages/testbed/src/campaign/vacuity.ts';
-import { campaignVerdict } from '../../packages/testbed/src/campaign/verdict.ts';
+import { campaignVerdict, verdictExit } from '../../packages/testbed/src/campaign/verdict.ts';
 import {
   defineScenario,
   EVERYTHING,
@@ -94,6 +94,10 @@ describe('exit codes', () => {
     expect(campaignVerdict(result, [], { runs: 0, isEnforced: false, gaps: [] }, FULL).exit).toBe(
       exit,
     );
+  });
+
+  test('a single run with a server that is not deterministic fails, as a campaign does', () => {
+    expect(verdictExit({ verdict: 'pass', unrepeatable: 'db-1 gave different replies' })).toBe(12);
   });
 
   test('a failure beyond the counted range counts', () => {

@@ -21,6 +21,9 @@ export const SAME = 'SAME';
 /** The time that the members of a cluster have to converge, in µs. */
 const CONVERGE_TIMEOUT = 15_000_000;
 
+/** Follows the name of a handler in a member's log, as text and as JSON. */
+const STRAY_ERROR = ' has caused an error that nothing caught: ';
+
 /** The exit code of a member that is stopped during startup. */
 const INTERRUPTED = 130;
 
@@ -43,13 +46,9 @@ export class ClusterMembers {
 
   /** A member survives an uncaught error of the user's code, and only logs it. */
   #checkLine(host: Host, line: string): void {
-    if (this.#machines[host.id - 1]?.member === undefined || !line.includes('STRAY_ERROR')) return;
-    const [, handler] = /"handler":"([^"]+)"/.exec(line) ?? [];
-    if (handler === undefined) return;
-    const violation = new Violation(
-      ALIVE,
-      msg`${host} has logged an error that nothing caught: ${line}`,
-    );
+    if (this.#machines[host.id - 1]?.member === undefined || !line.includes(STRAY_ERROR)) return;
+    const [handler] = /[A-Z][^"]*$/.exec(line.slice(0, line.indexOf(STRAY_ERROR))) ?? [];
+    const violation = new Violation(ALIVE, msg`${host} has logged: ${line}`);
     this.#world.fail(Object.assign(violation, { operation: handler }));
   }
 

@@ -8,6 +8,7 @@ import { CampaignLedger, type CompleteSeed, type Totals } from './ledger.ts';
 import { type Estimate, UnitOrder } from './order.ts';
 import { type SeedRange, seedsIn } from './seeds.ts';
 import {
+  ENDLESS,
   isFailure,
   isFoundBySearch,
   kindOf,
@@ -276,6 +277,8 @@ export class Scheduler {
   #afterRunWithoutFaults(result: UnitResult | null): void {
     this.#phase = 'running';
     this.withoutFaults = result;
+    // Each seed would take as long to hang.
+    if (result?.culprit === ENDLESS) this.#endAt(result);
     // A hang or an error says nothing about whether the programs work.
     if (result === null || result.verdict === 'error' || result.verdict === 'unfinished') return;
     if (isBroken(result)) this.#actions.push({ type: 'broken', result });
@@ -283,7 +286,10 @@ export class Scheduler {
 
   #afterSearchAlone(failure: UnitResult | null): void {
     this.#phase = 'running';
-    if (failure === null) return;
+    if (failure !== null) this.#endAt(failure);
+  }
+
+  #endAt(failure: UnitResult): void {
     this.ledger.fail(failure);
     this.#limit = this.#first;
   }

@@ -60,8 +60,12 @@ const EXIT_OF_RUN: Readonly<Record<RunResult['verdict'], number>> = {
 /** The exit code of a single run. A replay has no scenario, and so no `untested`. */
 export function verdictExit({
   verdict,
+  unrepeatable,
   untested = [],
-}: Pick<RunResult, 'verdict'> & { readonly untested?: readonly Untested[] }): number {
+}: Pick<RunResult, 'verdict' | 'unrepeatable'> & {
+  readonly untested?: readonly Untested[];
+}): number {
+  if (verdict === 'pass' && unrepeatable !== undefined) return EXIT.nondeterminism;
   return failing(untested).length > 0 ? EXIT.vacuity : EXIT_OF_RUN[verdict];
 }
 

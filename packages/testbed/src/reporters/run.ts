@@ -2,9 +2,16 @@
 
 import type { Plan, RunResult } from '../../../../sim/src/index.ts';
 import { seriesSeed } from '../../../../sim/src/index.ts';
-import { green, red, sanitizeBlock, sanitizeLine, shellWord } from '../../../support/src/index.ts';
+import {
+  EXIT,
+  green,
+  red,
+  sanitizeBlock,
+  sanitizeLine,
+  shellWord,
+} from '../../../support/src/index.ts';
 import type { JudgedResult } from '../campaign/untested.ts';
-import { failing } from '../campaign/waivers.ts';
+import { verdictExit } from '../campaign/verdict.ts';
 import { checkJson } from '../rules.ts';
 import { type FailureReport, failureText } from './failure.ts';
 import { plural, wrap } from './layout.ts';
@@ -83,7 +90,6 @@ export function runText(report: RunReport, isVerbose: boolean): string {
 
 function passText(report: RunReport, isVerbose: boolean): string {
   const { plan, subject, result, folder } = report;
-  const isIncomplete = failing(result.untested ?? []).length > 0;
   const { searched, operations, rules, sentence, hash } = result;
   const { events, simulatedMicros } = searched ?? result;
   const checks = Object.values(rules).reduce((sum, count) => sum + count, 0);
@@ -98,7 +104,7 @@ function passText(report: RunReport, isVerbose: boolean): string {
     ...(isVerbose ? [plural(checks, 'rule check')] : []),
   ];
   return [
-    `${isIncomplete ? red('FAIL') : green('PASS')} ${sanitizeLine(`${plan.scenario}, seed ${seed}, ${plan.bare ? 'bare cores' : subject}`)}`,
+    `${verdictExit(result) === EXIT.pass ? green('PASS') : red('FAIL')} ${sanitizeLine(`${plan.scenario}, seed ${seed}, ${plan.bare ? 'bare cores' : subject}`)}`,
     ...depthLines(result).map((line) => `  ${line}`),
     ...((sentence === null && !result.search) || isVerbose ? [`  ${counts.join(', ')}`] : []),
     ...outcomeLines(result.outcomes ?? [], isVerbose),
