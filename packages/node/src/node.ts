@@ -88,6 +88,7 @@ export class Member implements RunningNode {
   readonly #loaded = Promise.withResolvers<void>();
   readonly #stopped = Promise.withResolvers<StopReason>();
   #stopping: Promise<void> | null = null;
+  #closePorts: (() => Promise<void>) | undefined;
   #isStopped = false;
 
   constructor(environment: NodeEnvironment, storage: OpenedStorage) {
@@ -370,6 +371,15 @@ export class Member implements RunningNode {
     return this.#stopping;
   }
 
+  async stopWith(closePorts: () => Promise<void>): Promise<void> {
+    // Commands go on while effects finish, so the ports then close with the client port.
+    if (this.#environment.machine.evaluation?.effects.areRunning()) this.#closePorts = closePorts;
+    else await closePorts();
+    await this.stop();
+    // A member that has failed has skipped the step that closes them.
+    await closePorts();
+  }
+
   async #stop(): Promise<void> {
     if (this.#isStopped) return;
     const { log, clock, settings } = this.#environment;
@@ -401,7 +411,9 @@ export class Member implements RunningNode {
     if (step !== 'drain') return;
     this.#environment.clientListener?.close();
     const { clients, driver } = this.#wiring;
-    void clients.drain().then(() => driver.clientsDrained());
+    void Promise.allSettled([clients.drain(), this.#closePorts?.()]).then(() =>
+      driver.clientsDrained(),
+    );
   }
 
   #warnOfUnarchived(): void {

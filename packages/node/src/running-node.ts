@@ -63,8 +63,10 @@ export interface RunningNode {
    * when it is. Other flaws become the problem CERTIFICATE_UNUSABLE.
    */
   reloadTls(material: { readonly peers?: TlsMaterial; readonly clients?: TlsMaterial }): void;
-  /** Transfers leadership, waits for open requests, and closes; takes at most `limits.stop`. */
+  /** Finishes effects, transfers leadership, waits for open requests, and closes in `limits.stop`. */
   stop(): Promise<void>;
+  /** @internal Like `stop`, for a caller with ports of its own, whose clients still need the member. */
+  stopWith(closePorts: () => Promise<void>): Promise<void>;
   /** Resolves when the member has stopped, by itself or by `stop` (code STOPPED). */
   readonly stopped: Promise<StopReason>;
 }

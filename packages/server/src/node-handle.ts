@@ -386,14 +386,18 @@ export class NodeHandle implements RunningNode {
     this.#node.reloadTls(material);
   }
 
-  /** Transfers leadership, waits for open requests, and stops the member. */
+  /** @internal */
+  stopWith(closePorts: () => Promise<void>): Promise<void> {
+    return this.#node.stopWith(closePorts);
+  }
+
+  /** Finishes running effects, transfers leadership, waits for open requests, and stops the member. */
   async stop(): Promise<void> {
     const tasks = this.#tasks ?? [];
     this.#tasks = null;
     for (const end of tasks) end();
     this.#endLiveQueries();
-    await this.#apis.stop();
-    await this.#node.stop();
+    await this.#node.stopWith(() => this.#apis.stop());
     await this.#probes?.close();
   }
 

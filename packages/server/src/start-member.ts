@@ -107,7 +107,7 @@ async function startNodeAndApis(
     restart: () => apis.stop().then(startAgain),
     stop: async () => {
       // Clients get their open answers while the node still runs.
-      const stopNode = (): Promise<void> => apis.stop().then(() => node.stop());
+      const stopNode = (): Promise<void> => node.stopWith(() => apis.stop());
       await (backups ? backups.stop(stopNode) : stopNode());
       await probes?.close();
     },

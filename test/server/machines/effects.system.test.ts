@@ -1,15 +1,47 @@
 /**
- * Proves, through the command line: operators see, retry and drop effects, and a restore pauses
- * them.
+ * Proves on a real member: a stop finishes its effects, operators see, retry and drop effects, and a
+ * restore pauses them.
  */
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { runInProcess } from '../../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../../tools/members.ts';
+import { waitFor } from '../../tools/until.ts';
 import { ADA, notesOf, until, worldOf } from './applications.ts';
 
 const eventually = (read) => expect.poll(read, { timeout: 60_000 });
 const problemsOf = (node) => node.status().problems.map(({ code }) => code);
+
+test('a stop finishes a running effect, while the HTTP API goes on taking commands', async () => {
+  const [started, answered] = [Promise.withResolvers(), Promise.withResolvers()];
+  let runs = 0;
+  const send = () => {
+    runs += 1;
+    started.resolve();
+    return answered.promise;
+  };
+  const options = {
+    address: await freeAddress(),
+    apis: { http: await freeAddress() },
+    data: temporaryFolder(),
+    machine: notesOf(worldOf(send)),
+    effectGrace: '2m',
+  };
+  const node = await startMember(options);
+  await node.commands.notify({ to: 'ada' });
+  await waitFor('the effect', started.promise);
+  const stopped = node.stop();
+  const response = await fetch(`http://${options.apis.http}/commands/add`, {
+    method: 'POST',
+    headers: { authorization: `Bearer ${ADA}`, 'content-type': 'application/json' },
+  });
+  expect(response.status).toBe(200);
+  answered.resolve('sent');
+  await stopped;
+
+  const restarted = await startMember(options);
+  expect([await restarted.queries.receipts('ada'), runs]).toEqual([['sent'], 1]);
+});
 
 test('failing effects are reported, and wait for an operator after a restore', async () => {
   const sent = [];
