@@ -14,13 +14,13 @@ import {
   type Work,
 } from '../../../replica/src/index.ts';
 import type { HandlerStatus } from '../../../wire/src/index.ts';
-import { HeldWorkReport } from '../health/held-work.ts';
 import type { EventLog } from '../runtime/events.ts';
 import { cheapestWatchdog } from '../runtime/hard-stop.ts';
 import { hiddenErrorLog } from '../runtime/hidden-errors.ts';
 import type { Problems } from '../runtime/problems.ts';
 import { type TimeLimit, timeLimit } from '../runtime/time-limit.ts';
 import { type CodeTracer, describeCode, describeError } from '../runtime/user-code.ts';
+import { HeldWorkReport } from './held-work-report.ts';
 import { MachineReloader, type ReloaderContext } from './machine-reloader.ts';
 
 type HandlerMetrics = { -readonly [Key in keyof HandlerStatus]: HandlerStatus[Key] };
