@@ -69,7 +69,7 @@ describe.each([
       const shuffled = fc.shuffledSubarray(records, { minLength: records.length });
       return fc.tuple(shuffled, fc.constant(isComplete));
     });
-    fc.assert(
+    await fc.assert(
       fc.property(mixes, ([records, isComplete]) => {
         fc.pre(records.length > 0);
         const report = merged(records);

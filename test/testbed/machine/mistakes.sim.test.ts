@@ -355,9 +355,7 @@ const MISTAKES = [
     'a write after an await',
     () =>
       seatTable(
-        booking(
-          ({ seats }, { seat }) => void [seat].forEach(async (one) => seats.set(one, await 'x')),
-        ),
+        booking(({ seats }, { seat }) => void [seat].map(async (one) => seats.set(one, await 'x'))),
       ),
     'promise onThrow',
     { operation: BOOK },

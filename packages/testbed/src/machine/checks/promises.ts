@@ -26,7 +26,10 @@ export function collectingPromises<T>(own: Promise<unknown>[], run: () => T): T 
 }
 
 export function ignoreRejections(promises: readonly Promise<unknown>[]): void {
-  if (promises.length > 0) collectingPromises([], () => promises.map((one) => one.catch(() => {})));
+  if (promises.length === 0) return;
+  collectingPromises([], () => {
+    for (const promise of promises) promise.catch(() => {});
+  });
 }
 
 /** For a repetition of a handler whose promises are judged elsewhere. */
