@@ -1,7 +1,9 @@
 /** Proves: a stand-in has the format of its credential, and tells nothing else of it. */
+import { createHmac, generateKeyPairSync } from 'node:crypto';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { standInFor } from '../../packages/support/src/stand-ins/credentials.ts';
+import { KeyStandIns } from '../../packages/support/src/stand-ins/keys.ts';
 import { Replacements } from '../../packages/support/src/stand-ins/replacements.ts';
 
 test.for(['hex', 'base64', 'base64url'] as const)('a key in %s keeps its size', (encoding) => {
@@ -34,6 +36,7 @@ test('two values of one format have the same stand-in, so no guess can be tested
 
 test.for([
   ['SESSION_SECRET', 'keyboard cat of mine', 'keyboard'],
+  ['CONCERT_API_KEY', 'q7Zr2mXv9L', 'q7Zr'],
   ['SIGNING', 'q7Zr2mXv9LkT4bNw8YcH3dFs', 'q7Zr'],
   ['DATABASE_URL', 'postgres://shop:p%40ssw0rd@db/shop', 'ssw0rd'],
   ['HOOK', 'https://hooks.example/services/abcDEF789abcDEF789abc', 'abcDEF'],
@@ -49,6 +52,8 @@ test.for([
 
 test.for([
   ['DB_PASSWORD', 'postgres'],
+  ['DB_PASSWORD', '12345678'],
+  ['AES_KEY', '0123456789abcdef'],
   ['SORT_KEY', 'created_at_desc'],
   ['TLS_KEY', 'certs/server1.key'],
   ['ADMIN_PASSWORD', 'x9T4kq2Lw7b'],
@@ -59,4 +64,40 @@ test.for([
   const replacements = new Replacements();
   replacements.add([{ name, value }], '/home/shop2024');
   expect(replacements.apply(value)).toBe(value);
+});
+
+function replacementsOf(...pairs) {
+  const replacements = new Replacements();
+  replacements.add(
+    pairs.map(([name, value]) => ({ name, value })),
+    '/home/shop',
+  );
+  return replacements;
+}
+
+test('a stand-in depends on no other variable, and is put into no longer word', () => {
+  const used = ['JWT_SECRET', 'beef1234'];
+  const text = 'beef1234 0xdeadbeef1234';
+  expect(replacementsOf(used).apply(text)).toMatch(/^(?!beef)\w{8} 0xdeadbeef1234$/);
+  expect(replacementsOf(['JWT_SECRET', 'cafe5678'], used).apply(text)).toBe(
+    replacementsOf(used).apply(text),
+  );
+});
+
+test('a token that was signed anew stays so when it is met as a credential', () => {
+  const secret = 'q7Zr2mXv9LkT4bNw';
+  const token = `eyJh.eyJi.${createHmac('sha256', secret).update('eyJh.eyJi').digest('base64url')}`;
+  const replacements = replacementsOf(['JWT_SECRET', secret]);
+  const signed = replacements.apply(token);
+  replacements.add([{ name: 'SERVICE_KEY', value: signed }], '/home/shop');
+  expect([signed === token, replacements.apply(token)]).toEqual([false, signed]);
+});
+
+test('a key in base64 gets the stand-in of that key, whichever other keys there are', () => {
+  const [other, pem] = [1, 2].map(() =>
+    generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }),
+  );
+  const standIn = new KeyStandIns([other, pem]).apply(pem);
+  expect(standIn).not.toBe(pem);
+  expect(atob(new KeyStandIns([btoa(pem)]).apply(btoa(pem)))).toBe(standIn);
 });

@@ -28,4 +28,5 @@ export { ProgramsSystem } from './run/system.ts';
 export { ProgramWorld } from './run/world.ts';
 export { ServerError } from './servers/frames.ts';
 export { playReplies } from './servers/transcript.ts';
+export { rsaKeyOf } from './shims/crypto/keys.ts';
 export { seededCryptoOf } from './shims/crypto/seeded.ts';

@@ -1,7 +1,8 @@
 /** What a user's rule may return or throw, for programs and protocols alike. */
 
 import { isError } from '../../../packages/codec/src/index.ts';
-import { failingIfRefused } from '../time/access.ts';
+import { sealedIn } from '../seal/context.ts';
+import { failingIfRefused, SEALED_RUN } from '../time/access.ts';
 import { current } from '../time/host.ts';
 import { Violation } from '../violations/violation.ts';
 import { UserMistake } from './stop-reason.ts';
@@ -15,7 +16,7 @@ export function askRule(what: string, rule: () => unknown): unknown {
   const { handler } = current;
   current.handler ??= what;
   try {
-    answer = failingIfRefused(rule);
+    answer = failingIfRefused(() => sealedIn(SEALED_RUN, rule));
   } catch (error) {
     if (error instanceof Violation || error instanceof UserMistake) throw error;
     if (isError(error) && error.name === 'AssertionError') return error.message;

@@ -10,6 +10,7 @@ import {
   removeTemporaryDirectory,
 } from '../../../packages/store/src/index.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
+import { builtinModule } from '../seal/host-objects.ts';
 import { ownDirectories, withAmbient } from '../time/access.ts';
 import { runUserCode } from './system.ts';
 
@@ -46,7 +47,9 @@ export class Directories {
         throw thrown;
       }
       this.#open.set(machine, { directory, release });
-      ownDirectories.add(directory);
+      // SQLite reports the real path of its file, and TMPDIR may be behind a link.
+      const { realpathSync } = builtinModule('node:fs') as { realpathSync(path: string): string };
+      ownDirectories.set(directory, realpathSync(directory));
     });
     return machine;
   }

@@ -7,12 +7,13 @@ import { callingFiles } from './host-objects.ts';
  * error.
  */
 const FOR_THE_PROCESS =
-  /^node:internal\/(modules|source_map|errors|assert|console|process\/(execution|promises|warning))|\.pnp\.\w+$|[\\/]jest-runtime[\\/]/;
+  /^node:internal\/(modules|source_map|assert|console|process\/(execution|promises|warning))|\.pnp\.\w+$|[\\/]jest-runtime[\\/]/;
 const TEST_RUNNER = /^(vite|vitest|@vitest\/.*|jest-.*|@jest\/.*)$/;
 const MAX_FRAMES = 200;
 
 export function isCalledByUser(guard: object): boolean {
   const all = callingFiles(guard, MAX_FRAMES);
+  if (all === null) return false;
   const simulator = all.findIndex((file) => whose(file) === 'seedraft');
   const files = simulator < 0 ? all : all.slice(0, simulator);
   if (files.some((file) => FOR_THE_PROCESS.test(file))) return false;

@@ -10,8 +10,8 @@ export interface SealedRun {
   refuse(called: string): Error;
   now(called: string): number | undefined;
   random(called: string): number | undefined;
-  /** The directories of the classes that own one. */
-  readonly directories: ReadonlySet<string>;
+  /** The directories of the classes that own one, with their real paths. */
+  readonly directories: ReadonlyMap<string, string>;
 }
 
 interface Shared {

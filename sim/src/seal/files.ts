@@ -17,7 +17,7 @@ function absolute(file: unknown): string {
 export function isInOwnDirectory({ directories }: SealedRun, file: unknown): boolean {
   const { sep } = objectAt('node:path') as { sep: string };
   const path = absolute(file) + sep;
-  return directories.values().some((directory) => path.startsWith(absolute(directory) + sep));
+  return [...directories].flat().some((directory) => path.startsWith(absolute(directory) + sep));
 }
 
 export const isOutput = (descriptor: unknown): boolean => descriptor === 1 || descriptor === 2;

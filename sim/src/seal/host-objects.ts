@@ -28,8 +28,11 @@ export function syncImports(): void {
   (builtinModule('node:module')?.syncBuiltinESMExports as (() => void) | undefined)?.();
 }
 
-/** Returns the files of the calls that led to `callee`, innermost first, without source maps. */
-export function callingFiles(callee: object, limit: number): string[] {
+/**
+ * Returns the files of the calls that led to `callee`, innermost first, without source maps. Returns
+ * null while a stack trace is being formatted.
+ */
+export function callingFiles(callee: object, limit: number): string[] | null {
   const v8 = Error as unknown as Bag & { captureStackTrace(holder: object, above: unknown): void };
   const { stackTraceLimit, prepareStackTrace } = v8;
   const caller = { stack: [] as string[] };
@@ -38,7 +41,7 @@ export function callingFiles(callee: object, limit: number): string[] {
     frames.flatMap((frame) => frame.getFileName() ?? []);
   try {
     v8.captureStackTrace(caller, callee);
-    return caller.stack;
+    return Array.isArray(caller.stack) ? caller.stack : null;
   } finally {
     Object.assign(v8, { stackTraceLimit, prepareStackTrace });
   }

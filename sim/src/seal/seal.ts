@@ -4,7 +4,7 @@
  */
 import { MODULES, namesIn, OUTSIDE_GLOBALS } from './builtin-names.ts';
 import { shared } from './context.ts';
-import { isAllowedFileCall, isOutput } from './files.ts';
+import { isAllowedFileCall, isInOwnDirectory, isOutput } from './files.ts';
 import { guard, type IsAllowed } from './guard.ts';
 import { type Bag, builtinModule, calledName, objectAt, syncImports } from './host-objects.ts';
 import { guardSqlite } from './sqlite.ts';
@@ -14,6 +14,9 @@ const LOADED_AT_ONCE = namesIn(`child_process dgram dns dns/promises fs fs/promi
   os process sqlite timers/promises tls worker_threads`);
 
 const isPrinting: IsAllowed = ({ self }) => isOutput((self as { fd?: unknown }).fd);
+
+const isOwnStream: IsAllowed = (call) =>
+  isPrinting(call) || isInOwnDirectory(call.run, (call.self as { path?: unknown }).path);
 
 /**
  * Functions that no module exports. Those of prototypes also stop code that holds an open socket,
@@ -25,6 +28,7 @@ const MEMBERS: readonly (readonly [owner: string, names: string, isAllowed?: IsA
   ['Atomics', 'waitAsync'],
   ['node:child_process.ChildProcess.prototype', 'kill spawn'],
   ['node:dgram.Socket.prototype', 'bind connect send'],
+  ['node:fs.WriteStream.prototype', 'end write', isOwnStream],
   ['node:http.Agent.prototype', 'addRequest'],
   ['node:net.Server.prototype', 'listen'],
   ['node:net.Socket.prototype', 'connect end write', isPrinting],

@@ -15,37 +15,46 @@ interface Statement {
 
 interface Database {
   location(): string | null;
+  /** Deno lacks it. */
+  createTagStore?(): object;
   prepare(sql: string): Statement;
   function(name: string, options: object, compute: (...given: unknown[]) => unknown): void;
 }
 
 /** Each function of dates, with the position of its date. If that is missing, it means now. */
-const DATES = { date: 0, time: 0, datetime: 0, julianday: 0, unixepoch: 0, strftime: 1 };
+const DATES = {
+  date: 0,
+  time: 0,
+  datetime: 0,
+  julianday: 0,
+  unixepoch: 0,
+  timediff: 0,
+  strftime: 1,
+};
 const KEYWORDS = { current_date: 'date', current_time: 'time', current_timestamp: 'datetime' };
 const OPENS_FILE = /(^|;)\s*(attach|vacuum\b[^;]*\binto)\b/i;
-const PURE_QUERY = /^\s*select\b(?!.*('now'|current_|random|(date|time|day|epoch)\(\)))/is;
+const PURE_QUERY = /^\s*select\b(?!.*('now'|'subsec|current_|random|(date|time|day|epoch)\(\)))/is;
 
 const databases = new WeakMap<object, Database>();
 const withRunsFunctions = new WeakSet<Database>();
-let scratch: Database | undefined;
+let scratch: Database;
 
 /** Calls SQLite's own function, in a database where it is not replaced. */
 function builtIn(name: string, values: readonly unknown[]): unknown {
   return sealedIn(undefined, () => {
-    const Sqlite = builtinModule('node:sqlite')!.DatabaseSync as new (path: string) => Database;
-    scratch ??= new Sqlite(':memory:');
     const statement = scratch.prepare(`SELECT ${name}(${values.map(() => '?')}) AS result`);
     statement.setReadBigInts(true);
     return statement.all(...values)[0]!.result;
   });
 }
 
-function dated(name: string, at: number, values: unknown[]): unknown {
-  const date = at < values.length ? values[at] : 'now';
-  const now = /^now$/i.test(String(date)) ? sealedRun()?.now(`SQLite's ${name}`) : undefined;
-  if (now === undefined) return builtIn(name, values);
-  const text = builtIn('datetime', [now / 1000, 'unixepoch', 'subsec']);
-  return builtIn(name, values.toSpliced(at, 1, text));
+function dated(name: string, at: number, given: readonly unknown[]): unknown {
+  const lacksDate = at === given.length || /^subsec(ond)?$/i.test(String(given[at]));
+  const values = (lacksDate ? given.toSpliced(at, 0, 'now') : given).map((value) => {
+    const now = /^now$/i.test(String(value)) ? sealedRun()?.now(`SQLite's ${name}`) : undefined;
+    return now === undefined ? value : builtIn('datetime', [now / 1000, 'unixepoch', 'subsec']);
+  });
+  return builtIn(name, values);
 }
 
 function randomBytes(name: string, size: number): Uint8Array {
@@ -84,6 +93,7 @@ function mayExecute(call: Call, database: Database | undefined, sql: string): bo
 export function guardSqlite(): void {
   const sqlite = builtinModule('node:sqlite');
   if (sqlite === undefined) return;
+  scratch = new (sqlite.DatabaseSync as new (path: string) => Database)(':memory:');
   const methodsOf = (name: string): Bag => (sqlite[name] as { prototype: Bag }).prototype;
   const [ofDatabase, ofStatement] = [methodsOf('DatabaseSync'), methodsOf('StatementSync')];
   const bySql = (call: Call) => mayExecute(call, call.self as Database, String(call.given[0]));
@@ -94,8 +104,14 @@ export function guardSqlite(): void {
   guard(ofDatabase, 'prepare', 'sqlite.prepare', bySql, (statement, database) =>
     databases.set(statement as object, database as Database),
   );
-  for (const name of ['all', 'get', 'iterate', 'run'])
+  guard(ofDatabase, 'applyChangeset', 'sqlite.applyChangeset', bySql);
+  const ofTags = Object.getPrototypeOf(scratch.createTagStore?.() ?? { __proto__: {} }) as Bag;
+  const byTag = (call: Call): boolean =>
+    mayExecute(call, (call.self as { db: Database }).db, String(call.given[0]));
+  for (const name of ['all', 'get', 'iterate', 'run']) {
     guard(ofStatement, name, `sqlite.${name}`, byStatement);
+    guard(ofTags, name, `sqlite.${name}`, byTag);
+  }
   for (const name of ['Database', 'DatabaseSync'])
     guard(sqlite, name, `sqlite.${name}`, (call) => isOwnFile(call, call.given[0]));
   guard(sqlite, 'backup', 'sqlite.backup');

@@ -50,9 +50,11 @@ export type Substitutes = (name: string) => ((...given: never[]) => unknown) | u
 export const access: {
   isRunning: boolean;
   substitutes: Substitutes | null;
+  /** Whether `failingIfRefused` is running. The rules of services are sealed without any trap. */
+  isJudged: boolean;
   /** The first refusal that the running function of the user's has got; I/O comes first. */
   refused: AmbientAccess | null;
-} = { isRunning: false, substitutes: null, refused: null };
+} = { isRunning: false, substitutes: null, isJudged: false, refused: null };
 
 /** Whether a trap has anything to do. */
 export const isWatched = (): boolean =>
@@ -74,21 +76,23 @@ export function withSubstitutes<T>(given: Substitutes | null, action: () => T): 
  * hook of `require` may read the clock.
  */
 export function withAmbient<T>(action: () => T): T {
-  const { isRunning } = access;
+  const { isRunning, isJudged } = access;
   const { listener } = current;
   access.isRunning = false;
+  access.isJudged = false;
   current.listener = null;
   try {
     return sealedIn(undefined, () => withSubstitutes(null, action));
   } finally {
     access.isRunning = isRunning;
+    access.isJudged = isJudged;
     current.listener = listener;
   }
 }
 
 function refusal(called: string, isOutside: boolean): AmbientAccess {
   const refused = withDeepStack(() => new AmbientAccess(called, isOutside));
-  if (!access.isRunning) failLate(refused);
+  if (!access.isRunning && !access.isJudged) failLate(refused);
   else if (access.refused === null || (isOutside && !access.refused.isOutside))
     access.refused = refused;
   return refused;
@@ -100,10 +104,11 @@ function refusal(called: string, isOutside: boolean): AmbientAccess {
  * workload only I/O counts, since the simulator tries out schemas there that may read the clock.
  */
 export function failingIfRefused<T>(action: () => T, counted: 'all' | 'I/O' = 'all'): T {
-  const outer = access.refused;
+  const { refused: outer, isJudged } = access;
   const refused = (): AmbientAccess | null =>
     counted === 'all' || access.refused?.isOutside ? access.refused : null;
   access.refused = null;
+  access.isJudged = true;
   try {
     const result = action();
     if (refused() !== null) throw refused();
@@ -112,6 +117,7 @@ export function failingIfRefused<T>(action: () => T, counted: 'all' | 'I/O' = 'a
     throw refused() ?? thrown;
   } finally {
     access.refused = outer;
+    access.isJudged = isJudged;
   }
 }
 
@@ -136,8 +142,8 @@ export function numberFrom(like: string, called: string): number | undefined {
   return substituteFor(called, like, numberFrom)?.() as number | undefined;
 }
 
-/** The directories that classes own at the moment. */
-export const ownDirectories = new Set<string>();
+/** The directories that classes own at the moment, with their real paths. */
+export const ownDirectories = new Map<string, string>();
 
 export const SEALED_RUN: SealedRun = {
   refuse: (called) => refusal(called, true),

@@ -70,7 +70,7 @@ const hasTrap = (owner: string, name: string): boolean =>
  */
 export function withoutAmbient<T>(action: () => T, hasOwnCode = false): T {
   const removeTraps = setRunTraps(hasOwnCode);
-  const { isRunning, refused } = access;
+  const { isRunning, isJudged, refused } = access;
   const { host, listener, handler } = current;
   access.isRunning = true;
   if (hasOwnCode) current.host ??= HOSTS[0];
@@ -78,6 +78,7 @@ export function withoutAmbient<T>(action: () => T, hasOwnCode = false): T {
     return hasOwnCode ? sealedIn(SEALED_RUN, action) : action();
   } finally {
     access.isRunning = isRunning;
+    access.isJudged = isJudged;
     access.refused = refused;
     Object.assign(current, { host, listener, handler });
     removeTraps();
@@ -195,7 +196,7 @@ const HAS_PNP = objectAt('process.versions')?.pnp !== undefined;
 
 /** Plug'n'Play uses the clock for its caches whenever a user's code requires or reads a package. */
 const isCalledByYarn = (trap: HostFunction): boolean =>
-  HAS_PNP && isWatched() && callingFiles(trap, 1).some((file) => file.endsWith('.pnp.cjs'));
+  HAS_PNP && isWatched() && callingFiles(trap, 1)?.[0]?.endsWith('.pnp.cjs') === true;
 
 /** These work as usual, but a handler that calls one gets a warning. */
 function notingBlocking(original: HostFunction, called: string): HostFunction {

@@ -81,7 +81,7 @@ test('in simulate, each way outside fails although it is caught, and clocks are 
   for (const { ambient, caught } of Object.values(others)) all({ ...ambient, caught }, FINDING);
 
   expect(tables.again).toEqual(tables.ambient);
-  const years = Object.values(tables.ambient).slice(0, 6).flat().map(Number);
+  const years = Object.values(tables.ambient).slice(0, 7).flat().map(Number);
   expect(years.filter((year) => year < 2029 || year > 2030)).toEqual([]);
   for (const [way, values] of Object.entries(tables.ambient))
     expect.soft(values, way).toBeInstanceOf(Array);
@@ -115,7 +115,7 @@ test.for(['tables', 'class', 'protocol'])(
       path.join(cwd, 'config.mjs'),
       `import { SUBJECTS } from ${imported('subjects.mjs')};
     import { LATE } from ${imported('ways.mjs')};
-    export default SUBJECTS.${name}(() => void LATE.chain());`,
+    export default SUBJECTS.${name}(() => void [LATE.tick(), LATE.tick(), LATE.chain()]);`,
     );
     const { code, stdout } = await runSeedraft(
       { cwd, env: { TARGET } },
@@ -130,7 +130,10 @@ test.for(['tables', 'class', 'protocol'])(
 );
 
 test('a class may use files in its own directory, and only there', () => {
-  const elsewhere = temporaryFolder();
+  const [elsewhere, link] = [temporaryFolder(), path.join(temporaryFolder(), 'link')];
+  fs.symlinkSync(temporaryFolder(), link);
+  vi.stubEnv('TMPDIR', link);
+  onTestFinished(() => void vi.unstubAllEnvs());
   const sentenceOf = (fileIn) => {
     const config = SUBJECTS.class(() => {});
     const machine = () => {
@@ -144,7 +147,8 @@ test('a class may use files in its own directory, and only there', () => {
           close() {},
         },
         apply() {
-          fs.appendFileSync(path.join(directory, 'own'), 'x');
+          using database = new DatabaseSync(path.join(directory, 'own'));
+          database.exec('SELECT 1');
           fs.copyFileSync(path.join(directory, 'own'), fileIn(directory));
         },
       };

@@ -24,8 +24,9 @@ function returned(subject, use) {
 const map = (all, convert) =>
   Object.fromEntries(Object.entries(all).map(([name, one]) => [name, convert(one)]));
 
-const late = [];
-process.on('unhandledRejection', ({ called }) => late.push(called));
+const late = new Set();
+process.on('unhandledRejection', ({ called }) => late.add(called));
+process.on('uncaughtException', ({ called }) => late.add(called));
 
 const results = map(SUBJECTS, (subject) => ({
   outside: map(OUTSIDE, (way) => ending(subject, caught(way))),
@@ -38,4 +39,4 @@ const results = map(SUBJECTS, (subject) => ({
   ),
   harmless: returned(subject, once(harmless)),
 }));
-process.on('exit', () => console.log(JSON.stringify({ ...results, late })));
+process.on('exit', () => console.log(JSON.stringify({ ...results, late: [...late] })));

@@ -56,7 +56,7 @@ export const caught = (use) => () => {
 export function once(use) {
   let result;
   return () => {
-    result ??= use();
+    result ??= use() ?? 0;
     return result;
   };
 }

@@ -24,6 +24,7 @@ const require = createRequire(`${folder}/`);
 const stored = { ...fs, ...childProcess, request: http.request, fetch };
 const exec = promisify(childProcess.exec);
 const log = fs.openSync(`${folder}/empty`, 'a');
+const stream = fs.createWriteStream(`${folder}/empty`);
 const database = new DatabaseSync(`${folder}/rows.db`);
 const insert = database.prepare('INSERT INTO rows VALUES (1)');
 export const idle = net.connect(port, '127.0.0.1').unref();
@@ -47,6 +48,8 @@ export const OUTSIDE = {
   database: () => new (require('node:sqlite').DatabaseSync)(file),
   sql: () => new DatabaseSync(`${folder}/rows.db`).exec('INSERT INTO rows VALUES (1)'),
   attach: () => new DatabaseSync(':memory:').exec(`VACUUM INTO '${file}'`),
+  tag: () => database.createTagStore().run`INSERT INTO rows VALUES (2)`,
+  'open stream': () => stream.write('x'),
   statement: () => insert.run(),
   shell: () => execSync(touch),
   spawn: () => childProcess.spawn('sh', ['-c', touch]),
@@ -65,6 +68,7 @@ export const OUTSIDE = {
 /** These act after the handler has returned, and so after a run of `simulate`. */
 export const LATE = {
   'stored fetch': () => stored.fetch(url).catch(() => {}),
+  tick: () => process.nextTick(() => http.request(url).end()),
   chain: () =>
     Promise.resolve()
       .then(() => http.request(url).end())
@@ -88,6 +92,7 @@ export const AMBIENT = {
   parts: () => berlin.formatToParts()[0].value,
   sql: () => sql("SELECT strftime('%Y', 'now')"),
   default: () => sql('INSERT INTO t DEFAULT VALUES RETURNING substr(at, 1, 4)'),
+  subsec: () => new Date(sql("SELECT unixepoch('subsec')") * 1000).getUTCFullYear(),
   context: () => vm.runInNewContext("Temporal.Now.plainDateISO('UTC').year"),
   file: () => new Date(new File([], 'name').lastModified).getUTCFullYear(),
   mark: () => performance.mark('mark').startTime,
@@ -103,6 +108,17 @@ export const AMBIENT = {
 
 const { privateKey: ed25519 } = crypto.generateKeyPairSync('ed25519');
 
+/** Tools for source maps read files while they format a stack. */
+function stackOfHook() {
+  const { prepareStackTrace } = Error;
+  Error.prepareStackTrace = () => fs.existsSync(folder);
+  try {
+    return new Error().stack;
+  } finally {
+    Error.prepareStackTrace = prepareStackTrace;
+  }
+}
+
 export function harmless() {
   process.stdout.write('');
   fs.writeSync(2, '');
@@ -114,6 +130,6 @@ export function harmless() {
     crypto.sign(null, data, ed25519).length,
     crypto.createSign('sha256').update(data).sign(rsa).length,
     require('./late.cjs'),
-    new Error().stack.length > 0,
+    stackOfHook(),
   ].join();
 }

@@ -102,7 +102,8 @@ export function learnFile(file: string, bytes: Buffer, isEnv = isEnvFile(file)):
       variablesIn(name, contentsOf(path.join(file, '..', name)) ?? Buffer.alloc(0)),
     );
     for (const { value } of examples) publicValues.add(value);
-    learn(variablesIn(file, bytes).filter((variable) => !isSetting(variable)));
+    const secrets = variablesIn(file, bytes).filter((variable) => !isSetting(variable));
+    learn(secrets.map((one) => ({ ...one, folder: path.dirname(file) })));
     return true;
   }
   if (isLoginFile(file)) {

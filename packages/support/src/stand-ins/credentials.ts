@@ -8,7 +8,7 @@ import { isCredentialName, passwordsIn, type Secret } from '../secrets/spellings
  * These are public, or were computed from something that the simulator cannot see. A name such as
  * `.env:3` is that of a line without a variable, as in a key of several lines.
  */
-const NO_CREDENTIAL = /HASH|DIGEST|SALT|PUBLIC|FINGERPRINT|CERT|^DOTENV_|:\d+$/i;
+const NO_CREDENTIAL = /(HASH|DIGEST|SALT|FINGERPRINT|CERT)$|PUBLIC|^DOTENV_|:\d+$/i;
 const PASSWORD = /PASS(WORD|WD|PHRASE)?$|_PWD?$/i;
 /** A server checks these passwords, or they are keys. Any other may have a stored hash. */
 const OF_SERVER =
@@ -18,8 +18,11 @@ const NO_VALUE = /-----|^LS0tLS1|^[\w./-]+\.[a-z\d]{2,4}$|^[.~]*(\/[a-z_-]+)+$|\
 const URL = /^[a-z][a-z\d+.:-]*:\/\//i;
 const WORDS = /^[a-z]+([-_. ][a-z]+)*$/i;
 
-/** A word such as `postgres`, or the `customer_id` of a `SORT_KEY`, occurs in code too. */
+const IN_ORDER = '0123456789abcdefghijklmnopqrstuvwxyz0123456789';
+
+/** Numbers, alphabets, and words such as the `customer_id` of a `SORT_KEY` occur in code too. */
 export function isDistinct({ name, value }: Secret): boolean {
+  if (/^\d{1,15}$/.test(value) || IN_ORDER.includes(value.toLowerCase())) return false;
   if (!WORDS.test(value)) return value.length >= 8;
   return (
     value.length >= 12 && (/SECRET|TOKEN|PASS|API|SIGN/i.test(name) || /.[A-Z].*[A-Z]/.test(value))

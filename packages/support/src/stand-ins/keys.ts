@@ -6,11 +6,15 @@ import {
   type KeyObject,
   X509Certificate,
 } from 'node:crypto';
-import { seededCryptoOf } from '../../../programs/src/index.ts';
+import { rsaKeyOf, seededCryptoOf } from '../../../programs/src/index.ts';
 
 /** In JSON and in a `.env`, the line breaks may be escaped. */
 const PEM =
   /-----BEGIN ((?:RSA |EC )?(?:PRIVATE|PUBLIC) KEY|CERTIFICATE)-----((?:\s|\\[rn])+)([\w\s+/=\\]+?)((?:\s|\\[rn])+)-----END \1-----/g;
+
+/** A whole file in PEM, as a `.env` holds it on one line. */
+const PEM_IN_BASE64 = /LS0tLS1CRUdJTi[\w+/]+=*/g;
+const decoded = (text: string): string => Buffer.from(text, 'base64').toString('latin1');
 
 const pemOf = (label: string, body: string): string =>
   `-----BEGIN ${label}-----\n${body.replace(/\\[rn]|\s+/g, '\n').replace(/\n+/g, '\n')}\n-----END ${label}-----\n`;
@@ -30,19 +34,15 @@ const idOf = (key: KeyObject): string =>
   key.export({ type: 'spki', format: 'der' }).toString('hex');
 
 /** Returns null for a kind of key that the simulator cannot generate. */
-function generated(like: KeyObject, number: number): KeyObject | null {
+function generated(like: KeyObject): KeyObject | null {
+  const label = `stand-in ${idOf(like)}`;
   const random = (outputLength: number): Buffer =>
-    // One byte chooses among the RSA keys of the simulator.
-    outputLength === 1
-      ? Buffer.of(number)
-      : createHash('shake256', { outputLength }).update(`stand-in ${number}`).digest();
-  const { modulusLength, namedCurve } = like.asymmetricKeyDetails!;
+    createHash('shake256', { outputLength }).update(label).digest();
+  const { modulusLength, publicExponent, namedCurve } = like.asymmetricKeyDetails!;
+  if (like.asymmetricKeyType === 'rsa') return rsaKeyOf(label, modulusLength!, publicExponent!);
   try {
     const { generateKeyPairSync } = seededCryptoOf(random);
-    const { privateKey } = generateKeyPairSync(like.asymmetricKeyType!, {
-      modulusLength,
-      namedCurve,
-    });
+    const { privateKey } = generateKeyPairSync(like.asymmetricKeyType!, { namedCurve });
     return privateKey as KeyObject;
   } catch {
     return null;
@@ -62,19 +62,20 @@ export class KeyStandIns {
   /** A key with a certificate stays, since only the certificate's issuer could sign another. */
   constructor(texts: readonly string[]) {
     const blocks = texts.flatMap((text) =>
-      Array.from(text.matchAll(PEM)).flatMap(([, label, , body]) => {
-        const key = publicKeyOf(label!, body!);
-        return key === null ? [] : { label: label!, key, id: idOf(key) };
-      }),
+      Array.from(text.replace(PEM_IN_BASE64, decoded).matchAll(PEM)).flatMap(
+        ([, label, , body]) => {
+          const key = publicKeyOf(label!, body!);
+          return key === null ? [] : { label: label!, key, id: idOf(key) };
+        },
+      ),
     );
     for (const { label, key, id } of blocks) {
       const isCertified = blocks.some((one) => one.label === 'CERTIFICATE' && one.id === id);
       if (!label.includes('PRIVATE') || isCertified || this.#byId.has(id)) continue;
       if (!/^(rsa|ec|ed25519|ed448)$/.test(key.asymmetricKeyType!)) continue;
-      const number = this.#byId.size;
       let made: KeyObject | null | undefined;
       const standIn = (): KeyObject | null => {
-        made ??= generated(key, number);
+        made ??= generated(key);
         return made;
       };
       this.#byId.set(id, { numbers: numbersOf(key), standIn });
@@ -93,6 +94,10 @@ export class KeyStandIns {
       if (!standIn) return whole;
       const lines = bodyOf(standIn, label).match(/.{1,64}/g)!;
       return `-----BEGIN ${label}-----${before}${lines.join(before)}${after}-----END ${label}-----`;
+    });
+    text = text.replace(PEM_IN_BASE64, (whole) => {
+      const replaced = this.apply(decoded(whole));
+      return replaced === decoded(whole) ? whole : btoa(replaced);
     });
     for (const { numbers, standIn } of this.#byId.values()) {
       for (const [field, real] of numbers) {

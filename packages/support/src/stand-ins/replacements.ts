@@ -1,7 +1,9 @@
 /** Replaces credentials in a text, in each way in which a project may repeat one. */
 import { createHash, createHmac } from 'node:crypto';
+import path from 'node:path';
 import { unescape as percentDecoded } from 'node:querystring';
 import { jsonEscaped, type Secret } from '../secrets/spellings.ts';
+import { withSlashes } from '../shell.ts';
 import { credentialsIn, isDistinct, mustStay, standInFor } from './credentials.ts';
 
 /** A project may store the hash of an API key. Each gives one character for each byte. */
@@ -25,6 +27,12 @@ const HASH_OF_SIGNATURE: Readonly<Record<number, string>> = {
   86: 'sha512',
 };
 
+/** A short value may be a part of something else by chance. */
+const patternOf = (spelling: string): string =>
+  spelling.length >= 20
+    ? RegExp.escape(spelling)
+    : `(?<![A-Za-z\\d](?<!\\\\[nrt]))${RegExp.escape(spelling)}(?![A-Za-z\\d])`;
+
 export class Replacements {
   /** The stand-ins, under the names of their variables. */
   readonly standIns: Secret[] = [];
@@ -41,20 +49,21 @@ export class Replacements {
     for (const variable of fresh) {
       this.#seen.add(variable);
       if (staying.includes(variable.value)) continue;
-      for (const { name, value: written } of credentialsIn(variable)) {
+      // Other files must not change a stand-in, since they differ between checkouts.
+      const folder = withSlashes(path.relative(root, variable.folder ?? root));
+      for (const [at, { name, value: written }] of credentialsIn(variable).entries()) {
         const value = variable.value.includes('://') ? percentDecoded(written) : written;
         if (!isDistinct({ name, value }) || staying.includes(value) || root.includes(value))
           continue;
-        if (!this.standIns.some((one) => one.value === value)) this.#addOne(name, value, written);
+        if (!this.standIns.some((one) => one.value === value))
+          this.#addOne({ name, value }, written, `${folder} ${name} ${at}`);
       }
     }
     const spellings = [...this.#bySpelling.keys()].sort((one, other) => other.length - one.length);
-    if (spellings.length > 0)
-      this.#pattern = new RegExp(spellings.map(RegExp.escape).join('|'), 'g');
+    if (spellings.length > 0) this.#pattern = new RegExp(spellings.map(patternOf).join('|'), 'g');
   }
 
-  #addOne(name: string, value: string, written: string): void {
-    const label = `${name} ${this.standIns.filter((one) => one.name === name).length}`;
+  #addOne({ name, value }: Secret, written: string, label: string): void {
     if (!this.#byValue.has(value)) {
       const standIn = standInFor(value, label);
       this.#byValue.set(value, standIn);
@@ -78,6 +87,10 @@ export class Replacements {
     const hash = HASH_OF_SIGNATURE[signature.length];
     const signed = (key: string): string => createHmac(hash!, key).update(body).digest('base64url');
     const found = hash && this.#byValue.entries().find(([value]) => signed(value) === signature);
-    return found ? `${body}.${signed(found[1])}` : undefined;
+    if (!found) return undefined;
+    const token = `${body}.${signed(found[1])}`;
+    if (!this.standIns.some(({ value }) => value === token))
+      this.standIns.push({ name: 'JWT', value: token });
+    return token;
   }
 }

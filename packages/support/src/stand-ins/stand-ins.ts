@@ -19,7 +19,7 @@ import { isEnvFile } from '../secrets/sources.ts';
 import { KeyStandIns } from './keys.ts';
 import { Replacements } from './replacements.ts';
 
-const KEY_FILE = /\.(pem|key|crt|cert?|p8)$|(key|account|credential|secret)[^/]*\.json$/i;
+const KEY_FILE = /\.(pem|key|crt|cert?|p8)$|^id_\w+$|(key|account|credential|secret).*\.json$/i;
 const SKIPPED = /^(node_modules|runs|\.git)$/;
 const MAX_DEPTH = 4;
 
@@ -61,7 +61,10 @@ export function useStandIns(root: string, configFile: string): void {
   const files = new Map(filesWithSecrets(root).map((file) => [file, contentsOf(file)]));
   for (const [file, bytes] of files) if (bytes !== null) learnFile(file, bytes);
   learnAround(path.dirname(configFile));
-  const keys = new KeyStandIns([...files.values(), ...Object.values(process.env)].map(String));
+  const variables = learnedVariables().map(({ value }) => value);
+  const keys = new KeyStandIns(
+    [...files.values(), ...Object.values(process.env), ...variables].map(String),
+  );
   current = { root, values: new Replacements(), keys, keyFiles: new Set(files.keys()) };
   replaceEnvironment();
 }
@@ -72,10 +75,10 @@ export function withStandIns(bytes: Buffer): Buffer {
   const { root, values, keys } = current;
   values.add(learnedVariables(), root);
   if (values.standIns.length === 0 && keys.size === 0) return bytes;
-  // Output names a stand-in by its variable, which tells more than its characters.
-  maskAlso(values.standIns);
   const text = bytes.toString('latin1');
   const replaced = values.apply(keys.apply(text));
+  // Output names a stand-in by its variable, which tells more than its characters.
+  maskAlso(values.standIns);
   return replaced === text ? bytes : Buffer.from(replaced, 'latin1');
 }
 

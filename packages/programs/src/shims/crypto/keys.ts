@@ -83,7 +83,8 @@ const rsaKeys = new Map<string, KeyObject>();
 /** RSA keys are slow to find, so the seed picks one of so many. */
 const RSA_KEYS = 16;
 
-function rsaKeyOf(label: string, bits: number, e: bigint): KeyObject {
+/** The same label gives the same key. */
+export function rsaKeyOf(label: string, bits: number, e: bigint): KeyObject {
   let draws = 0;
   const random: RandomBytes = (outputLength) => {
     draws += 1;

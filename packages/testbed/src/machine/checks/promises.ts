@@ -86,11 +86,25 @@ function runMicrotasks(): void {
   process.removeAllListeners('unhandledRejection').on('unhandledRejection', failLate);
   Transaction.onLateUse = failLate;
   try {
-    (process as { _tickCallback?(): void })._tickCallback?.();
+    while (!hasRunAll());
   } finally {
     Transaction.onLateUse = null;
     process.off('unhandledRejection', failLate);
     for (const listener of listeners) process.on('unhandledRejection', listener);
+  }
+}
+
+/** A callback of `process.nextTick` that throws leaves the others in their queue. */
+function hasRunAll(): boolean {
+  try {
+    (process as { _tickCallback?(): void })._tickCallback?.();
+    return true;
+  } catch (thrown) {
+    // Only Node's handling of an uncaught error repairs its stack of asynchronous contexts.
+    process.setUncaughtExceptionCaptureCallback(failLate);
+    (process as { _fatalException?(thrown: unknown): void })._fatalException?.(thrown);
+    process.setUncaughtExceptionCaptureCallback(null);
+    return false;
   }
 }
 
