@@ -73,8 +73,8 @@ export interface CreateNodeOptions {
   /**
    * With tables: the file whose default export is `machine`, as in
    * `new URL('./bank.ts', import.meta.url)`. After a handler was terminated, the member reloads the
-   * definition and its libraries, as they were at the start. The file's top-level code also runs
-   * once more at the start. A member with peers needs this or `afterHardStop`, and one that is alone
+   * definition and its libraries, as they were at the start. It runs its own copy of them, which
+   * shares no variables with your program. A member with peers needs this or `afterHardStop`, and one that is alone
    * otherwise stops with `RESTART_NEEDED`.
    */
   readonly machineFile?: URL | string;

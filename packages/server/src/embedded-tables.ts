@@ -12,7 +12,10 @@ import type { MemberOptions } from './member-options.ts';
 import type { ReadOptions } from './read-node-options.ts';
 
 export interface EmbeddedTables {
-  readonly options: Pick<MemberOptions, 'codeTracer' | 'reloadMachine' | 'continuesAfterHardStop'>;
+  readonly options: Pick<
+    MemberOptions,
+    'machine' | 'codeTracer' | 'reloadMachine' | 'continuesAfterHardStop'
+  >;
   stop(): Promise<void>;
 }
 
@@ -32,7 +35,7 @@ export async function embedTables(given: ReadOptions): Promise<EmbeddedTables> {
   if (process.env.SEEDRAFT_SIMULATION !== undefined) return { options: {}, stop: async () => {} };
 
   const reloads = machineFile !== undefined && !continuesAfterHardStop;
-  const reloadMachine = reloads ? await reloaderOf(machineFile, given.machine!) : undefined;
+  const ownCopy = reloads ? await loadOwnCopy(machineFile, given.machine!) : {};
   const { LongRuns } = await import('./serve/user-code/long-runs.ts');
   const { Origins } = await import('./serve/user-code/origins.ts');
   const longRuns = new LongRuns(given.data, null);
@@ -45,16 +48,19 @@ export async function embedTables(given: ReadOptions): Promise<EmbeddedTables> {
   const { around, leave } = origins;
   const codeTracer = { around, leave, begin, problems: () => new Map(), ends: longRuns.ends };
   return {
-    options: { reloadMachine, continuesAfterHardStop, codeTracer },
+    options: { ...ownCopy, continuesAfterHardStop, codeTracer },
     stop: () => longRuns.stop(),
   };
 }
 
-/** Loads the file once, so that a wrong one is refused now and not after the first hard stop. */
-async function reloaderOf(
+/**
+ * The member runs modules of its own from the start. A hard stop then damages neither the program
+ * nor its other members, and a reload changes nothing that the program has set.
+ */
+async function loadOwnCopy(
   machineFile: string | URL,
   machine: () => StateMachine,
-): Promise<() => Promise<StateMachine>> {
+): Promise<Pick<MemberOptions, 'machine' | 'reloadMachine'>> {
   const isUrl = typeof machineFile !== 'string' || machineFile.startsWith('file:');
   const file = isUrl ? fileURLToPath(machineFile) : machineFile;
   if (isProgram(file))
@@ -70,7 +76,7 @@ async function reloaderOf(
       `machineFile: ${file} exports another definition than the option machine (${messageOf(thrown)}). Name the file from which you import that one.`,
     );
   }
-  return reload;
+  return { machine: create, reloadMachine: reload };
 }
 
 function isProgram(file: string): boolean {

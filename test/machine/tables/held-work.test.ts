@@ -126,7 +126,7 @@ test('a live query waits for its caller and input, and after a second caller for
   endIn('query', () => ask('bob', 1));
   expect([ask('cy', 1), ask('cy', 2)]).toEqual(['TRY_AGAIN', 2]);
   alone.clock += MINUTE;
-  expect(ask('ada', 1)).toBe(1);
+  expect([ask('cy', 1), ask('cy', 1), ask('ada', 1)]).toEqual([1, 1, 1]);
 });
 
 test('stalls of the host that strike one sound row after the other fail none, and delay none', () => {

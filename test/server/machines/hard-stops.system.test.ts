@@ -65,7 +65,7 @@ test.each([
   const { member, call, cwd } = await serveMachine(MACHINE);
   writeFileSync(path.join(cwd, file), '');
   call('loop').catch(() => {});
-  expect(await member.ended).toBe(70);
+  expect(await member.ended).toBe(1);
   expect(member.output).toMatch(error);
   expect(member.output).toMatch(/RESTART_NEEDED.*restart this member's process/);
 });

@@ -35,11 +35,12 @@ async function project() {
 }
 
 test('a member reloads the file as it was at the start', async () => {
-  const { start, write, machineFile } = await project();
+  const { start, write, machine, machineFile } = await project();
   const node = await start({ machineFile });
   write('bank.mjs', 'not a program');
   await expect(node.queries.loop()).rejects.toMatchObject({ code: 'LIMIT_EXCEEDED' });
   expect(await node.commands.depth()).toBe(0);
+  expect(machine.spec.commands.get('depth').run()).toBe(0);
 });
 
 test('a lone member without the file stops', async () => {

@@ -23,7 +23,7 @@ const BUGS = [
     machine: 'alarms',
     scenario: badRows(bug.id === 'END-FORGOTTEN' ? 'fatal-row' : 'slow-row'),
     seed: 1,
-    sentence: /has spent .* on bad rows|ends the process of .* again/,
+    sentence: /has spent .* on bad rows|ends the process of .* again|a sound row/,
   })),
   {
     id: 'a member that repairs its log and has no snapshot need not take one',

@@ -77,7 +77,8 @@ function stepsFor({ kind, item }: Work): [what: string, remedy: string] {
       'one effect',
       `, or delete the effect: \`npx seedraft effects drop KEY\`. ${named} its key`,
     ];
-  if (item === '') return ['the whole timer', ', or the rows that it reads'];
+  if (item === '')
+    return [kind === 'dry run' ? 'it' : 'the whole timer', ', or the rows that it reads'];
   return [
     'one row',
     `, or delete or correct the row, with a command of yours or \`npx seedraft rows import TABLE FILE\`. ${named} its key`,

@@ -53,12 +53,19 @@ export class TableSupervisor implements Supervisor {
   readonly #tracer: CodeTracer | undefined;
   readonly #limit: TimeLimit;
   readonly #reloader: MachineReloader;
+  #lastStopped: UserCode | null = null;
   readonly #held: HeldWorkReport | undefined;
 
   constructor(electionTimeout: number, machine: Evaluation, context: ReloaderContext) {
     const { timeout, hardStop } = timeLimitsOf(electionTimeout);
     this.#limit = timeLimit(timeout, hardStop, cheapestWatchdog);
-    this.#reloader = new MachineReloader(machine, context, (thrown) => this.stop(thrown));
+    this.#reloader = new MachineReloader(machine, context, (thrown) => {
+      // Otherwise the same work would stop this member again after each restart.
+      const code = this.#lastStopped;
+      if (code?.item !== undefined)
+        this.setEnds([...this.ends, { kind: code.kind, name: code.name, item: code.item }]);
+      this.stop(thrown);
+    });
     this.#problems = context.problems;
     this.#log = context.log;
     this.#tracer = context.options.codeTracer;
@@ -101,6 +108,7 @@ export class TableSupervisor implements Supervisor {
 
   onHardStop(code: UserCode | null): void {
     this.hardStops += 1;
+    this.#lastStopped = code;
     const handler = code === null ? 'Code of the machine' : describeCode(code.kind, code.name);
     const isReloading = this.#reloader.begin(code !== null && code.kind !== 'bookkeeping');
     const sentence = `${handler} was terminated by a hard stop, which skips finally blocks. It ran for too long, or the host paused this member.${isReloading ? RELOADS : ''}`;

@@ -170,7 +170,7 @@ export class DryRun {
     if (table === undefined) {
       const run: Task['run'] = (_, transaction) =>
         void transaction.encode(transaction.fields(), () => 'state');
-      return { kind: 'dry run', name: '', time, mode: 'read', run };
+      return { kind: 'dry run', name: '', item: '', time, mode: 'read', run };
     }
     const id = name.slice(table.layout.rows.length);
     const run: Task['run'] = (_, transaction) => this.#try(table, transaction, id, position);

@@ -300,8 +300,10 @@ export class IndexCheck {
         catalog,
       ),
     );
-    // If `migrate` throws, the migration reports the row, and indexes it anew once it can. A row
-    // that is held back is passed over too.
+    // The process has ended in this check, which counts like a function that hangs.
+    if (isPostponed(outcome))
+      for (const index of indexes) this.#markEdited(nameOfIndex(table, index), row);
+    // If `migrate` throws, the migration reports the row, and indexes it anew once it can.
     if (outcome.failure === null || !isDecoded) return true;
     this.#markEdited(...this.#current!);
     return this.#check(job, table, row);

@@ -169,6 +169,8 @@ async function endOf({ node }: Member, { requested }: StopRequest): Promise<numb
 
   const isAlone = node.status({ digest: false }).configuration.members.length === 1;
   if (first.code === 'STATE_DAMAGED' && !isAlone) return 'damaged';
+  // deploy/seedraft.service restarts a member after this code, and not after an internal error.
+  if (first.code === 'RESTART_NEEDED') return 1;
   return first.code === 'STATE_TOO_LARGE' ? EXIT.usage : EXIT.internal;
 }
 

@@ -8,7 +8,7 @@ import {
   type HandlerTime,
   msg,
 } from '../../../../../sim/src/index.ts';
-import type { Task } from '../../../../machine/src/index.ts';
+import type { EntryWithSteps, Task } from '../../../../machine/src/index.ts';
 import type { Work } from '../../../../replica/src/index.ts';
 
 const MAX_ROWS = { 'slow-row': [1, 8], 'fatal-row': [1, 1] } as const;
@@ -36,6 +36,19 @@ export class BadRows {
 
   has(task: Task): boolean {
     return task.row !== undefined && this.#isBad.get(nameOf(task)) === true;
+  }
+
+  checkSoundRows(member: string, { steps }: EntryWithSteps): void {
+    if (this.#left === undefined) return;
+    for (const { task, outcome } of steps) {
+      const failure = outcome?.failure;
+      const waits = failure?.kind === 'postponed' && failure.thrown.delay > 0;
+      if (waits && (task.kind === 'timer' || task.kind === 'deadline') && !this.has(task))
+        throw new BrokenRule(
+          'S33.rows',
+          msg`${{ name: member }} holds back a sound row of the timer ${task.name}`,
+        );
+    }
   }
 
   /** Draws the answer when a row first runs. */

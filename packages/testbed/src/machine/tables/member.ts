@@ -371,6 +371,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   #numbered(entry: EntryWithSteps): EntryWithSteps {
     this.#due.evaluated(entry);
     const [date] = entry.change as [number];
+    this.#slowTasks.badRows.checkSoundRows(this.#host.name, entry);
     if (entry.steps.some(({ task }) => this.#slowTasks.badRows.has(task)))
       this.#retriesUntil = date + RETRY.failure;
     const number = this.#reference.evaluated({

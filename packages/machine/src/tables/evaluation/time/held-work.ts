@@ -15,11 +15,11 @@ const MINUTE = 60_000;
 const HOLDS = [1, 4, 16, 64].map((minutes) => minutes * MINUTE);
 /** Held work asks again after this many ms, which tells the member that it still exists. */
 const ASK_AGAIN = 5000;
-/** An end is forgotten if its work has not come up for this many ms. */
-const END_MEMORY = 24 * 60 * MINUTE;
+/** Ends and timeouts are forgotten if their work has not come up for this many ms. */
+const MEMORY = 24 * 60 * MINUTE;
 const SLOW_SHARE = 0.1;
-/** Timeouts are forgotten this many ms after the turn of their work. */
-const TIMEOUT_MEMORY = 10 * MINUTE;
+/** Slow work asks for a turn up to this many ms late, the later the more recently it has had one. */
+const MAX_LATENESS = 1000;
 
 const NO_ENDS: readonly Work[] = [];
 const HAS_ENDED = 'it is held back, since it was running when the process of this member ended';
@@ -29,15 +29,19 @@ const IS_SLOW = 'it is held back, since it has exceeded its time limit';
 export interface Attempts {
   readonly count: number;
   readonly cpuTime: number;
-  /** The time before which it is not tried again. */
-  readonly until: number;
+}
+
+interface TimedOut extends Attempts {
+  /** The time of the last timeout. */
+  readonly at: number;
+  readonly isSlow: boolean;
 }
 
 export class HeldWork {
   readonly #supervisor: () => Supervisor;
   /** When each piece of work that has ended a process first came up in this process. */
   readonly #heldSince = new Map<string, number>();
-  readonly #timeouts = new Map<string, Attempts>();
+  readonly #timeouts = new Map<string, TimedOut>();
   #nextTurn = -Infinity;
   #sweptAt: number | undefined;
 
@@ -56,30 +60,31 @@ export class HeldWork {
     if (ends.length + this.#timeouts.size === 0) return null;
 
     const key = keyOf(work);
-    const count = countEnds(ends, work);
+    const { count, heldAs } = endsOf(ends, work);
     if (count > 0) {
       // The hold begins only now. Otherwise those of all members could be over at once, and the
       // work would end one leader after the other again.
-      const since = this.#heldSince.getOrInsert(key, now);
+      const since = this.#heldSince.getOrInsert(heldAs, now);
       const left = since + HOLDS[Math.min(count, HOLDS.length) - 1]! - now;
       if (left > 0) {
         supervisor.onHeld?.(work, describe(work));
         return new Postponed(HAS_ENDED, Math.min(left, ASK_AGAIN));
       }
     }
-    const wait = (this.#timeouts.get(key)?.until ?? now) - now;
-    return wait > 0 ? new Postponed(IS_SLOW, wait) : null;
+    const last = this.#timeouts.get(key);
+    if (!last?.isSlow || this.#nextTurn <= now) return null;
+    const lateness = (MAX_LATENESS * MINUTE) / (MINUTE + now - last.at);
+    return new Postponed(IS_SLOW, this.#nextTurn - now + lateness);
   }
 
   attemptsOf(work: Work): Attempts {
-    return this.#timeouts.get(keyOf(work)) ?? { count: 0, cpuTime: 0, until: -Infinity };
+    return this.#timeouts.get(keyOf(work)) ?? { count: 0, cpuTime: 0 };
   }
 
   /** `charged` ms count towards the share of slow work. With none, the work need not wait. */
-  onTimeout(work: Work, attempts: Omit<Attempts, 'until'>, charged: number, now: number): void {
-    const until = charged > 0 ? Math.max(now, this.#nextTurn) : now;
-    if (charged > 0) this.#nextTurn = until + charged / SLOW_SHARE;
-    this.#timeouts.set(keyOf(work), { ...attempts, until });
+  onTimeout(work: Work, attempts: Attempts, charged: number, now: number): void {
+    this.#nextTurn = Math.max(this.#nextTurn, now + charged / SLOW_SHARE);
+    this.#timeouts.set(keyOf(work), { ...attempts, at: now, isSlow: charged > 0 });
   }
 
   onReturned(work: Work): void {
@@ -87,16 +92,16 @@ export class HeldWork {
     if (ends.length + this.#timeouts.size === 0) return;
     const key = keyOf(work);
     this.#timeouts.delete(key);
-    if (this.#heldSince.delete(key)) this.#keepEnds((end) => keyOf(end) !== key);
+    this.#heldSince.delete(key);
+    this.#keepEnds((end) => keyOf(end) !== key);
   }
 
   forgetOld(now: number): void {
-    for (const [key, { until }] of this.#timeouts)
-      if (until + TIMEOUT_MEMORY <= now) this.#timeouts.delete(key);
     this.#sweptAt ??= now;
-    if (now - this.#sweptAt < END_MEMORY) return;
+    if (now - this.#sweptAt < MEMORY) return;
     this.#sweptAt = now;
-    this.#keepEnds((end) => now - (this.#heldSince.get(keyOf(end)) ?? -Infinity) < END_MEMORY);
+    for (const [key, { at }] of this.#timeouts) if (now - at >= MEMORY) this.#timeouts.delete(key);
+    this.#keepEnds((end) => now - (this.#heldSince.get(keyOf(end)) ?? -Infinity) < MEMORY);
   }
 
   #keepEnds(isKept: (end: Work) => boolean): void {
@@ -111,11 +116,11 @@ const keyOf = ({ kind, name, item }: Work): string =>
   kind === 'effect' || kind === 'command' ? `effect ${item}` : `${kind} ${name} ${item}`;
 
 /** A live query waits for the caller for whom it has ended the process, and after two, for all. */
-function countEnds(ends: readonly Work[], work: Work): number {
+function endsOf(ends: readonly Work[], work: Work): { count: number; heldAs: string } {
   const key = keyOf(work);
   const own = ends.filter((end) => keyOf(end) === key).length;
-  if (own > 0 || work.kind !== 'query') return own;
+  if (work.kind !== 'query') return { count: own, heldAs: key };
   const request = key.slice(0, key.lastIndexOf(' ') + 1);
-  const keys = new Set(ends.map(keyOf).filter((other) => other.startsWith(request)));
-  return Math.max(0, keys.size - 1);
+  const callers = new Set(ends.map(keyOf).filter((other) => other.startsWith(request))).size;
+  return { count: Math.max(own, callers - 1), heldAs: callers > 1 ? request : key };
 }

@@ -34,6 +34,7 @@ const DELAYED = 'it was delayed beyond its time limit, by the host or by a block
 const HELD = 'it is held back, since an earlier call has exceeded its time limit';
 
 interface Backoff extends Attempts {
+  readonly until: number;
   readonly expiresAt: number;
 }
 
@@ -107,7 +108,8 @@ export class Timeouts {
 
   /** Returns null if the task may run now. */
   whyHeld(task: Task, operation: unknown, now: number): Postponed | null {
-    if (isWork(task)) {
+    // A result would keep its slot if it waited here, so it waits in effects/set-aside.ts.
+    if (isWork(task) && task.kind !== 'command') {
       const held = this.#held.whyHeld(task, now, describeItem);
       if (held !== null) return held;
     }
@@ -142,7 +144,7 @@ const waitsAlone = (task: Task): task is Task & Work =>
 
 const isOwnFault = ({ cpuTime, limit }: Timeout): boolean => cpuTime >= OWN_FAULT_SHARE * limit;
 
-const isComputing = ({ count, cpuTime }: Omit<Attempts, 'until'>, limit: number): boolean =>
+const isComputing = ({ count, cpuTime }: Attempts, limit: number): boolean =>
   count >= MAX_ATTEMPTS.computing && cpuTime >= limit;
 
 const isBlocked = ({ count }: Pick<Attempts, 'count'>): boolean => count >= MAX_ATTEMPTS.blocked;
