@@ -27,7 +27,6 @@ export {
   adviceOf,
   EffectError,
   type EffectErrorOptions,
-  type RetryAdvice,
 } from './effect-error.ts';
 export type { EffectContext, EffectSpec, TimerContext } from './effect-spec.ts';
 export { hiddenErrorMessage } from './hidden-errors.ts';

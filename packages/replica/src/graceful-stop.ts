@@ -56,7 +56,8 @@ export class GracefulStop {
   onPeerDown(peer: MemberId): void {
     if (this.#steps === null) return;
     const { peers } = this.#parts;
-    this.#isAlone = !this.#otherVoters().some((id) => id !== peer && peers.isConnected(id));
+    const others = this.#otherVoters();
+    this.#isAlone = others.length > 0 && !others.some((id) => id !== peer && peers.isConnected(id));
   }
 
   /** Begins the next step if the current one is over, or its time is up. */

@@ -32,7 +32,9 @@ export class MemberHost implements MachineHost {
     this.#world = world;
     this.#epoch = member.epoch;
     this.#bootedAt = member.clock();
-    this.#ownCommands = new OwnCommands(member.settings.maxEntryBytes);
+    this.#ownCommands = new OwnCommands(member.settings.maxEntryBytes, (commands) =>
+      member.machine!.evaluation!.usageOf(commands),
+    );
   }
 
   get isUp(): boolean {

@@ -2,6 +2,7 @@
 import { defineMachine, EffectError, reject, table } from 'seedraft';
 import { afterEach, expect, test, vi } from 'vitest';
 import { z } from 'zod';
+import { tryAgain } from '../../../packages/machine/src/protocol.ts';
 import { describeFailingEffects } from '../../../packages/node/src/health/tables.ts';
 import { anything, handlers, START } from './alone.ts';
 import { Leading } from './leading.ts';
@@ -219,6 +220,9 @@ test('an attempt that is granted during a handover is given back', () => {
   const { effects } = leader.machine.evaluation;
   leader.begin();
   effects.hold(true);
+  leader.end();
+  leader.begin();
+  leader.proposed.pop().done(tryAgain(0));
   expect([effects.areRunning(), settle(leader), effects.areRunning()]).toEqual([true, [], false]);
   leader.restart();
   expect(settle(leader)).toMatchObject([{ attempt: 1 }]);

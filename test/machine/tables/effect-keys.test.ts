@@ -73,8 +73,9 @@ test('a run that is about something else after a restore gets another key', () =
   original.tick();
   const [first, second] = [original, restored(original.chunks())].map((leader, customer) => {
     leader.command('enqueue', customer);
+    leader.command('schedule', [1, { customer }]);
     leader.tick(10);
     return keysOf(leader);
   });
-  expect(new Set([...first, ...second]).size).toBe(2);
+  expect(new Set([...first, ...second]).size).toBe(4);
 });

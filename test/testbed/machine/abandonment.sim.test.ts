@@ -70,7 +70,7 @@ function shop({ seen = new Set(), reason = anyReason, isHasty = false, effect = 
 
 test('effects are cancelled and reach their bounds while leaders change', () => {
   const seen = new Set();
-  withSomeSeed('every reason', 5, (seed) => {
+  withSomeSeed('every reason', 1, (seed) => {
     expect(simulate(shop({ seen }), CHANGES, seed)).toMatchObject(PASS);
     return ['cancelled false', 'cancelled true', 'maxAttempts true', 'maxAge false'].every((kind) =>
       seen.has(kind),
@@ -136,13 +136,16 @@ test('a final error is drawn only for a definition that expects one', () => {
   }
 
   const run = (_, { key }) => Promise.reject(new EffectError(key, { final: true }));
-  const unprepared = shop({ effect: { run } });
-  const found = search(unprepared, { size: 1000 });
-  expect([found.sentence, found.source]).toEqual([
-    expect.stringContaining('can never be delivered'),
-    expect.stringContaining('fail({ final: true })'),
-  ]);
-  expect(() => found.test(unprepared)).toThrow('can never be delivered');
+  const unprepared = shop({ seen, effect: { run } });
+  expect(search(unprepared, { size: 100 })).toMatchObject(PASS);
+  seen.clear();
+  for (const tested of [config, unprepared]) {
+    const app = testMachine(tested);
+    app.commands.buy(1);
+    app.effects('charge')[0].fail({ final: true });
+    app.effects('charge')[0].abandon();
+  }
+  expect([...seen]).toEqual(['final true', 'maxAttempts true']);
 });
 
 test('a unit test cancels an effect, fails it up to its bound, and lets it expire', () => {

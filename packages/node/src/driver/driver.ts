@@ -169,7 +169,9 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#log = log;
     this.#wake = wake;
     this.#watched = options.watched;
-    this.#ownCommands = new OwnCommands(options.raft.maxEntryBytes);
+    this.#ownCommands = new OwnCommands(options.raft.maxEntryBytes, (commands) =>
+      options.machine.evaluation!.usageOf(commands),
+    );
 
     const { electionTimeoutMin, electionTimeoutMax } = options.raft;
     const configuration = () => this.replica.raft.configuration;

@@ -55,7 +55,7 @@ export class EffectGrace {
   /** No attempt starts until the returned function is called. */
   hold(): Release {
     this.#holds += 1;
-    this.#update();
+    this.update();
     return () => {
       this.#holds -= 1;
     };
@@ -79,7 +79,8 @@ export class EffectGrace {
       member.put({ type: 'TransferLeadership', at: member.now, id, target });
       release?.();
     };
-    if (member.raft.wouldTransfer(target)) this.finishThen(order);
+    // The latest order wins, so none may overtake one that waits.
+    if (this.#waiting.length > 0 || member.raft.wouldTransfer(target)) this.finishThen(order);
     else order();
   }
 
@@ -89,7 +90,7 @@ export class EffectGrace {
       this.#until = Infinity;
       for (const handOver of this.#waiting.splice(0)) handOver();
     }
-    this.#update();
+    this.update();
   }
 
   #followPreference(): void {
@@ -108,7 +109,8 @@ export class EffectGrace {
     });
   }
 
-  #update(): void {
+  /** Tells the effects whether they are held. */
+  update(): void {
     const { isLeader, raft } = this.#member;
     const isHeld =
       this.#holds > 0 || (isLeader && (raft.isTransferring || this.#yieldsUntil !== null));

@@ -3,6 +3,7 @@
  * that the grants and results of many effects share one log entry. Both drivers use it.
  */
 import { encode } from '../../../codec/src/index.ts';
+import type { Evaluation } from '../contract/evaluation.ts';
 import type { AskedRequest, ClientReply } from '../contract/request.ts';
 
 const MAX_COMMANDS = 64;
@@ -23,9 +24,11 @@ export interface OwnRequest {
 /** @internal */
 export class OwnCommands {
   readonly #maxBytes: number;
-  #waiting: OwnCommand[] = [];
+  readonly #usageOf: Evaluation['usageOf'];
+  readonly #waiting: OwnCommand[] = [];
 
-  constructor(maxEntryBytes: number) {
+  constructor(maxEntryBytes: number, usageOf: Evaluation['usageOf']) {
+    this.#usageOf = usageOf;
     this.#maxBytes = maxEntryBytes * SHARE_OF_ENTRY;
   }
 
@@ -37,11 +40,16 @@ export class OwnCommands {
     this.#waiting.push({ command, done });
   }
 
-  /** Returns the requests for all commands that wait, in their order. */
+  /** Returns the requests for all commands that wait. Slow ones go apart, so that others can overtake. */
   take(): OwnRequest[] {
+    const byUsage = Map.groupBy(this.#waiting.splice(0), ({ command }) => this.#usageOf([command]));
+    return [...byUsage.values()].flatMap((commands) => this.#batchesOf(commands).map(requestFor));
+  }
+
+  #batchesOf(commands: readonly OwnCommand[]): OwnCommand[][] {
     const batches: OwnCommand[][] = [];
     let room = -1;
-    for (const one of this.#waiting.splice(0)) {
+    for (const one of commands) {
       const bytes = encode(one.command).length;
       if (bytes > room || batches.at(-1)!.length === MAX_COMMANDS) {
         batches.push([]);
@@ -50,7 +58,7 @@ export class OwnCommands {
       batches.at(-1)!.push(one);
       room -= bytes;
     }
-    return batches.map(requestFor);
+    return batches;
   }
 }
 

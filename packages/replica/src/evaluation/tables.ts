@@ -224,6 +224,8 @@ export class Tables {
     this.#hasTicked = true;
     this.#live.runDue(at);
     const date = this.#effectsAt <= at ? this.#dateForEffects() : null;
+    // The core may have begun a transfer in this very tick.
+    this.grace.update();
     if (date !== null) this.machine.effects.start(date);
     if (this.#tickAt > at || !this.#member.isLeader) return;
     this.#notBefore = at + TICK_INTERVAL;

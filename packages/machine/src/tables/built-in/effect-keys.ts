@@ -25,6 +25,8 @@ export interface TimerRun {
   readonly deadline: number;
   /** The encoded key of the row, if the timer runs row by row. */
   readonly row: string | undefined;
+  /** The property of that row's table. */
+  readonly table: string | undefined;
 }
 
 /** The transaction that emits: a timer's run, or the command that gets the outcome of an effect. */
@@ -63,16 +65,22 @@ export function keysFor(
   const counts = new Map<string, number>();
   const count = (what: string): number => counts.set(what, (counts.get(what) ?? 0) + 1).get(what)!;
   for (const { name } of emitted) count(name);
-  const isOfRow = 'timer' in origin && origin.row !== undefined;
+  const row = 'timer' in origin ? storedRowOf(transaction, origin) : undefined;
   const source = JSON.stringify([salt, 'timer' in origin ? origin.timer : '', place]);
   return emitted.map(({ name, input }) => {
-    // A row identifies its only effect of a name, even if the input holds the time. Other runs may
-    // be about something else after a restore, and only their inputs show that.
-    const subject = isOfRow && counts.get(name) === 1 ? '' : input;
+    // After a restore, the same place may be about something else. The contents of a row identify
+    // its only effect of a name, even if the input holds the time. Otherwise only the input does.
+    const subject = row !== undefined && counts.get(name) === 1 ? row : input;
     const digest = hexDigest(source + JSON.stringify(name), subject);
     const nth = count(` ${digest}`);
     return asUuid(nth === 1 ? digest : hexDigest(digest, String(nth)));
   });
+}
+
+/** The row as it was before the run. */
+function storedRowOf({ context }: Transaction, { table, row }: TimerRun): Uint8Array | undefined {
+  const declared = context.declarations.tables.find(({ property }) => property === table);
+  return declared && context.view.get(declared.layout.rows + row);
 }
 
 const hexDigest = (first: string, second: string | Uint8Array): string =>

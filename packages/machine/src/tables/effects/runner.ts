@@ -205,13 +205,16 @@ export class EffectRunner {
     }
   }
 
-  /** This is proposed only once, since a repeat could give back the attempt of the next leader. */
+  /** After an unknown outcome this is not repeated, since it could hit the next leader's attempt. */
   #giveBackGranted(): void {
     for (const [key, started] of this.#started) {
       const { granted } = started;
       if (granted === undefined) continue;
       started.granted = undefined;
-      this.#send({ effect: key, begin: 0, giveBack: granted }, () => this.#end(key, started));
+      this.#send({ effect: key, begin: 0, giveBack: granted }, (_, hasNotRun) => {
+        if (hasNotRun) started.granted = granted;
+        else this.#end(key, started);
+      });
     }
   }
 
@@ -352,10 +355,13 @@ export class EffectRunner {
    * `done` gets undefined if the command must be sent again. No session is needed, since only the
    * first outcome of an effect counts.
    */
-  #send(command: Delivery | EffectProgress, done: (answer: unknown) => void): void {
+  #send(
+    command: Delivery | EffectProgress,
+    done: (answer: unknown, hasNotRun: boolean) => void,
+  ): void {
     this.#supervisor().propose(command, (answer) => {
       const delay = answer === undefined ? PROPOSE_AGAIN : retryDelayOf(answer);
-      done(delay === undefined ? answer : undefined);
+      done(delay === undefined ? answer : undefined, answer !== undefined && delay !== undefined);
       this.dueAt = Math.min(this.dueAt, delay === undefined ? -Infinity : this.#date + delay);
     });
   }

@@ -43,7 +43,8 @@ export function timerTask(
   dueAt: number,
   row?: TimerRow,
 ): Task {
-  const origin = { timer: name, deadline: dueAt, row: row?.id };
+  const table = spec.timers.get(name)?.rows?.table;
+  const origin = { timer: name, deadline: dueAt, row: row?.id, table };
   const run: Task['run'] = (state, transaction) =>
     withTimerContext(spec, transaction, time, origin, (context) => {
       const timer = spec.timers.get(name)!;

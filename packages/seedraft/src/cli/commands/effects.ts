@@ -54,6 +54,9 @@ export function addEffects(program: CliCommand): void {
       .use(addFilters)
       .examples([`effects ${verb} --failing --name charge`, 'those of one name that have failed'])
       .runs((keys: string[], flags: SelectFlags) => {
+        // An unset variable of the shell must not select all effects of the shared owner.
+        if (flags.owner === '')
+          throw new UsageError('--owner is empty: give an owner that `effects list` shows.');
         const isSelected = flags.all === true || isFiltered(flags);
         if (isSelected === keys.length > 0)
           throw new UsageError(

@@ -277,8 +277,9 @@ export class Runner {
   #abandon({ effect: key }: EffectStep): void {
     const effect = this.waiting.find((one) => one.key === key);
     if (effect?.abandoned === undefined) return;
-    const { name, input, computed, abandoned } = effect;
+    const { name, input, computed } = effect;
     const { spec, effects, isEarlier } = this.version;
+    const abandoned = effects.asDelivered(name, input, effect.abandoned);
     if (!isEarlier) effects.checkAbandonment(this.session.parts.checker, effect, abandoned);
     const command = spec.effects.get(name)?.onAbandoned;
     if (command === undefined) return;

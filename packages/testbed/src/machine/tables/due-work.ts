@@ -45,9 +45,9 @@ export class DueWork {
   }
 
   answered(command: unknown, answer: unknown): void {
-    const isRepeated = answer === undefined || retryDelayOf(answer) !== undefined;
-    if (!isRepeated || 'giveBack' in (command as object))
-      this.#keysFor(command).delete((command as { effect: string }).effect);
+    const isOver =
+      answer === undefined ? 'giveBack' in (command as object) : retryDelayOf(answer) === undefined;
+    if (isOver) this.#keysFor(command).delete((command as { effect: string }).effect);
   }
 
   #keysFor(command: unknown): Set<string> {

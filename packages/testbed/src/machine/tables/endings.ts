@@ -138,19 +138,29 @@ export class DrawnEffects {
     const effect = this.#spec.effects.get(name);
     if (effect === undefined) return undefined;
     const { run, onAbandoned } = effect;
-    const accepts = (reason: string): boolean => {
-      const schema = this.#spec.commands.get(onAbandoned!)!.input;
-      return refusalOf(name, schema, { input, reason, mayHaveRun: true }) === null;
-    };
+    const accepts = (reason: string): boolean => this.#acceptsReason(name, input, reason);
     const source = String(run).includes('EffectError') ? String(run) : '';
+    const isMentioned = /\bfinal\b(?!: *false)/.test(source);
     const mayBeFinal =
-      /\bfinal\b/.test(source) ||
-      (onAbandoned !== undefined && accepts('final') && !accepts('other'));
+      onAbandoned === undefined
+        ? isMentioned
+        : accepts('final') && (isMentioned || !accepts('other'));
     if (mayBeFinal && draw.below(3) === 0) return { final: true };
     const mayAdvise = mayBeFinal || source !== '';
     return mayAdvise && draw.below(2) === 0
       ? { retryAfter: 1 + draw.below(RETRY_AFTER) }
       : undefined;
+  }
+
+  /** As on a member, a schema that does not know the reason `final` gets `maxAttempts`. */
+  asDelivered(name: string, input: unknown, abandoned: Abandoned): Abandoned {
+    const isKnown = abandoned.reason !== 'final' || this.#acceptsReason(name, input, 'final');
+    return isKnown ? abandoned : { ...abandoned, reason: 'maxAttempts' };
+  }
+
+  #acceptsReason(name: string, input: unknown, reason: string): boolean {
+    const command = this.#spec.commands.get(this.#spec.effects.get(name)?.onAbandoned ?? '');
+    return refusalOf(name, command?.input, { input, reason, mayHaveRun: true }) === null;
   }
 
   /** Returns why this version cannot run an effect or accept this result, or null if it can. */

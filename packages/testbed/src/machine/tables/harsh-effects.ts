@@ -48,11 +48,13 @@ const TIMERS_PER_OUTCOME = 20;
 /** The runs of timers over which that share is counted. */
 const WINDOW = 600;
 
+/** It is twice as long, since timers run on until the first runs of effects have ended. */
+const firstWindow = (): { timers: number; outcomes: number } => ({ timers: -WINDOW, outcomes: 0 });
+
 export class HarshEffects {
   readonly #draw: HarshDraw;
   #hangingOwner: Owner | undefined;
-  /** Counting begins with the first outcome of a backlog. */
-  #window: { timers: number; outcomes: number } | null = null;
+  #window = firstWindow();
 
   constructor(draw: HarshDraw) {
     this.#draw = draw;
@@ -118,17 +120,15 @@ export class HarshEffects {
   }
 
   #checkShare(task: Task, pending: number, index: number): void {
-    if (pending === 0) this.#window = null;
-    else if (task.call?.effect !== undefined) {
-      this.#window ??= { timers: 0, outcomes: 0 };
-      this.#window.outcomes += 1;
-    } else if (task.kind === 'timer' && this.#window && ++this.#window.timers === WINDOW) {
+    if (pending === 0) this.#window = firstWindow();
+    else if (task.call?.effect !== undefined) this.#window.outcomes += 1;
+    else if (task.kind === 'timer' && ++this.#window.timers === WINDOW) {
       const { outcomes } = this.#window;
       this.#window = { timers: 0, outcomes: 0 };
       if (outcomes * TIMERS_PER_OUTCOME < WINDOW)
         throw new BrokenRule(
           'S30.share',
-          msg`only ${outcomes} effects have ended during the ${WINDOW} runs of timers up to index ${ref.index(index)}, although ${pending} are pending`,
+          msg`only ${outcomes} effects have ended during ${WINDOW} or more runs of timers up to index ${ref.index(index)}, although ${pending} are pending`,
         );
     }
   }
