@@ -55,6 +55,7 @@ const asking = (first: number, last: number, more = {}) => ({
   index: 1,
   count: 1,
   isOpenEnded: false,
+  hasTimeLimit: true,
   failOnUntested: false,
   ...more,
 });
@@ -109,9 +110,30 @@ describe('the merge of a shard', () => {
     ['hung', { beyond: [unitResult(4, { verdict: 'unfinished' })] }, [15, 15]],
     ['broke a rule without faults', { beyond: [broken], withoutFaults: broken }, [10, 10]],
     ['did so after a refusal', { withoutFaults: { ...broken, ...limited } }, [13, 13]],
+    [
+      'broke one after a refusal, in a seed that is not counted',
+      { uncountedReasons: [limited.sentence] },
+      [13, 13],
+    ],
     ['gave up', { isFutile: true }, [13, 13]],
   ])('that %s', (_, ending, exits) => {
     expect(verdicts(asking(1, 9), passes(3), ending)).toEqual(exits);
+  });
+
+  test('is made up for by a command that runs its other seeds, and not by any earlier one', () => {
+    const recordsOf = (asked, last: number, interrupted = false) => {
+      const { first } = asked.whole;
+      const recorder = new CorpusRecorder(campaign, asked);
+      for (let seed = first; seed <= last; seed += 1) recorder.take(seed, [unitResult(seed)]);
+      const tally = new CampaignTally();
+      return recorder.end({ tally, seeds: { first, last }, beyond: [], interrupted }, []);
+    };
+    const stopped = recordsOf(asking(1, 9, { hasTimeLimit: false }), 3, true);
+    const exitWith = (other) =>
+      judge([...stopped, ...other], { scope: 'campaign', words: [] }).verdict.exit;
+    expect(exitWith(recordsOf(asking(4, 9), 9))).toBe(0);
+    expect(exitWith(recordsOf(asking(1, 9), 5))).toBe(13);
+    expect(exitWith(recordsOf(asking(1, 1e9, { isOpenEnded: true }), 5))).toBe(13);
   });
 
   test('demands the seeds of --seeds, also after a time limit', () => {

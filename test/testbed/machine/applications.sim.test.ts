@@ -309,8 +309,9 @@ test('a command that finds its entry full leaves its key free', () => {
 });
 
 /** Emits `job` with each of `inputs` once. */
-const jobs = (inputs, done) =>
+const jobs = (inputs, done, more = {}) =>
   defineMachine({
+    ...more,
     state: () => ({ rows: table().unique('value', (row) => row), count: 0 }),
     commands: {
       next(state, _, { emit }) {
@@ -353,6 +354,16 @@ test('a result that a unique index still refuses when the clients have ended is 
   const attempt = (seed) =>
     simulate({ machine: jobs([1, 2], { input, run }) }, SHORTER, seed).check;
   expect(withSomeSeed('a finding', 1, attempt)).toBe('MACHINE.effect');
+});
+
+test('such a result is not tested if a timer may yet remove the row', () => {
+  const input = z.object({ input: z.int(), result: z.null() });
+  const run = ({ rows }, { input }) => void rows.set(input, 'same');
+  const timers = { sweep: { at: () => Date.UTC(2090, 0), run() {} } };
+  const machine = jobs([1, 2], { input, run }, { timers });
+  const attempt = (seed) =>
+    simulate({ machine }, SHORTER, seed).untested.find(({ kind }) => kind === 'check');
+  expect(withSomeSeed('an open result', 1, attempt).item).toBe('check result of job');
 });
 
 test('a result that keeps being refused is delivered again without another run', () => {

@@ -363,7 +363,7 @@ const MISTAKES = [
   ],
   [
     'a Date of the cluster time',
-    () => seatsWith(booking((_, __, { time }) => new Date(time + 500))),
+    () => seatsWith(booking((_, __, { time }) => new Date(time))),
     'date onThrow',
     { operation: BOOK },
     /made a Date of the cluster time, which is in 1970, at mistakes/,

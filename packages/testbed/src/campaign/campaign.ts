@@ -91,6 +91,8 @@ export interface CampaignResult {
   readonly beyond: readonly UnitResult[];
   /** @internal The number of runs beyond `seeds` that have a result, failed or not. */
   readonly uncounted?: number;
+  /** @internal Why those of them were inconclusive. */
+  readonly uncountedReasons?: readonly string[];
   /** For programs: their run without faults, which came first. It is not counted. */
   readonly withoutFaults?: UnitResult;
   /** @internal The runs of solo.ts that have ended at a known finding. They are not counted. */

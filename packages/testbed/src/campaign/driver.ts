@@ -82,6 +82,7 @@ export class Driver {
       seeds: { first: seeds.first, last: ledger.counted / scenarios.length - 1 },
       beyond: ledger.beyond,
       uncounted: ledger.uncounted,
+      uncountedReasons: ledger.uncountedReasons,
       ...(withoutFaults && { withoutFaults }),
       knownAlone: this.#knownAlone,
       isFutile,

@@ -72,6 +72,11 @@ export class CampaignLedger {
     return new Set([...this.#finished.keys(), ...this.beyond.map(({ unit }) => unit)]).size;
   }
 
+  get uncountedReasons(): string[] {
+    const undecided = this.#finished.values().filter(({ verdict }) => verdict === 'inconclusive');
+    return [...new Set(undecided.map(({ sentence }) => sentence ?? ''))];
+  }
+
   #countSeed(): CompleteSeed {
     const { counted } = this;
     const results = Array.from(

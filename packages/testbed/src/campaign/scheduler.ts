@@ -108,6 +108,8 @@ const SAVING_FACTOR = 2;
 const FIRST_SAVING_MILLISECONDS = 1_000;
 /** Inconclusive runs that confirm that a service does not work. */
 const FUTILE_RUNS = 4;
+/** A later shard needs more, so that none gives up by chance where a single job would go on. */
+const FUTILE_RUNS_LATER = 64;
 
 const isBroken = ({ verdict }: UnitResult): boolean => verdict !== 'pass' && verdict !== 'known';
 
@@ -360,7 +362,9 @@ export class Scheduler {
     // A state machine that hangs usually does so under many seeds, and each would block a worker.
     if (unfinished !== null) lowerTo(unfinished.unit);
     // More seeds tell nothing about a service that does not work at all.
-    const isUndecided = tally.units >= FUTILE_RUNS && tally.inconclusive === tally.units;
+    const isFirstShard = this.#settings.preliminary?.unit === this.#first;
+    const enough = isFirstShard ? FUTILE_RUNS : FUTILE_RUNS_LATER;
+    const isUndecided = tally.units >= enough && tally.inconclusive === tally.units;
     this.isFutile ||= isUndecided && this.withoutFaults?.verdict === 'inconclusive';
     if (this.isFutile) lowerTo(this.#first);
   }

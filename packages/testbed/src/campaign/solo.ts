@@ -12,6 +12,7 @@ import {
   planOptionsOf,
   Randomness,
   run,
+  runCallbacks,
   scenarioToPlan,
   type UserSystem,
   WorkloadDraw,
@@ -34,9 +35,10 @@ export function trySoloSeed(
   const plan = scenarioToPlan(work.parsed[splitUnit(work, unit).scenario]!, seed, options);
   const own = passingKnown(user, work.known);
   const runner = new UnitRunner(work, (one) => run(one, { own }), options);
-  return withHandlerLogs(undefined, () =>
-    withoutAmbient(() => failsAlone(user, plan), true) ? runner.run(unit, seed) : null,
-  );
+  return withHandlerLogs(undefined, () => {
+    const fails = withoutAmbient(() => failsAlone(user, plan), true);
+    return runCallbacks().length > 0 || fails ? runner.run(unit, seed) : null;
+  });
 }
 
 function failsAlone(user: UserSystem, plan: Plan): boolean {

@@ -70,7 +70,10 @@ export function verdictExit({
 }
 
 interface Outcome
-  extends Pick<CampaignResult, 'tally' | 'interrupted' | 'isFutile' | 'withoutFaults'> {
+  extends Pick<
+    CampaignResult,
+    'tally' | 'interrupted' | 'isFutile' | 'withoutFaults' | 'uncountedReasons'
+  > {
   /** The shards and seeds that a merge has not got. */
   readonly lacks?: readonly string[];
   /** The seeds whose results differ between two files. */
@@ -140,9 +143,13 @@ function untestedIn(tally: CampaignTally, { isEnforced, gaps }: Vacuity): Untest
  * Some inconclusive runs may hold a bug, so that one is too many. Only a history without a likely
  * order is hard to decide.
  */
-function suspectEnding({ tally, withoutFaults }: Outcome): Ending | null {
+function suspectEnding({ tally, withoutFaults, uncountedReasons = [] }: Outcome): Ending | null {
   // A run that has ended at a known finding only has a note about its history.
-  const others = [...(tally.caveats.warnings ?? []), withoutFaults?.sentence ?? ''];
+  const others = [
+    ...(tally.caveats.warnings ?? []),
+    ...uncountedReasons,
+    withoutFaults?.sentence ?? '',
+  ];
   const runsWith = (isSuspect: (reason: string) => boolean): string | null => {
     const runs = Object.entries(tally.reasons)
       .filter(([reason]) => isSuspect(reason))

@@ -109,6 +109,8 @@ async function elsewhere<T>(load: () => Promise<T>): Promise<T> {
   }
 }
 
+const COMPARING_MS = 60_000;
+
 type Load = (instance: string, host: Host) => Promise<UserSystem>;
 
 /** Loads the file twice more. Returns what is wrong if the two machines differ, or else null. */
@@ -118,9 +120,14 @@ export async function loadsDiffer(reads: readonly Read[], load: Load): Promise<s
 
   const one = await load('here', HOSTS[0]);
   const other = await elsewhere(() => load('elsewhere', HOSTS[1]));
-  const where = await inOwnTask(() =>
-    keepingOpen((directories) => within(2_000, () => whereLoadsDiffer(one, other, directories))),
+  const compared = await inOwnTask(() =>
+    keepingOpen((directories) =>
+      within(COMPARING_MS, () => ({ differs: whereLoadsDiffer(one, other, directories) })),
+    ),
   );
+  if (compared === null)
+    return `two loads of the file could not be compared within ${COMPARING_MS / 1000} s. Look for an endless loop in a handler`;
+  const where = compared.differs;
   if (where === null) return null;
   return (
     `${varied.map(({ text }) => text).join(', ')} while the file loads, so members would differ: ` +

@@ -11,7 +11,7 @@ import { checkVacuity } from '../campaign/vacuity.ts';
 import { campaignVerdict } from '../campaign/verdict.ts';
 import { strictnessOf, unusedWaiverNotes } from '../campaign/waivers.ts';
 import type { CampaignReport } from '../reporters/campaign-report.ts';
-import type { CorpusLine, SeedsLine } from './line.ts';
+import type { CorpusLine, EndLine, SeedsLine } from './line.ts';
 import { type Merged, merge, runKey } from './merge.ts';
 
 export interface Question {
@@ -62,6 +62,7 @@ export function judge(records: readonly CorpusLine[], question: Question): Campa
   const result = {
     tally,
     interrupted: scope !== 'campaign' && ends.some(({ reason }) => reason === 'interruption'),
+    uncountedReasons: ends.flatMap((one) => one.uncountedReasons ?? []),
     isFutile: ends.some(({ reason }) => reason === 'futility'),
     ...(withoutFaults && { withoutFaults }),
     wallSeconds: blocks.reduce((sum, { wallSeconds }) => sum + wallSeconds, 0),
@@ -130,11 +131,21 @@ function lacksOf(
 ): string[] {
   const finished = ends.filter(({ reason }) => reason !== 'interruption');
   const lacks = new Set<string>();
-  const cuts = new Map(shards.map((one) => [JSON.stringify([one.whole, one.count]), one]));
-  for (const { whole, count } of cuts.values()) {
+  const cuts = new Map(
+    shards.map((one) => [JSON.stringify([one.whole, one.count, one.hasTimeLimit]), one]),
+  );
+  for (const { whole, count, hasTimeLimit } of cuts.values()) {
     for (let index = 1; index <= Math.min(count, SHARDS_NAMED); index += 1) {
       const seeds = seedsOfShard({ whole, index, count });
-      if (missingFrom(seeds, finished).length === 0) continue;
+      const isOwnEnd = ({ first, last, reason }: EndLine): boolean =>
+        first === seeds.first &&
+        last === seeds.last &&
+        (reason !== 'time' || hasTimeLimit === true);
+      // Other commands may have run the seeds that the shard has left.
+      const isMadeUp =
+        missingFrom(seeds, covered).length === 0 &&
+        missingFrom({ ...seeds, first: seeds.last }, finished).length === 0;
+      if (finished.some(isOwnEnd) || isMadeUp) continue;
       const hasBegun = shards.some((one) => seedsOfShard(one).first === seeds.first);
       const name = count === 1 ? 'the campaign' : `shard ${index}/${count}`;
       lacks.add(`${name} ${hasBegun ? 'was interrupted' : 'has no results'}`);

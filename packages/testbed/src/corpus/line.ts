@@ -250,6 +250,7 @@ const shard = z.strictObject({
   whole: z.strictObject(range),
   /** Without `--seeds`, the time decides how many seeds run. */
   isOpenEnded: z.boolean(),
+  hasTimeLimit: z.boolean().exactOptional(),
   /** If set, only so many first seeds decide whether enough was tested. */
   minSeeds: count.exactOptional(),
   failOnUntested: z.boolean(),
@@ -285,6 +286,8 @@ const end = z.strictObject({
   /** The runs of the search without a cluster that have ended at a known finding. */
   knownAlone: z.array(run).readonly(),
   withoutFaults: run.exactOptional(),
+  /** Why runs that are in no block were inconclusive. */
+  uncountedReasons: names.exactOptional(),
 });
 
 const line = z.discriminatedUnion('type', [campaign, shard, files, seeds, end]);

@@ -43,7 +43,7 @@ export class CorpusRecorder {
    */
   constructor(
     campaign: CampaignLine,
-    asked: Shard & Pick<ShardLine, 'isOpenEnded' | 'minSeeds' | 'failOnUntested'>,
+    asked: Shard & Pick<ShardLine, 'isOpenEnded' | 'hasTimeLimit' | 'minSeeds' | 'failOnUntested'>,
     file?: string,
     filesRead: ReadonlyMap<string, string> = new Map(),
   ) {
@@ -85,7 +85,7 @@ export class CorpusRecorder {
 
   /** Returns all records of the shard. `saved` are its failures after they have run again. */
   end(result: CampaignResult, saved: readonly UnitResult[]): CorpusLine[] {
-    const { tally, beyond, seeds, knownAlone = [], withoutFaults } = result;
+    const { tally, beyond, seeds, knownAlone = [], uncountedReasons = [], withoutFaults } = result;
     const seen = new Set([...tally.failures, ...beyond]);
     const end: EndLine = {
       ...this.#key,
@@ -95,6 +95,7 @@ export class CorpusRecorder {
       reason: this.#reasonOf(result),
       failures: [...beyond, ...saved.filter((one) => !seen.has(one))],
       knownAlone,
+      uncountedReasons,
       ...(withoutFaults && { withoutFaults }),
     };
     this.flush();

@@ -35,6 +35,7 @@ export class Progress {
   readonly #ofEarlier = new Map<Count, { accepted: number; rejected: number }>();
   readonly #codes = new Map<Count, Set<string>>();
   readonly #texts = new Map<string, TextFields>();
+  readonly #open = new Map<string, HandlerCount>();
   #position = 0;
   /** This is false while a member takes a step that another member has already taken. */
   #isNew = true;
@@ -78,7 +79,11 @@ export class Progress {
       };
       return withCodes(count, this.#codes.get(one) ?? []);
     });
-    return [...handlers, ...this.#texts.values().flatMap(({ counts }) => counts)];
+    return [
+      ...handlers,
+      ...this.#open.values(),
+      ...this.#texts.values().flatMap(({ counts }) => counts),
+    ];
   }
 
   /** Returns undefined for an operation that only the earlier version has. */
@@ -103,6 +108,11 @@ export class Progress {
 
   emitted(effect: string, isEarlier: boolean): void {
     this.#add(this.#effects.get(effect), 'accepted', isEarlier);
+  }
+
+  /** Lists a check that the run could not finish as not tested. */
+  leftOpen(name: string, sentence: string): void {
+    this.#open.set(name, { kind: 'check', name, sentence, accepted: 0, rejected: 0 });
   }
 
   reached(moment: string): void {

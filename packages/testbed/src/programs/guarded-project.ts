@@ -12,12 +12,15 @@ import {
 } from '../../../support/src/index.ts';
 import { digest } from '../corpus/identity.ts';
 
+const isCode = (file: string): boolean => /\.(sql|[cm]?[jt]sx?)$/.test(file);
+
 export class GuardedProject extends Project {
   /** The files that programs know as `.env`, although the project has them under another name. */
   readonly envFiles = new Set<string>();
   /** For each file that was read, what programs get, and whether its kind holds secrets. */
   readonly #seen = new Map<string, { readonly bytes: Buffer; readonly isSecret: boolean }>();
   readonly #unreported: string[] = [];
+  readonly #listed = new Set<string>();
 
   override stat(path: string): ReturnType<Project['stat']> {
     const entry = super.stat(path);
@@ -42,12 +45,28 @@ export class GuardedProject extends Project {
     }).bytes;
   }
 
-  /** Hashes the files that were read since the last call. A hash would let others guess a secret. */
+  override list(path: string): readonly string[] {
+    const names = super.list(path);
+    this.#listed.add(path);
+    return names;
+  }
+
+  /**
+   * Hashes the files that were read since the last call, and the names of the code in the folders
+   * that were listed. The hash of a file of settings would let others guess a secret in it.
+   */
   takeHashes(): [path: string, hash: string][] {
-    return this.#unreported
+    const shown = (path: string): string => path.replace(/^\/project\//, '');
+    const codeIn = (folder: string): string => super.list(folder).filter(isCode).join('/');
+    const files = this.#unreported
       .splice(0)
-      .filter((path) => !this.#holdsSecret(path))
-      .map((path) => [path.replace(/^\/project\//, ''), digest(this.read(path))]);
+      .filter((path) => isCode(path) || !this.#holdsSecret(path));
+    const folders = [...this.#listed];
+    this.#listed.clear();
+    return [
+      ...files.map((path): [string, string] => [shown(path), digest(super.read(path))]),
+      ...folders.map((path): [string, string] => [`${shown(path)}/`, digest(codeIn(path))]),
+    ];
   }
 
   #holdsSecret(path: string): boolean {

@@ -189,7 +189,8 @@ function dryRun(
     const versions = from === to ? `of version ${to}` : `from version ${from} to ${to}`;
     const subject = from === to ? 'The rows' : 'The migrated rows';
     if (checked.length > 0) out(`${subject} keep ${plural(checked.length, 'invariant')}.`);
-    out(`The dry run ${versions} has passed on ${plural(rows, 'row')}.`);
+    const rest = untested.length > 0 ? ', but:' : '.';
+    out(`The dry run ${versions} has passed on ${plural(rows, 'row')}${rest}`);
     for (const part of untested) out(`FAIL ${untestedText(part)}`);
   }
   return exit;

@@ -98,7 +98,14 @@ export async function fuzz(
 function recorderOf(request: Request, { learned }: SeedFiles): CorpusRecorder {
   const { shard, isOpenEnded, minSeeds, flags, bundle } = request;
   const failOnUntested = flags.failOnUntested === true;
-  const asked = { ...shard, isOpenEnded, ...(minSeeds && { minSeeds }), failOnUntested };
+  const hasTimeLimit = request.forMilliseconds < Infinity;
+  const asked = {
+    ...shard,
+    isOpenEnded,
+    hasTimeLimit,
+    ...(minSeeds && { minSeeds }),
+    failOnUntested,
+  };
   const programs = bundle?.attachments as RemotePrograms | undefined;
   const campaign = campaignLine(request, flags.results !== undefined, learned);
   return new CorpusRecorder(campaign, asked, flags.results, programs?.filesRead);

@@ -27,10 +27,9 @@ const blockingText = (handler: string, called: string): string =>
 
 /**
  * A few Dates near the cluster time could come from random inputs. This many get a warning, and are
- * a finding if they all have the same distance from the time.
+ * a finding if each is exactly that time.
  */
 const DATES_OF_TIME = 5;
-const MAX_DISTANCES = 256;
 /** A deadline in the years 2000 to 2100 is taken to be a date. A later one may mean "never". */
 const CALENDAR = [Date.UTC(2000, 0), Date.UTC(2100, 0)] as const;
 
@@ -61,8 +60,8 @@ export class Watch extends HostUses {
   readonly #builtIns = new BuiltIns();
   readonly #constants = new SchemaConstants();
   readonly #dates = new Map<string, Set<number>>();
-  /** The times at which a handler has made a Date, by its name and that Date's distance. */
-  readonly #distances = new Map<string, Set<number>>();
+  /** Those of the Dates that were exactly the cluster time. */
+  readonly #exact = new Map<string, Set<number>>();
   #timeAsDate: TimeAsDate | null = null;
 
   /**
@@ -194,10 +193,10 @@ export class Watch extends HostUses {
     if (epoch < this.#time || epoch > TIMER_HORIZON) return;
 
     const handler = current.handler!;
-    const key = `${handler} ${epoch - this.#time}`;
-    if (this.#distances.size < MAX_DISTANCES) this.#distances.getOrInsert(key, new Set());
-    const times = this.#distances.get(key)?.add(this.#time);
-    if (times?.size === DATES_OF_TIME)
+    if (
+      epoch === this.#time &&
+      this.#exact.getOrInsert(handler, new Set()).add(epoch).size === DATES_OF_TIME
+    )
       this.#timeAsDate ??= new TimeAsDate(culpritOf(use) ?? handler);
 
     const dates = this.#dates.get(handler) ?? new Set();

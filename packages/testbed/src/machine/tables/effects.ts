@@ -252,13 +252,18 @@ export class Effects {
     const { maxAttempts, maxAge } = version.spec.effects.get(effect.name) ?? {};
     const mayEnd =
       (maxAttempts ?? maxAge) !== undefined ||
-      (version.spec.timers.size > 0 && this.#parts.untilTimer() < Infinity) ||
       this.#unfinished.values().some(({ failedResults }) => failedResults === 0);
     const problem = `command ${name} fails with DUPLICATE_KEY when it receives a result, so the effect ${effect.name} is retried for as long as the conflicting row exists.`;
     const advice = 'Check for that row in the command, and return or reject instead of writing';
     if (this.#isHealed && !mayEnd && !version.isEarlier) {
       const finding = { problem: `The ${problem}`, advice: `${advice}.`, effect: effect.name };
-      throw new MachineFailure(index, 'MACHINE.effect', { ...finding, operation: name });
+      if (version.spec.timers.size === 0 || this.#parts.untilTimer() === Infinity)
+        throw new MachineFailure(index, 'MACHINE.effect', { ...finding, operation: name });
+      // A timer may remove the row after the end of the run.
+      this.#parts.progress.leftOpen(
+        `result of ${effect.name}`,
+        `a run ended while the ${problem} ${advice}`,
+      );
     }
     this.#parts.checker.watch.warn(`result ${name}`, () => `the ${problem} ${advice}`);
   }
