@@ -207,7 +207,7 @@ test('a payment without its key is found, with the story of its two runs', () =>
 });
 
 test('a seat that is sold twice after a late result is found, and its correction passes', () => {
-  const [result, steps, seed] = failingRun(tickets({ checksHold: false }), QUICK, 5);
+  const [result, steps, seed] = failingRun(tickets({ checksHold: false }), QUICK, 21);
   expect(result).toMatchObject({
     check: 'MACHINE.invariant',
     sentence: expect.stringMatching(/^charged\(/),
