@@ -274,6 +274,7 @@ export { hasSearch, searchPlan } from './scenario/search.ts';
 export { variedSeed } from './scenario/variation.ts';
 export { drawSlowDisk, drawWriteFault } from './scenario/write-faults.ts';
 export { ALIASES, GLOBALS, MODULES, namesIn } from './seal/builtin-names.ts';
+export { sealedIn } from './seal/context.ts';
 export { ddmin } from './shrink/ddmin.ts';
 export { withoutSplitWrites } from './shrink/edits.ts';
 export {

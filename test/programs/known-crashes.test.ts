@@ -29,6 +29,8 @@ test.each([
 test('a run that its crashes have left undecided counts as cut short', () => {
   const crashes = crashesAfter({});
   crashes.admit(SERVICE, CRASH);
-  expect(crashes.conclude({ verdict: 'inconclusive', rule: null }).rule).toBe('ALIVE');
+  expect(crashes.conclude({ verdict: 'inconclusive', rule: null, reason: 'none' }).rule).toBe(
+    'ALIVE',
+  );
   expect(crashes.counts()).toMatchObject([{ restarts: 1, isCutShort: true }]);
 });

@@ -6,16 +6,19 @@ import { standInFor } from '../../packages/support/src/stand-ins/credentials.ts'
 import { KeyStandIns } from '../../packages/support/src/stand-ins/keys.ts';
 import { Replacements } from '../../packages/support/src/stand-ins/replacements.ts';
 
-test.for(['hex', 'base64', 'base64url'] as const)('a key in %s keeps its size', (encoding) => {
-  fc.assert(
-    fc.property(fc.uint8Array({ minLength: 32, maxLength: 64 }), (given) => {
-      const key = Buffer.from(given).toString(encoding);
-      const bytes = Buffer.from(standInFor(key, 'KEY'), encoding);
-      expect(bytes).toHaveLength(given.length);
-      expect(bytes.equals(given)).toBe(false);
-    }),
-  );
-});
+test.for(['hex', 'base64', 'base64url'] as const)(
+  'a key in %s keeps its size',
+  async (encoding) => {
+    await fc.assert(
+      fc.property(fc.uint8Array({ minLength: 32, maxLength: 64 }), (given) => {
+        const key = Buffer.from(given).toString(encoding);
+        const bytes = Buffer.from(standInFor(key, 'KEY'), encoding);
+        expect(bytes).toHaveLength(given.length);
+        expect(bytes.equals(given)).toBe(false);
+      }),
+    );
+  },
+);
 
 test.for([
   ['sk_test_4eC39HqLyjWDarjtT1zdp7dc', /^sk_test_(?!4eC)\w{24}$/],

@@ -1,6 +1,11 @@
 /** Unit tests of a definition with tables, on the runner of the search. */
 
-import { MachineFailure, RunFindings, withoutAmbient } from '../../../../sim/src/index.ts';
+import {
+  MachineFailure,
+  RunFindings,
+  sealedIn,
+  withoutAmbient,
+} from '../../../../sim/src/index.ts';
 import { assertOptions } from '../../../basics/src/index.ts';
 import { isError } from '../../../codec/src/index.ts';
 import {
@@ -174,8 +179,8 @@ export function testMachine(
       throw new UsageError('this definition has no caller: call commands and queries without as()');
     },
     read: (read) =>
-      checked(runner, () => runner.version.read('read()', runner.rows, runner.time, read)),
-    write: (change) => checked(runner, () => runner.write(change, CHECKS)) as Any,
+      checked(runner, () => runner.version.read('read()', runner.rows, runner.time, ofTest(read))),
+    write: (change) => checked(runner, () => runner.write(ofTest(change), CHECKS)) as Any,
     effects(name) {
       const names = specs.flatMap(({ effects }) => [...effects.keys()]);
       if (!names.includes(name))
@@ -267,4 +272,9 @@ function advance(runner: Runner, milliseconds: number, skew: number): void {
       CHECKS,
     );
   }
+}
+
+/** The callbacks of `read` and `write` are the test's own code, which may read its fixtures. */
+function ofTest<State, T>(callback: (state: State) => T): typeof callback {
+  return (state) => sealedIn(undefined, () => callback(state));
 }
