@@ -60,7 +60,7 @@ test.for([
   ['SORT_KEY', 'created_at_desc'],
   ['TLS_KEY', 'certs/server1.key'],
   ['ADMIN_PASSWORD', 'x9T4kq2Lw7b'],
-  ['ADMIN_PASSWORD_HASH', '9f86d081884c7d659a2feaa0c55ad015'],
+  ['ADMIN_PASSWORD_HASH_HEX', '9f86d081884c7d659a2feaa0c55ad015'],
   ['DATABASE_URL', `postgres://shop:\${DB_PASSWORD}@db/shop`],
   ['DB_PASSWORD', 'shop2024'],
 ])('%s=%s stays', ([name, value]) => {

@@ -55,7 +55,7 @@ const asking = (first: number, last: number, more = {}) => ({
   index: 1,
   count: 1,
   isOpenEnded: false,
-  hasTimeLimit: true,
+  timeLimit: 2000,
   failOnUntested: false,
   ...more,
 });
@@ -128,7 +128,7 @@ describe('the merge of a shard', () => {
       const tally = new CampaignTally();
       return recorder.end({ tally, seeds: { first, last }, beyond: [], interrupted }, []);
     };
-    const stopped = recordsOf(asking(1, 9, { hasTimeLimit: false }), 3, true);
+    const stopped = recordsOf(asking(1, 9, { timeLimit: 3_600_000 }), 3, true);
     const exitWith = (other) =>
       judge([...stopped, ...other], { scope: 'campaign', words: [] }).verdict.exit;
     expect(exitWith(recordsOf(asking(4, 9), 9))).toBe(0);

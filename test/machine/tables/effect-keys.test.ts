@@ -7,7 +7,10 @@ import { Leading } from './leading.ts';
 
 const definition = defineMachine({
   state: () => ({ jobs: table().index('at', ({ at }) => at), queue: [] }),
-  effects: { call: { input: anything, run() {}, onResult: 'called' }, next: { run() {} } },
+  effects: {
+    call: { input: anything, run() {}, onResult: 'called' },
+    next: { input: anything, run() {} },
+  },
   commands: {
     ...handlers({
       schedule: ({ jobs }, [key, job]) => void jobs.set(key, { at: START + 10, ...job }),
@@ -20,6 +23,7 @@ const definition = defineMachine({
       table: 'jobs',
       index: 'at',
       run({ jobs }, { key, row }, { emit, time }) {
+        if (row.isReminder) emit.next(jobs.get('order'));
         for (const input of row.inputs ?? [time]) emit.call(input);
         jobs.delete(key);
       },
@@ -74,8 +78,10 @@ test('a run that is about something else after a restore gets another key', () =
   const [first, second] = [original, restored(original.chunks())].map((leader, customer) => {
     leader.command('enqueue', customer);
     leader.command('schedule', [1, { customer }]);
+    leader.command('schedule', ['order', { at: null, customer }]);
+    leader.command('schedule', [2, { isReminder: true, inputs: [] }]);
     leader.tick(10);
     return keysOf(leader);
   });
-  expect(new Set([...first, ...second]).size).toBe(4);
+  expect(new Set([...first, ...second]).size).toBe(6);
 });

@@ -28,8 +28,8 @@ export const BAD_ROW_BUGS: readonly ProgramMutant[] = [
     id: 'SLOW-ROWS-UNBOUNDED',
     title: 'slow rows have only their own backoffs (S33.rows)',
     file: `${EVALUATION}/time/held-work.ts`,
-    find: 'now + charged / SLOW_SHARE',
-    replace: 'now + 0 / SLOW_SHARE',
+    find: 'charged / SLOW_SHARE',
+    replace: '0 * charged / SLOW_SHARE',
     test: SLOW_ROWS,
   },
   {

@@ -103,7 +103,7 @@ export function learnFile(file: string, bytes: Buffer, isEnv = isEnvFile(file)):
     );
     for (const { value } of examples) publicValues.add(value);
     const secrets = variablesIn(file, bytes).filter((variable) => !isSetting(variable));
-    learn(secrets.map((one) => ({ ...one, folder: path.dirname(file) })));
+    learn(secrets.map((one) => ({ ...one, file })));
     return true;
   }
   if (isLoginFile(file)) {

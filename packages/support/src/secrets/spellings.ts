@@ -6,8 +6,8 @@ export interface Secret {
   /** The variable, or else the file, that a mask names. */
   readonly name: string;
   readonly value: string;
-  /** The folder of the variable's `.env`. */
-  readonly folder?: string;
+  /** The variable's `.env`. */
+  readonly file?: string;
 }
 
 /** `URL` refuses the several hosts of a database's URL, and changes how a password is written. */

@@ -8,7 +8,8 @@ import { isCredentialName, passwordsIn, type Secret } from '../secrets/spellings
  * These are public, or were computed from something that the simulator cannot see. A name such as
  * `.env:3` is that of a line without a variable, as in a key of several lines.
  */
-const NO_CREDENTIAL = /(HASH|DIGEST|SALT|FINGERPRINT|CERT)$|PUBLIC|^DOTENV_|:\d+$/i;
+const NO_CREDENTIAL =
+  /(^|_)(HASH(ED|ES)?|DIGEST|SALT|PEPPER|FINGERPRINT|CERT)(_|$)|PUBLIC|^DOTENV_|:\d+$/i;
 const PASSWORD = /PASS(WORD|WD|PHRASE)?$|_PWD?$/i;
 /** A server checks these passwords, or they are keys. Any other may have a stored hash. */
 const OF_SERVER =

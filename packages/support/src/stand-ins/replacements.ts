@@ -50,13 +50,13 @@ export class Replacements {
       this.#seen.add(variable);
       if (staying.includes(variable.value)) continue;
       // Other files must not change a stand-in, since they differ between checkouts.
-      const folder = withSlashes(path.relative(root, variable.folder ?? root));
+      const file = withSlashes(path.relative(root, variable.file ?? root));
       for (const [at, { name, value: written }] of credentialsIn(variable).entries()) {
         const value = variable.value.includes('://') ? percentDecoded(written) : written;
         if (!isDistinct({ name, value }) || staying.includes(value) || root.includes(value))
           continue;
         if (!this.standIns.some((one) => one.value === value))
-          this.#addOne({ name, value }, written, `${folder} ${name} ${at}`);
+          this.#addOne({ name, value }, written, `${file} ${name} ${at}`);
       }
     }
     const spellings = [...this.#bySpelling.keys()].sort((one, other) => other.length - one.length);

@@ -132,15 +132,13 @@ function lacksOf(
   const finished = ends.filter(({ reason }) => reason !== 'interruption');
   const lacks = new Set<string>();
   const cuts = new Map(
-    shards.map((one) => [JSON.stringify([one.whole, one.count, one.hasTimeLimit]), one]),
+    shards.map((one) => [JSON.stringify([one.whole, one.count, one.timeLimit]), one]),
   );
-  for (const { whole, count, hasTimeLimit } of cuts.values()) {
+  for (const { whole, count, timeLimit = Infinity } of cuts.values()) {
     for (let index = 1; index <= Math.min(count, SHARDS_NAMED); index += 1) {
       const seeds = seedsOfShard({ whole, index, count });
-      const isOwnEnd = ({ first, last, reason }: EndLine): boolean =>
-        first === seeds.first &&
-        last === seeds.last &&
-        (reason !== 'time' || hasTimeLimit === true);
+      const isOwnEnd = ({ first, last, reason, timeLimit: ranFor = 0 }: EndLine): boolean =>
+        first === seeds.first && last === seeds.last && (reason !== 'time' || ranFor >= timeLimit);
       // Other commands may have run the seeds that the shard has left.
       const isMadeUp =
         missingFrom(seeds, covered).length === 0 &&

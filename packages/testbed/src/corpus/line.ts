@@ -250,7 +250,8 @@ const shard = z.strictObject({
   whole: z.strictObject(range),
   /** Without `--seeds`, the time decides how many seeds run. */
   isOpenEnded: z.boolean(),
-  hasTimeLimit: z.boolean().exactOptional(),
+  /** That of `--for`, in ms. */
+  timeLimit: z.number().nonnegative().exactOptional(),
   /** If set, only so many first seeds decide whether enough was tested. */
   minSeeds: count.exactOptional(),
   failOnUntested: z.boolean(),
@@ -280,6 +281,7 @@ const end = z.strictObject({
   ...range,
   /** The first seed that it has not completed. */
   next: count,
+  timeLimit: z.number().nonnegative().exactOptional(),
   reason: z.enum(['seeds', 'time', 'failure', 'futility', 'interruption']),
   /** Those that are in no block, and those that gave another result when they were saved. */
   failures: z.array(run).readonly(),

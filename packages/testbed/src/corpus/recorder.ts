@@ -43,7 +43,7 @@ export class CorpusRecorder {
    */
   constructor(
     campaign: CampaignLine,
-    asked: Shard & Pick<ShardLine, 'isOpenEnded' | 'hasTimeLimit' | 'minSeeds' | 'failOnUntested'>,
+    asked: Shard & Pick<ShardLine, 'isOpenEnded' | 'timeLimit' | 'minSeeds' | 'failOnUntested'>,
     file?: string,
     filesRead: ReadonlyMap<string, string> = new Map(),
   ) {
@@ -87,11 +87,13 @@ export class CorpusRecorder {
   end(result: CampaignResult, saved: readonly UnitResult[]): CorpusLine[] {
     const { tally, beyond, seeds, knownAlone = [], uncountedReasons = [], withoutFaults } = result;
     const seen = new Set([...tally.failures, ...beyond]);
+    const { timeLimit } = this.#head[1];
     const end: EndLine = {
       ...this.#key,
       type: 'end',
       ...this.#seeds,
       next: seeds.last + 1,
+      ...(timeLimit !== undefined && { timeLimit }),
       reason: this.#reasonOf(result),
       failures: [...beyond, ...saved.filter((one) => !seen.has(one))],
       knownAlone,

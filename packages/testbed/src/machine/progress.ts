@@ -81,7 +81,7 @@ export class Progress {
     });
     return [
       ...handlers,
-      ...this.#open.values(),
+      ...new Map(this.#open.values().map((one) => [one.name, one])).values(),
       ...this.#texts.values().flatMap(({ counts }) => counts),
     ];
   }
@@ -110,9 +110,13 @@ export class Progress {
     this.#add(this.#effects.get(effect), 'accepted', isEarlier);
   }
 
-  /** Lists a check that the run could not finish as not tested. */
-  leftOpen(name: string, sentence: string): void {
-    this.#open.set(name, { kind: 'check', name, sentence, accepted: 0, rejected: 0 });
+  /** Lists a check as not tested, unless `closed` is called with its key before the run ends. */
+  leftOpen(key: string, name: string, sentence: string): void {
+    this.#open.set(key, { kind: 'check', name, sentence, accepted: 0, rejected: 0 });
+  }
+
+  closed(key: string): void {
+    this.#open.delete(key);
   }
 
   reached(moment: string): void {

@@ -6,6 +6,7 @@ import {
   isEnvFile,
   isOfPackage,
   learnFile,
+  masked,
   mayChangeSize,
   type SecretFiles,
   withStandIns,
@@ -57,14 +58,21 @@ export class GuardedProject extends Project {
    */
   takeHashes(): [path: string, hash: string][] {
     const shown = (path: string): string => path.replace(/^\/project\//, '');
-    const codeIn = (folder: string): string => super.list(folder).filter(isCode).join('/');
+    // Reports and results of shards appear as folders at the top.
+    const codeIn = (folder: string): string =>
+      super
+        .list(folder)
+        .filter((name) => isCode(name) || (folder !== '/project' && !name.includes('.')))
+        .join('/');
+    const contentsFor = (path: string): Buffer | string =>
+      this.#holdsSecret(path) ? masked(String(this.read(path))) : this.read(path);
     const files = this.#unreported
       .splice(0)
       .filter((path) => isCode(path) || !this.#holdsSecret(path));
     const folders = [...this.#listed];
     this.#listed.clear();
     return [
-      ...files.map((path): [string, string] => [shown(path), digest(super.read(path))]),
+      ...files.map((path): [string, string] => [shown(path), digest(contentsFor(path))]),
       ...folders.map((path): [string, string] => [`${shown(path)}/`, digest(codeIn(path))]),
     ];
   }

@@ -58,6 +58,7 @@ export function keysFor(
   emitted: readonly Emitted[],
   origin: Origin | undefined,
 ): string[] {
+  const hasReadOneRow = transaction.rowsUsed <= 1;
   const salt = origin && countersIn(transaction).get(SALT);
   const place = salt && 'timer' in origin ? takePlace(transaction, origin) : origin;
   if (!salt || !place) return emitted.map(() => crypto.randomUUID());
@@ -65,11 +66,12 @@ export function keysFor(
   const counts = new Map<string, number>();
   const count = (what: string): number => counts.set(what, (counts.get(what) ?? 0) + 1).get(what)!;
   for (const { name } of emitted) count(name);
-  const row = 'timer' in origin ? storedRowOf(transaction, origin) : undefined;
+  const row = 'timer' in origin && hasReadOneRow ? storedRowOf(transaction, origin) : undefined;
   const source = JSON.stringify([salt, 'timer' in origin ? origin.timer : '', place]);
   return emitted.map(({ name, input }) => {
-    // After a restore, the same place may be about something else. The contents of a row identify
-    // its only effect of a name, even if the input holds the time. Otherwise only the input does.
+    // After a restore, the same place may be about something else. If the run has read only its
+    // row, that identifies its only effect of a name, even if the input holds the time. Otherwise
+    // only the input does.
     const subject = row !== undefined && counts.get(name) === 1 ? row : input;
     const digest = hexDigest(source + JSON.stringify(name), subject);
     const nth = count(` ${digest}`);

@@ -300,9 +300,11 @@ export class IndexCheck {
         catalog,
       ),
     );
-    // The process has ended in this check, which counts like a function that hangs.
-    if (isPostponed(outcome))
-      for (const index of indexes) this.#markEdited(nameOfIndex(table, index), row);
+    // The process has ended at this row. That counts against an index whose source has changed.
+    if (isPostponed(outcome)) {
+      const names = indexes.map((index) => nameOfIndex(table, index));
+      for (const name of names) if (this.#suspects?.has(name)) this.#markEdited(name, row);
+    }
     // If `migrate` throws, the migration reports the row, and indexes it anew once it can.
     if (outcome.failure === null || !isDecoded) return true;
     this.#markEdited(...this.#current!);

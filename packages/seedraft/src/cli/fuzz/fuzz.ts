@@ -98,11 +98,11 @@ export async function fuzz(
 function recorderOf(request: Request, { learned }: SeedFiles): CorpusRecorder {
   const { shard, isOpenEnded, minSeeds, flags, bundle } = request;
   const failOnUntested = flags.failOnUntested === true;
-  const hasTimeLimit = request.forMilliseconds < Infinity;
+  const timeLimit = request.forMilliseconds;
   const asked = {
     ...shard,
     isOpenEnded,
-    hasTimeLimit,
+    ...(timeLimit < Infinity && { timeLimit }),
     ...(minSeeds && { minSeeds }),
     failOnUntested,
   };

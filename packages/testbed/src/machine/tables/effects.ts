@@ -261,6 +261,7 @@ export class Effects {
         throw new MachineFailure(index, 'MACHINE.effect', { ...finding, operation: name });
       // A timer may remove the row after the end of the run.
       this.#parts.progress.leftOpen(
+        effect.key,
         `result of ${effect.name}`,
         `a run ended while the ${problem} ${advice}`,
       );
@@ -271,6 +272,7 @@ export class Effects {
   #onEnd(effect: Effect, index: number): void {
     effect.until = index;
     this.#unfinished.delete(effect);
+    this.#parts.progress.closed(effect.key);
     if (effect.hasEndedAbandoned || (effect.terms === undefined && hasFinalRun(effect))) return;
     const succeeded = effect.runs.filter(({ ending, hasEnded }) => hasEnded && ending === 'result');
     if (succeeded.some(({ hasCommand }) => !hasCommand || effect.resultAt > 0)) return;

@@ -34,8 +34,11 @@ export interface Attempts {
 interface TimedOut extends Attempts {
   /** The time of the last timeout. */
   readonly at: number;
-  readonly isSlow: boolean;
+  /** It is slow if it must wait at all. */
+  readonly until: number;
 }
+
+const isSlow = ({ at, until }: TimedOut): boolean => until > at;
 
 export class HeldWork {
   readonly #supervisor: () => Supervisor;
@@ -72,9 +75,11 @@ export class HeldWork {
       }
     }
     const last = this.#timeouts.get(key);
-    if (!last?.isSlow || this.#nextTurn <= now) return null;
+    if (last === undefined || !isSlow(last)) return null;
+    const turn = Math.max(this.#nextTurn, last.until);
+    if (turn <= now) return null;
     const lateness = (MAX_LATENESS * MINUTE) / (MINUTE + now - last.at);
-    return new Postponed(IS_SLOW, this.#nextTurn - now + lateness);
+    return new Postponed(IS_SLOW, turn - now + lateness);
   }
 
   attemptsOf(work: Work): Attempts {
@@ -83,8 +88,10 @@ export class HeldWork {
 
   /** `charged` ms count towards the share of slow work. With none, the work need not wait. */
   onTimeout(work: Work, attempts: Attempts, charged: number, now: number): void {
-    this.#nextTurn = Math.max(this.#nextTurn, now + charged / SLOW_SHARE);
-    this.#timeouts.set(keyOf(work), { ...attempts, at: now, isSlow: charged > 0 });
+    const [last, wait] = [this.#timeouts.get(keyOf(work)), charged / SLOW_SHARE];
+    // Only a retry has taken a turn. A stream of new slow rows would otherwise leave none.
+    if (last !== undefined && isSlow(last)) this.#nextTurn = Math.max(this.#nextTurn, now) + wait;
+    this.#timeouts.set(keyOf(work), { ...attempts, at: now, until: now + wait });
   }
 
   onReturned(work: Work): void {
