@@ -5,15 +5,10 @@ import { builtinModules } from 'node:module';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ALIASES, GLOBALS, MODULES, namesIn } from '../../sim/src/seal/builtin-names.ts';
-import { inSimulator, onNode } from './project.ts';
+import { expectLikeNode, inSimulator, onNode } from './project.ts';
 
 const simulate = (text: string, options = {}) => inSimulator({ 'main.mjs': text }, options);
 const linesOf = async (text: string, options = {}) => (await simulate(text, options)).lines;
-
-async function expectLikeNode(text: string, options = {}): Promise<void> {
-  const { lines, code } = await simulate(text, options);
-  expect({ lines, code }).toEqual(onNode({ 'main.mjs': text }, options));
-}
 
 test('every name of every built-in module, and every global, is pure, simulated or refused', async () => {
   const modules = builtinModules

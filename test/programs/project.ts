@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { onTestFinished } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { drive, ProgramWorld, Project, ProjectCode } from '../../packages/programs/src/index.ts';
 import { defineScenario, scenarioToPlan } from '../../sim/src/index.ts';
 
@@ -71,4 +71,11 @@ export function onNode(files: Files, { env = {}, args = [] as string[] } = {}) {
   );
   const text = (stdout + stderr).replaceAll(root, '/project');
   return { lines: text.split('\n').slice(0, -1), code: status };
+}
+
+/** Expects the same output and exit code as on real Node. A text is the file `main.mjs`. */
+export async function expectLikeNode(given: Files | string, options = {}): Promise<void> {
+  const files = typeof given === 'string' ? { 'main.mjs': given } : given;
+  const { lines, code } = await inSimulator(files, options);
+  expect({ lines, code }).toEqual(onNode(files, options));
 }

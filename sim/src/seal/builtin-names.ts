@@ -150,7 +150,7 @@ export const MODULES: Readonly<Record<string, Names>> = {
     harmless: `_fatalException _rawDebug _tickCallback cwd emitWarning getBuiltinModule
       hasUncaughtExceptionCaptureCallback nextTick ref unref`,
     refused: `_debugEnd _debugProcess _fatalException _kill _linkedBinding
-      _startProfilerIdleNotifier _stopProfilerIdleNotifier _tickCallback execve finalization
+      _startProfilerIdleNotifier _stopProfilerIdleNotifier _tickCallback execve
       initgroups setegid seteuid setgid setgroups setuid`,
   },
   punycode: { pure: 'decode encode toASCII toUnicode ucs2' },
@@ -257,7 +257,7 @@ export const GLOBALS: Names = {
     QuotaExceededError RangeError ReadableByteStreamController ReadableStream
     ReadableStreamBYOBReader ReadableStreamBYOBRequest ReadableStreamDefaultController
     ReadableStreamDefaultReader ReferenceError Reflect RegExp Set SharedArrayBuffer String
-    structuredClone SubtleCrypto SuppressedError Symbol SyntaxError TextDecoder TextDecoderStream
+    SubtleCrypto SuppressedError Symbol SyntaxError TextDecoder TextDecoderStream
     TextEncoder TextEncoderStream TransformStream TransformStreamDefaultController TypeError
     Uint16Array Uint32Array Uint8Array Uint8ClampedArray undefined unescape URIError URL URLPattern
     URLSearchParams WeakMap WeakSet WritableStream WritableStreamDefaultController
@@ -267,7 +267,7 @@ export const GLOBALS: Names = {
     globalThis Headers localStorage MessageChannel MessageEvent MessagePort Navigator navigator
     Performance performance PerformanceEntry PerformanceMark PerformanceMeasure PerformanceObserver
     PerformanceObserverEntryList PerformanceResourceTiming process Request Response sessionStorage
-    Storage Temporal WeakRef WebAssembly`,
+    Storage structuredClone Temporal WeakRef WebAssembly`,
 };
 
 /** The globals that reach outside. They are listed, since tests and users add globals of their own. */

@@ -85,6 +85,8 @@ export function moduleClassOf(host: CommonHost): ModuleClass {
   }) as unknown as ModuleClass;
 
   Object.assign(construct.prototype as CommonModule, {
+    isPreloading: false,
+
     require(this: CommonModule, specifier: string): unknown {
       assertType('id', specifier, 'string');
       if (specifier === '') throw invalidValue('id', specifier, 'must be a non-empty string');
@@ -179,6 +181,9 @@ function load(
   parent: CommonModule | null | undefined,
   isMain: boolean,
 ): unknown {
+  if (specifier.startsWith('node:') && !host.isProvided(specifier)) {
+    throw codedError(Error, 'ERR_UNKNOWN_BUILTIN_MODULE', `No such built-in module: ${specifier}`);
+  }
   const file = Module._resolveFilename(specifier, parent, isMain);
   const known = Module._cache[file];
   if (known !== undefined) return known.exports;

@@ -35,7 +35,10 @@ export function esbuild(): typeof import('esbuild') {
   return createRequire(import.meta.url)('esbuild') as typeof import('esbuild');
 }
 
-export const urlOf = (file: string): string => pathToFileURL(file, { windows: false }).href;
+export const urlOf = (file: string): string =>
+  file.startsWith('data:') ? file : pathToFileURL(file, { windows: false }).href;
+
+export const mayBeModule = (source: string): boolean => /\b(import|export|await)\b/.test(source);
 
 /** Compiles a file for a simulated machine. Throws CompileError if its source is invalid. */
 export function compile(
@@ -55,7 +58,7 @@ export function compile(
     try {
       return compileScript(file, source, null, scripts);
     } catch (error) {
-      if (byExtension !== undefined || !/\b(import|export|await)\b/.test(source)) throw error;
+      if (byExtension !== undefined || !mayBeModule(source)) throw error;
       return compileModule(file, source, null, scripts);
     }
   }
@@ -135,6 +138,7 @@ function withEsbuild(
     format,
     platform: 'node',
     target: 'node26',
+    supported: { 'import-source': true },
     sourcemap: 'external',
     sourcesContent: false,
     tsconfigRaw: { compilerOptions },
@@ -181,11 +185,11 @@ export function compileScript(
   }
 }
 
-function compileModule(
+export function compileModule(
   file: string,
   source: string,
   map: string | null,
-  scripts: ScriptCache,
+  scripts = new ScriptCache(),
 ): CompiledModule {
   const filename = urlOf(file);
   try {

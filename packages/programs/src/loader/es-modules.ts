@@ -1,5 +1,5 @@
 /** Links and evaluates ES modules, which module-syntax.ts has rewritten. */
-import type { Import, ModuleSyntax } from './module-syntax.ts';
+import { type Import, type ModuleSyntax, SOURCE } from './module-syntax.ts';
 
 export interface CompiledModule extends Omit<ModuleSyntax, 'body'> {
   readonly format: 'module';
@@ -82,6 +82,8 @@ export interface ModuleHost {
   readonly file: string;
   /** Returns the record of a static import. */
   find(specifier: string): ModuleRecord;
+  /** Returns what `import source` gives. */
+  source?(specifier: string): unknown;
   /** Runs the module's top level. */
   loading(run: () => void): void;
   /** Returns the function behind `import()`, with `meta`. */
@@ -157,8 +159,8 @@ export class EsRecord implements ModuleRecord {
 
   #follow({ from, name }: Import, set: Setter, seen?: Set<ModuleRecord>): boolean {
     const dependency = this.#dependencies.get(from)!;
-    if (name !== '*') return dependency.subscribe(name, set, seen);
-    set(dependency.namespace);
+    if (name !== '*' && name !== SOURCE) return dependency.subscribe(name, set, seen);
+    set(name === '*' ? dependency.namespace : this.#host.source?.(from));
     return true;
   }
 

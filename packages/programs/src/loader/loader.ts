@@ -11,14 +11,22 @@ import {
   type ModuleClass,
   moduleClassOf,
 } from './commonjs.ts';
-import { type Compiled, urlOf } from './compiler.ts';
-import { CompileError, EsRecord, ForeignRecord, type ModuleRecord } from './es-modules.ts';
+import { type Compiled, compileModule, compileScript, mayBeModule, urlOf } from './compiler.ts';
+import {
+  type CompiledModule,
+  CompileError,
+  EsRecord,
+  ForeignRecord,
+  type ModuleHost,
+  type ModuleRecord,
+} from './es-modules.ts';
 import { type Addons, LEFT_OUT, Packages, standInFor } from './packages.ts';
 import { folderOf, resolvePath } from './paths.ts';
 import { notSimulated } from './refusal.ts';
 import type { ImportKind } from './resolver.ts';
 import { isOwnModule, loadOwnModule, OWN_FOLDER, sharedModule } from './shared.ts';
 import type { Sources } from './sources.ts';
+import { compileWasm, wrapperOf } from './wasm.ts';
 
 export interface LoaderHost {
   readonly addons: Addons;
@@ -36,6 +44,7 @@ const REPLACED = 'seedraft/programs';
 /** The specifier of seedraft's own classic-level, used if the project has not installed one. */
 const OWN_LEVEL = 'own:classic-level';
 const NOT_CODE = /\.(json|node|txt)$/;
+const DATA_URL = /^data:(?:text|application)\/javascript(?:;[^,]*?)??(;base64)?,(.*)$/s;
 
 /** Whether a module is missing or does not compile. */
 export function isLoadError(thrown: unknown): thrown is Error {
@@ -56,6 +65,8 @@ export class Loader implements CommonHost {
   readonly #packages: Packages | null;
   /** By URL, or by the name of a provided module. */
   readonly #records = new Map<string, ModuleRecord>();
+  /** Compiled WebAssembly, by file. */
+  readonly #wasm = new Map<string, object>();
   readonly #own = new Map<string, unknown>();
   /** A member's copy of `seedraft/server`. */
   #server: object | null = null;
@@ -79,7 +90,7 @@ export class Loader implements CommonHost {
     // A thread of seedraft's own modules.
     if (file.startsWith(OWN_FOLDER)) return this.provided(`seedraft/${posix.basename(file)}`);
     const found = this.#resolveImport(urlOf(file), '/');
-    if (this.#formatOf(found) === 'module') {
+    if (this.#moduleOf(found) !== null) {
       this.#mainUrl = urlOf(found);
       const record = this.#recordOf(this.#mainUrl, '/');
       record.load();
@@ -91,12 +102,22 @@ export class Loader implements CommonHost {
     return this.Module._load(found, null, true);
   }
 
-  /** Runs text as a CommonJS script in the working directory. */
-  runText(name: string, source: string): void {
+  /** Runs text in the working directory: as a script, or else as an ES module. */
+  async runText(name: string, source: string): Promise<void> {
     const file = posix.join(this.cwd(), name);
+    let run: (...values: unknown[]) => unknown;
+    try {
+      // The text may declare names such as `module` again.
+      ({ run } = compileScript(file, `(() => {${source.replace(/^#!/, '//')}\n})()`, null));
+    } catch (error) {
+      if (!mayBeModule(source)) throw error;
+      return await this.#evaluate(
+        this.#esRecord(file, urlOf(file), compileModule(file, source, null)),
+      );
+    }
     const module = new this.Module(file);
-    module.filename = file;
-    module._compile(source, file);
+    const values = [module.exports, this.Module.createRequire(file), module, name, '.'];
+    run.call(globalThis, ...values, this.importer(file));
   }
 
   async import(specifier: unknown, parent: string): Promise<unknown> {
@@ -125,44 +146,73 @@ export class Loader implements CommonHost {
     return this.loading(() => record.evaluate());
   }
 
-  #formatOf(file: string): Compiled['format'] {
-    return NOT_CODE.test(file) ? 'commonjs' : this.#sources!.compile(file).format;
+  /** Compiles a file or a `data:` URL. Returns null unless it is an ES module. */
+  #moduleOf(file: string): CompiledModule | null {
+    const [, isBase64, data] = DATA_URL.exec(file) ?? [];
+    if (data !== undefined) {
+      const text = Buffer.from(querystring.unescape(data), isBase64 ? 'base64' : 'utf8');
+      return compileModule(file, text.toString(), null);
+    }
+    if (file.endsWith('.wasm'))
+      return compileModule(file, wrapperOf(file, this.#wasmOf(file)), null);
+    const code = NOT_CODE.test(file) ? null : this.#sources!.compile(file);
+    return code?.format === 'module' ? code : null;
+  }
+
+  #wasmOf(file: string): object {
+    return this.#wasm.getOrInsertComputed(file, () => compileWasm(this.#sources!.bytes(file)));
+  }
+
+  /** Returns what `import source` gives. */
+  #sourceOf(specifier: string, parent: string): object {
+    const file = this.isProvided(specifier) ? specifier : this.#resolveImport(specifier, parent);
+    if (file.endsWith('.wasm')) return this.#wasmOf(file);
+    const message = `Source phase import object is not defined for module '${urlOf(file)}'`;
+    throw codedError(SyntaxError, 'ERR_SOURCE_PHASE_NOT_DEFINED', message);
   }
 
   #recordOf(given: string, parent: string): ModuleRecord {
     const specifier = this.replaced(given, parent, 'import') ?? given;
     const isProvided = this.isProvided(specifier);
     // A query makes another instance of a module.
-    const [, name = '', query = ''] = /^(.[^?#]*)(.*)$/s.exec(specifier) ?? [];
+    const [, name = '', query = ''] = /^(data:.*|.[^?#]*)(.*)$/s.exec(specifier) ?? [];
     const file = isProvided ? specifier : this.#resolveImport(name, parent);
     const key = isProvided ? specifier.replace(/^node:/, '') : urlOf(file) + query;
 
     const known = this.#records.get(key);
     if (known !== undefined) return known;
-    const code = isProvided || NOT_CODE.test(file) ? null : this.#sources!.compile(file);
-    const record =
-      code?.format === 'module'
-        ? new EsRecord(
-            {
-              file,
-              find: (wanted) => this.#recordOf(wanted, file),
-              loading: (run) => this.loading(run, file),
-              importer: () => Object.assign(this.importer(file), { meta: this.#metaOf(file, key) }),
-            },
-            code,
-          )
-        : new ForeignRecord(() => {
-            const named = isProvided ? this.provided(file) : this.Module._load(file, undefined);
-            const { __esModule, default: own } = Object(named) as Record<string, unknown>;
-            return { named, default: code?.isTranspiled && __esModule ? own : named };
-          });
+    const code = isProvided ? null : this.#moduleOf(file);
+    const record = code ? this.#esRecord(file, key, code) : this.#foreignRecord(file, isProvided);
     this.#records.set(key, record);
     return record;
   }
 
+  #esRecord(file: string, url: string, code: CompiledModule): ModuleRecord {
+    const host: ModuleHost = {
+      file,
+      find: (wanted) => this.#recordOf(wanted, file),
+      source: (wanted) => this.#sourceOf(wanted, file),
+      loading: (run) => this.loading(run, file),
+      importer: () => Object.assign(this.importer(file), { meta: this.#metaOf(file, url) }),
+    };
+    return new EsRecord(host, code);
+  }
+
+  #foreignRecord(file: string, isProvided: boolean): ModuleRecord {
+    const code = isProvided || NOT_CODE.test(file) ? null : this.#sources!.compile(file);
+    const isTranspiled = code?.format === 'commonjs' && code.isTranspiled;
+    return new ForeignRecord(() => {
+      const named = isProvided ? this.provided(file) : this.Module._load(file, undefined);
+      const { __esModule, default: own } = Object(named) as Record<string, unknown>;
+      return { named, default: isTranspiled && __esModule ? own : named };
+    });
+  }
+
   #resolveImport(specifier: string, parent: string): string {
+    if (DATA_URL.test(specifier)) return specifier;
     if (/^(?!file:)[a-z][a-z0-9+.-]+:/.test(specifier)) {
-      if (specifier.startsWith('data:')) throw notSimulated('imports a data: URL');
+      if (specifier.startsWith('data:'))
+        throw notSimulated('imports a data: URL that is not JavaScript');
       const code = specifier.startsWith('node:')
         ? 'ERR_UNKNOWN_BUILTIN_MODULE'
         : 'ERR_UNSUPPORTED_ESM_URL_SCHEME';
@@ -291,7 +341,8 @@ export class Loader implements CommonHost {
   }
 
   importer(file: string): (specifier: unknown) => Promise<unknown> {
-    return (specifier) => this.import(specifier, file);
+    const source = async (specifier: unknown) => this.#sourceOf(String(specifier), file);
+    return Object.assign((specifier: unknown) => this.import(specifier, file), { source });
   }
 
   loading<T>(run: () => T, file?: string): T {

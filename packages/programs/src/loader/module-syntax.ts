@@ -6,22 +6,25 @@
  * Imports become local variables. A module reports each assignment to an exported variable, and its
  * importers then update theirs (es-modules.ts).
  */
-import {
-  type AnyNode,
-  type ExportAllDeclaration,
-  type ExportDefaultDeclaration,
-  type ExportNamedDeclaration,
-  type Identifier,
-  type ImportDeclaration,
-  type Literal,
-  type Program,
-  parse,
+import type {
+  AnyNode,
+  ExportAllDeclaration,
+  ExportDefaultDeclaration,
+  ExportNamedDeclaration,
+  Identifier,
+  ImportDeclaration,
+  Literal,
+  Program,
 } from 'acorn';
 import type { Form } from './script-cache.ts';
+import { isSourcePhase, SourcePhaseParser } from './source-phase.ts';
 
 /** Replaces the keyword in `import()` and `import.meta`. It has the same length. */
 export const IMPORT = '$mport';
 const DEFAULT = '$default';
+
+/** Stands for what `import source` gives. */
+export const SOURCE = '*source';
 
 /** An export of another module. `*` stands for its namespace. */
 export interface Import {
@@ -197,6 +200,15 @@ class ModuleRewriter {
   }
 
   #import(node: ImportDeclaration): void {
+    if (isSourcePhase(node)) {
+      // It is no request, since the module does not run.
+      this.#edits.replace(node.start, node.end, ';');
+      this.#imports.set(node.specifiers[0]!.local.name, {
+        from: nameOf(node.source),
+        name: SOURCE,
+      });
+      return;
+    }
     const from = this.#request(node, node.source);
     for (const one of node.specifiers) {
       const whole = one.type === 'ImportDefaultSpecifier' ? 'default' : '*';
@@ -286,12 +298,13 @@ class ModuleRewriter {
 
 /** Rewrites imports and exports. An invalid module throws a SyntaxError with `loc`. */
 function rewriteModule(source: string): ModuleSyntax {
-  const program = parse(source, { ecmaVersion: 'latest', sourceType: 'module' });
+  const program = SourcePhaseParser.parse(source, { ecmaVersion: 'latest', sourceType: 'module' });
   return new ModuleRewriter(source).rewrite(program);
 }
 
 /** Matches `import(` unless its line is a comment, as with types in JSDoc. */
-const DYNAMIC_IMPORT = /^(?![ \t]*(?:\*|\/\/|\/\*\*[^\n]*\*\/[ \t]*$))[^\n]*?\bimport\s*\(/m;
+const DYNAMIC_IMPORT =
+  /^(?![ \t]*(?:\*|\/\/|\/\*\*[^\n]*\*\/[ \t]*$))[^\n]*?\bimport(?:\.source)?\s*\(/m;
 
 /** False if `rewriteScript`, which is slow, would change nothing. */
 const mayImport = (source: string): boolean =>
@@ -302,13 +315,13 @@ export function rewriteScript(source: string): string {
   if (!mayImport(source)) return source;
   const edits = new Edits(source);
   try {
-    const program = parse(source, {
+    const program = SourcePhaseParser.parse(source, {
       ecmaVersion: 'latest',
       allowReturnOutsideFunction: true,
       allowAwaitOutsideFunction: true,
     });
-    walk(program, ({ type, start }) => {
-      if (type === 'ImportExpression') edits.replace(start, start + IMPORT.length, IMPORT);
+    walk(program, (node) => {
+      if (isImportKeyword(node)) edits.replace(node.start, node.start + IMPORT.length, IMPORT);
     });
   } catch {
     return source;

@@ -124,6 +124,10 @@ export class Sources {
     return this.isOfProject(file) ? this.project.text(file) : textOf(this.#files.view.read(file));
   }
 
+  bytes(file: string): Uint8Array {
+    return (this.isOfProject(file) ? this.project.image : this.#files.view).read(file);
+  }
+
   compile(file: string, source = this.text(file)): Compiled {
     if (this.isOfProject(file)) return this.project.compile(file, source);
     return this.project.compile(file, source, new Resolver(this.#files.view));

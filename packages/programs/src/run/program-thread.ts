@@ -143,7 +143,7 @@ export class ProgramThread implements ThreadHost, TimerScope {
 
     const flags = [this.env.NODE_OPTIONS ?? '', ...(worker?.flags ?? [])].join(' ');
     for (const name of preloadsIn(flags)) await loader.import(name, `${this.state.cwd}/[preload]`);
-    if (worker?.isText) return loader.runText('[worker eval]', worker.file);
+    if (worker?.isText) return await loader.runText('[worker eval]', worker.file);
     return await loader.runMain(this.argv[1]!);
   }
 

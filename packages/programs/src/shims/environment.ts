@@ -13,7 +13,7 @@ import { cryptoOf } from './crypto/crypto.ts';
 import { fsOf } from './fs/fs.ts';
 import { ownClassicLevel } from './level/own-copy.ts';
 import { lua } from './lua.ts';
-import { MessageChannel, MessagePort } from './message-port.ts';
+import { clone, MessageChannel, MessagePort } from './message-port.ts';
 import { dgramOf } from './net/dgram.ts';
 import { dnsOf } from './net/dns.ts';
 import { FETCH_NAMES, undiciOf } from './net/fetch.ts';
@@ -124,6 +124,7 @@ const SIMULATED_GLOBALS: Readonly<Record<string, Global>> = {
   navigator: ({ globals }) => Object.create((globals.Navigator as () => void).prototype),
   process: (own) => own.module('process'),
   queueMicrotask: () => realQueueMicrotask,
+  structuredClone: () => clone,
   Temporal: (_, host) => temporalOf(host),
   WeakRef: () => StrongRef,
   WebAssembly: () => webAssembly,

@@ -3,6 +3,7 @@ import { EventEmitter } from 'node:events';
 import { types } from 'node:util';
 import { notSimulated } from '../loader/refusal.ts';
 import { FileHandle } from './fs/file-handle.ts';
+import { isEnv } from './process.ts';
 import { runningThread, type ThreadHost } from './thread-host.ts';
 
 type Listener = (event: object) => void;
@@ -13,6 +14,19 @@ const PORT = '\0port';
 
 /** The method behind `receiveMessageOnPort`. */
 export const RECEIVE: unique symbol = Symbol('receive');
+
+const { structuredClone: realClone } = globalThis;
+
+/** `structuredClone` for programs. */
+export function clone(...args: Parameters<typeof structuredClone>): unknown {
+  try {
+    return realClone(...args);
+  } catch (error) {
+    if ((error as Error | null)?.name !== 'DataCloneError') throw error;
+    const plain = replaced(args[0], (value) => (isEnv(value) ? { ...value } : undefined));
+    return realClone(plain, args[1]);
+  }
+}
 
 const sharedBuffers = new WeakSet<object>();
 
@@ -60,13 +74,13 @@ function copyWithPorts(
   const options = {
     transfer: list.filter((one) => !(one instanceof MessagePort)) as ArrayBuffer[],
   };
-  if (ports.length === 0) return structuredClone(message, options);
+  if (ports.length === 0) return clone(message, options);
 
   for (const port of ports) port.moveTo(receiver);
   const marked = replaced(message, (value) =>
     value instanceof MessagePort ? { [PORT]: ports.indexOf(value) } : undefined,
   );
-  return replaced(structuredClone(marked, options), (value) =>
+  return replaced(clone(marked, options), (value) =>
     PORT in value ? ports[value[PORT] as number] : undefined,
   );
 }
@@ -80,6 +94,7 @@ function replaced(
   if (typeof value !== 'object' || value === null) return value;
   const other = copies.get(value) ?? replace(value);
   if (other !== undefined) return other;
+  if (types.isProxy(value)) return value;
   if (!Array.isArray(value) && Object.getPrototypeOf(value) !== Object.prototype) return value;
 
   const copy = Array.isArray(value) ? [] : {};
@@ -96,6 +111,8 @@ export class MessagePort extends EventEmitter {
   #hasRef = false;
   #isClosed = false;
   #onmessage: Listener | null = null;
+  /** Never called, since every message that can be sent can be read. */
+  declare onmessageerror: Listener | null;
   readonly #wrappers = new Map<Listener, (data: unknown) => void>();
 
   constructor(host: ThreadHost, other: MessagePort | null = null) {
@@ -187,6 +204,11 @@ export class MessagePort extends EventEmitter {
     if (wrapper !== undefined) this.off(type, wrapper);
   }
 
+  dispatchEvent(event: Event & { readonly data?: unknown }): boolean {
+    this.emit(event.type, event.data);
+    return !event.defaultPrevented;
+  }
+
   get onmessage(): Listener | null {
     return this.#onmessage;
   }
@@ -197,6 +219,8 @@ export class MessagePort extends EventEmitter {
     if (this.#onmessage !== null) this.addEventListener('message', this.#onmessage);
   }
 }
+
+MessagePort.prototype.onmessageerror = null;
 
 export class MessageChannel {
   readonly port1: MessagePort = new MessagePort(runningThread()!);

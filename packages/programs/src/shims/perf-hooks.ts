@@ -57,6 +57,17 @@ class PerformanceObserverEntryList {
   }
 }
 
+function monitorEventLoopDelay(): object {
+  let isEnabled = false;
+  const switchTo = (wanted: boolean) => (): boolean => {
+    const isChange = isEnabled !== wanted;
+    isEnabled = wanted;
+    return isChange;
+  };
+  const [enable, disable] = [switchTo(true), switchTo(false)];
+  return Object.assign(createHistogram(), { enable, disable, [Symbol.dispose]: disable });
+}
+
 export function perfHooksOf(host: ThreadHost): object {
   const { started } = host.state;
   const now = (): number => (host.readClock() - started) / 1000;
@@ -136,6 +147,27 @@ export function perfHooksOf(host: ThreadHost): object {
   const timerify = refused('performance.timerify');
   const ignore = (): void => {};
   const timeOrigin = host.wallMillis() - (host.micros() - started) / 1000;
+  const milestones = {
+    name: 'node',
+    entryType: 'node',
+    startTime: 0,
+    nodeStart: 0,
+    v8Start: 0,
+    environment: 0,
+    bootstrapComplete: 0,
+    loopStart: 0,
+    loopExit: -1,
+    idleTime: 0,
+  };
+  const nodeTiming = {
+    ...milestones,
+    uvMetricsInfo: { loopCount: 0, events: 0, eventsWaiting: 0 },
+    uvMetricsInfoBigInt: { loopCount: 0n, events: 0n, eventsWaiting: 0n },
+    get duration() {
+      return now();
+    },
+    toJSON: () => ({ ...milestones, duration: now() }),
+  };
   class Performance extends EventTarget {}
   const performance = Object.assign(new Performance(), {
     now,
@@ -143,7 +175,8 @@ export function perfHooksOf(host: ThreadHost): object {
     timeOrigin,
     timerify,
     eventLoopUtilization,
-    nodeTiming: { name: 'node', entryType: 'node', startTime: 0, nodeStart: 0, idleTime: 0 },
+    nodeTiming,
+    onresourcetimingbufferfull: null,
     mark: (name: string, { startTime = now(), detail = null }: Measuring = {}) =>
       add(new PerformanceMark({ name, entryType: 'mark', startTime, duration: 0, detail })),
     clearMarks: clear('mark'),
@@ -154,7 +187,7 @@ export function perfHooksOf(host: ThreadHost): object {
     markResourceTiming: ignore,
     clearResourceTimings: ignore,
     setResourceTimingBufferSize: ignore,
-    toJSON: () => ({ timeOrigin }),
+    toJSON: () => ({ nodeTiming, timeOrigin, eventLoopUtilization: eventLoopUtilization() }),
   });
 
   return {
@@ -167,7 +200,6 @@ export function perfHooksOf(host: ThreadHost): object {
     PerformanceObserver,
     PerformanceObserverEntryList,
     PerformanceResourceTiming,
-    monitorEventLoopDelay: () =>
-      Object.assign(createHistogram(), { enable: () => true, disable: () => true }),
+    monitorEventLoopDelay,
   };
 }

@@ -15,7 +15,7 @@ import {
   invalidValue,
 } from '../kernel/errors.ts';
 import { EXEC_PATH } from '../kernel/file-system.ts';
-import { notSimulated } from '../loader/refusal.ts';
+import { notSimulated, refused } from '../loader/refusal.ts';
 import { outputOf } from './console.ts';
 import { MEMORY_BYTES } from './os.ts';
 import type { ThreadHost } from './thread-host.ts';
@@ -37,13 +37,18 @@ export interface SimulatedProcess extends EventEmitter {
   ): boolean;
 }
 
+const environments = new WeakSet<object>();
+
+/** Whether it is a `process.env`, which Node can clone although V8 clones no proxy. */
+export const isEnv = (value: object): boolean => environments.has(value);
+
 /** Like Node's, it converts every value to text. */
 function envOf(values: Record<string, string>): Record<string, string> {
   const set = (_: unknown, key: string | symbol, value: unknown): boolean => {
     if (key !== '') values[`${key as string}`] = `${value as string}`;
     return true;
   };
-  return new Proxy(values, {
+  const env = new Proxy(values, {
     set,
     defineProperty: (_, key, descriptor) => {
       const { value, writable, enumerable, configurable } = descriptor;
@@ -55,6 +60,8 @@ function envOf(values: Record<string, string>): Record<string, string> {
       throw codedError(TypeError, 'ERR_INVALID_OBJECT_DEFINE_PROPERTY', message);
     },
   }) as Record<string, string>;
+  environments.add(env);
+  return env;
 }
 
 function clocksOf(host: ThreadHost): object {
@@ -87,7 +94,17 @@ function resourcesOf(host: ThreadHost): object {
     external: 0,
     arrayBuffers: 0,
   });
-  const cpuUsage = (): object => ({ user: 0, system: 0 });
+  const cpuUsage = (since?: Readonly<Record<string, number>>): object => {
+    if (since) assertType('prevValue', since, 'object');
+    const usedSince = (name: string): number => {
+      const before = since ? since[name]! : 0;
+      assertType(`prevValue.${name}`, before, 'number');
+      if (before >= 0 && before <= Number.MAX_SAFE_INTEGER) return 0;
+      const { message } = invalidValue(`prevValue.${name}`, before);
+      throw codedError(RangeError, 'ERR_INVALID_ARG_VALUE', message);
+    };
+    return { user: usedSince('user'), system: usedSince('system') };
+  };
   const timers = (): string[] => {
     const { holding, holdingImmediates } = host.timers;
     const typeOf = (_: unknown, at: number): string =>
@@ -198,6 +215,40 @@ function warningsOf(host: ThreadHost, own: EventEmitter & Record<string, unknown
   };
 }
 
+/** Node wraps the reason of a rejection that is no error. */
+function rejectionError(reason: unknown): unknown {
+  if (typeof reason === 'object' && reason !== null && Object.hasOwn(reason, 'stack'))
+    return reason;
+  const text = Object(reason) === reason ? `#<${reason!.constructor?.name}>` : String(reason);
+  const message = `This error originated either by throwing inside of an async function without a catch block, or by rejecting a promise which was not handled with .catch(). The promise rejected with the reason "${text}".`;
+  const fields = { code: 'ERR_UNHANDLED_REJECTION', name: 'UnhandledPromiseRejection' };
+  return Object.assign(new Error(message), fields);
+}
+
+/** No object is ever collected, so each callback runs unless it is unregistered. */
+function finalizationOf(own: EventEmitter): object {
+  const cancels = new Map<() => void, object>();
+  const registering =
+    (event: string) => (object: object, callback: (object: object, event: string) => void) => {
+      if (typeof object !== 'function') assertType('obj', object, 'object');
+      const listener = (): void => callback(object, event);
+      const cancel = (): void => {
+        own.off(event, listener);
+        cancels.delete(cancel);
+      };
+      own.once(event, listener);
+      cancels.set(cancel, object);
+      return cancel;
+    };
+  return {
+    register: registering('exit'),
+    registerBeforeExit: registering('beforeExit'),
+    unregister: (object: object): void => {
+      for (const [cancel, registered] of cancels) if (registered === object) cancel();
+    },
+  };
+}
+
 /** Adds what concerns the end of the program. */
 function addExit(host: ThreadHost, own: SimulatedProcess): void {
   let exitCode: number | undefined;
@@ -221,6 +272,7 @@ function addExit(host: ThreadHost, own: SimulatedProcess): void {
 
   Object.assign(own, {
     _exiting: false,
+    finalization: finalizationOf(own),
     reallyExit: (code = 0) => end(code),
     abort: () => end(128 + OS_CONSTANTS.signals.SIGABRT),
 
@@ -267,8 +319,9 @@ function addExit(host: ThreadHost, own: SimulatedProcess): void {
     },
   });
 
-  own[CATCH] = (event, thrown, promise) => {
-    if (event === 'unhandledRejection' && own.emit(event, thrown, promise)) return true;
+  own[CATCH] = (event, reason, promise) => {
+    if (event === 'unhandledRejection' && own.emit(event, reason, promise)) return true;
+    const thrown = event === 'unhandledRejection' ? rejectionError(reason) : reason;
     own.emit('uncaughtExceptionMonitor', thrown, event);
     if (capture === null) {
       const isCaptured = addedCaptures.some((callback) => callback(thrown) === true);
@@ -329,8 +382,18 @@ export function processOf(host: ThreadHost): object {
     // Stack traces are always mapped.
     sourceMapsEnabled: false,
     setSourceMapsEnabled: (isOn: unknown) => assertType('val', isOn, 'boolean'),
-    // Libraries read the version of glibc here.
     report: {
+      compact: false,
+      directory: '',
+      excludeEnv: false,
+      excludeNetwork: false,
+      filename: '',
+      reportOnFatalError: false,
+      reportOnSignal: false,
+      reportOnUncaughtException: false,
+      signal: 'SIGUSR2',
+      writeReport: refused('process.report.writeReport'),
+      // Libraries read the version of glibc here.
       getReport: () => ({ header: { glibcVersionRuntime: '2.36' }, libuv: [], sharedObjects: [] }),
     },
     getBuiltinModule: (name: string): unknown => {

@@ -4,10 +4,11 @@ import path from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import url, { pathToFileURL } from 'node:url';
 import util from 'node:util';
+import v8 from 'node:v8';
 import vm from 'node:vm';
 import { FS_CONSTANTS, OS_CONSTANTS } from '../kernel/constants.ts';
 import { assertType } from '../kernel/errors.ts';
-import { notSimulated } from '../loader/refusal.ts';
+import { notSimulated, refused } from '../loader/refusal.ts';
 import { programFrames } from '../loader/stack-traces.ts';
 import { MEMORY_BYTES } from './os.ts';
 import type { ThreadHost } from './thread-host.ts';
@@ -164,7 +165,8 @@ function vmOf(): object {
 function v8Of(): object {
   const heap = `total_heap_size total_heap_size_executable total_physical_size used_heap_size
     malloced_memory peak_malloced_memory does_zap_garbage number_of_native_contexts
-    number_of_detached_contexts total_global_handles_size used_global_handles_size external_memory`;
+    number_of_detached_contexts total_global_handles_size used_global_handles_size external_memory
+    total_allocated_bytes`;
   const zeros = (names: string): Values =>
     Object.fromEntries(names.split(/\s+/).map((name) => [name, 0]));
   const ignore = (): void => {};
@@ -176,10 +178,18 @@ function v8Of(): object {
     }),
     getHeapSpaceStatistics: () => [],
     getHeapCodeStatistics: () =>
-      zeros('code_and_metadata_size bytecode_and_metadata_size external_script_source_size'),
+      zeros(`code_and_metadata_size bytecode_and_metadata_size external_script_source_size
+        cpu_profiler_metadata_size`),
     // V8's flags only affect speed, and code takes no time here.
     setFlagsFromString: ignore,
-    startupSnapshot: { isBuildingSnapshot: () => false },
+    promiseHooks: Object.fromEntries(
+      ['createHook', 'onAfter', 'onBefore', 'onInit', 'onSettled'].map((name) => [
+        name,
+        refused(`v8.promiseHooks.${name}`),
+      ]),
+    ),
+    // Its other functions throw unless a snapshot is being built.
+    startupSnapshot: { ...v8.startupSnapshot },
   };
 }
 

@@ -6,6 +6,11 @@ import { EventEmitter } from 'node:events';
 import { posix } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { fileURLToPath } from 'node:url';
+import {
+  isMarkedAsUntransferable,
+  markAsUncloneable,
+  markAsUntransferable,
+} from 'node:worker_threads';
 import { codedError, invalidType } from '../kernel/errors.ts';
 import { notSimulated, refused } from '../loader/refusal.ts';
 import { broadcastChannelOf } from './broadcast-channel.ts';
@@ -76,7 +81,7 @@ export function threadsOf(
 
   class Worker extends EventEmitter {
     threadId: number;
-    readonly threadName: string;
+    threadName: string | null;
     readonly stdin = null;
     readonly stdout = new PassThrough();
     readonly stderr = new PassThrough();
@@ -107,7 +112,8 @@ export function threadsOf(
         exports: () => exports,
         output: (fd, text) => {
           const name = fd === 1 ? 'stdout' : 'stderr';
-          if (options[name]) host.timers.setImmediate(() => this[name].write(text));
+          const isRead = options[name] || this[name].listenerCount('data') > 0;
+          if (isRead) host.timers.setImmediate(() => this[name].write(text));
           return Boolean(options[name]);
         },
         onEnd: (code, error) => this.#onEnd(code, error),
@@ -141,6 +147,7 @@ export function threadsOf(
       if (error !== undefined) host.timers.setImmediate(() => this.emit('error', error.thrown));
       host.timers.setImmediate(() => {
         this.threadId = -1;
+        this.threadName = null;
         this.unref();
         this.stdout.end();
         this.stderr.end();
@@ -175,7 +182,6 @@ export function threadsOf(
   for (const name of PROFILING)
     Object.assign(Worker.prototype, { [name]: refused(`worker.${name}`) });
 
-  const ignore = (): void => {};
   return {
     Worker,
     BroadcastChannel: broadcastChannelOf(host, () => environment.undici.MessageEvent),
@@ -190,14 +196,17 @@ export function threadsOf(
     resourceLimits: {},
     parentPort: null,
     workerData: null,
-    receiveMessageOnPort: (port: MessagePort) => port[RECEIVE](),
+    receiveMessageOnPort: (port: unknown) => {
+      if (RECEIVE in Object(port)) return (port as MessagePort)[RECEIVE]();
+      const message = 'The "port" argument must be a MessagePort instance';
+      throw codedError(TypeError, 'ERR_INVALID_ARG_TYPE', message);
+    },
     getEnvironmentData: (key: unknown) => data.get(key),
     setEnvironmentData: (key: unknown, value: unknown) =>
       void (value === undefined ? data.delete(key) : data.set(key, value)),
-    // A mark only makes `postMessage` throw.
-    markAsUncloneable: ignore,
-    markAsUntransferable: ignore,
-    isMarkedAsUntransferable: () => false,
+    markAsUncloneable,
+    markAsUntransferable,
+    isMarkedAsUntransferable,
     ...own,
   };
 }

@@ -3,7 +3,7 @@
  * of the thread pool is computed at once, and answers after a drawn time.
  */
 import real from 'node:crypto';
-import { isDeepStrictEqual, promisify } from 'node:util';
+import { isDeepStrictEqual, promisify, types } from 'node:util';
 import { assertInteger, assertType, invalidType, outOfRange } from '../../kernel/errors.ts';
 import type { ThreadHost } from '../thread-host.ts';
 import { keyGeneratorOf } from './keys.ts';
@@ -14,6 +14,8 @@ import { subtleOf } from './subtle.ts';
 type Done = (error: unknown, ...results: unknown[]) => void;
 type Call = (...args: never[]) => unknown;
 type Binary = ArrayBufferView | ArrayBuffer;
+
+declare const QuotaExceededError: new (message: string) => Error;
 
 // Node redefines it on first use, which would be taken for a change by the program.
 void real.constants.defaultCipherList;
@@ -118,7 +120,14 @@ export function cryptoOf(host: ThreadHost): object {
   };
   Object.defineProperty(generateKeyPair, promisify.custom, { value: promisify(generatePair) });
 
-  const getRandomValues = (view: ArrayBufferView): unknown => randomFillSync(view);
+  const getRandomValues = (view: ArrayBufferView): unknown => {
+    if (!types.isTypedArray(view) || view[Symbol.toStringTag].startsWith('Float')) {
+      const message = 'The data argument must be an integer-type TypedArray';
+      throw new DOMException(message, 'TypeMismatchError');
+    }
+    if (view.byteLength <= 65_536) return randomFillSync(view);
+    throw new QuotaExceededError('The requested length exceeds 65,536 bytes');
+  };
   const subtle = subtleOf(host, randomBytes, generate);
   const values = Object.entries({ getRandomValues, randomUUID, subtle });
   const webcrypto = Object.create(

@@ -14,7 +14,10 @@ interface KeyWithOptions {
   readonly saltLength?: number;
   readonly dsaEncoding?: string;
   readonly oaepHash?: string;
+  readonly mgf1Hash?: string;
   readonly oaepLabel?: Uint8Array | string;
+  /** Of the key, the label and the data, if they are texts. */
+  readonly encoding?: BufferEncoding;
 }
 
 function keyOf(given: unknown, type: 'private' | 'public'): KeyObject {
@@ -116,25 +119,32 @@ export function sign(
   throw notSimulated(`signs with a key of the type ${type}`, 'Use an RSA, EC or Ed25519 key.');
 }
 
+function bytesOf(data: string | ArrayBufferView | ArrayBuffer, encoding?: BufferEncoding): Buffer {
+  if (typeof data === 'string') return Buffer.from(data, encoding);
+  if (!ArrayBuffer.isView(data)) return Buffer.from(data);
+  return Buffer.from(data.buffer, data.byteOffset, data.byteLength);
+}
+
 /** Like `crypto.publicEncrypt`. */
 export function publicEncrypt(random: RandomBytes, given: unknown, data: Uint8Array): Buffer {
   // This also checks the arguments.
   const encrypted = real.publicEncrypt(given as KeyObject, data);
-  const { padding, oaepHash: hash = 'sha1', oaepLabel = '' } = given as KeyWithOptions;
+  const options = given as KeyWithOptions;
+  const { padding, oaepHash = 'sha1', mgf1Hash = oaepHash, oaepLabel = '', encoding } = options;
   if (padding === constants.RSA_NO_PADDING) return encrypted;
 
-  const message = Buffer.from(data);
+  const message = bytesOf(data, encoding);
   const size = encrypted.length;
   let parts: Uint8Array[];
   if (padding === constants.RSA_PKCS1_PADDING) {
     const filler = random(size - message.length - 3).map((byte) => byte || 1);
     parts = [Buffer.of(0, 2), filler, Buffer.of(0), message];
   } else {
-    const label = digest(hash, Buffer.from(oaepLabel));
+    const label = digest(oaepHash, bytesOf(oaepLabel, encoding));
     const filler = Buffer.alloc(size - message.length - 2 * label.length - 2);
     const seed = random(label.length);
-    const block = masked(hash, Buffer.concat([label, filler, Buffer.of(1), message]), seed);
-    parts = [Buffer.of(0), masked(hash, seed, block), block];
+    const block = masked(mgf1Hash, Buffer.concat([label, filler, Buffer.of(1), message]), seed);
+    parts = [Buffer.of(0), masked(mgf1Hash, seed, block), block];
   }
   const key = keyOf(given, 'public');
   return real.publicEncrypt({ key, padding: constants.RSA_NO_PADDING }, Buffer.concat(parts));

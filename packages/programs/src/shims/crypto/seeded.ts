@@ -70,6 +70,7 @@ function exchangeOf(random: RandomBytes): object {
   createECDH.prototype = real.ECDH.prototype;
   createECDH.convertKey = real.ECDH.convertKey;
   createDiffieHellman.prototype = real.DiffieHellman.prototype;
+  getDiffieHellman.prototype = real.DiffieHellman.prototype;
   return {
     createECDH,
     createDiffieHellman,

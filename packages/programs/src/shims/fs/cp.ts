@@ -119,7 +119,9 @@ class Copy {
       const failure = { code: 'EISDIR', message, syscall: 'cp', path: from } as const;
       throw systemError('ERR_FS_EISDIR', 'Path is a directory', failure);
     }
+    const { overwrites, failsIfExists } = this.#settings;
     if (existing === null) yield* mkdir(this.#caller, to);
+    else if (failsIfExists && !overwrites) throw refusal('EEXIST', to, `${to} already exists`);
     for (const [name] of this.#paths.list(from, 'opendir')) {
       yield* this.any(posix.join(from, name), posix.join(to, name));
     }

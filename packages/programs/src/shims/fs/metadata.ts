@@ -1,6 +1,6 @@
 /** The functions of `fs` that read and change the metadata of files. */
 import { FS_CONSTANTS } from '../../kernel/constants.ts';
-import { assertInteger } from '../../kernel/errors.ts';
+import { assertInteger, assertSignal } from '../../kernel/errors.ts';
 import { codeOf, fileError } from '../../kernel/files/errors.ts';
 import type { Inode } from '../../kernel/files/inode.ts';
 import type { Attributes } from '../../kernel/files/paths.ts';
@@ -12,6 +12,7 @@ import {
   type Options,
   pathOf,
   secondsOf,
+  throwIfAborted,
 } from './arguments.ts';
 import { type Stats, statsOf } from './stats.ts';
 import type { Call, Caller, Steps } from './steps.ts';
@@ -35,8 +36,13 @@ function lookUp({ host }: Caller, prefix: Prefix, name: string, file: unknown): 
 const reading = (prefix: Prefix) =>
   function* stat(caller: Caller, file: unknown, options?: unknown): Steps<Stats | undefined> {
     const find = lookUp(caller, prefix, 'stat', file);
-    const mayLack = caller.form === 'sync' && (options as Options)?.throwIfNoEntry === false;
+    const { throwIfNoEntry, signal } = (options ?? {}) as Options;
+    const isSync = caller.form === 'sync';
+    // Node's asynchronous `lstat` ignores the option.
+    const mayLack = throwIfNoEntry === false && (isSync || prefix === '');
+    if (!isSync) assertSignal('options.signal', signal);
     yield 'read';
+    if (!isSync) throwIfAborted({ signal });
     try {
       return statsOf(find(), options);
     } catch (error) {

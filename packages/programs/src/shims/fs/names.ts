@@ -1,6 +1,6 @@
 /** The functions of `fs` that list, create, rename and remove names. */
 import { posix } from 'node:path';
-import { assertInteger, assertType, codedError } from '../../kernel/errors.ts';
+import { assertInteger, assertType, invalidValue } from '../../kernel/errors.ts';
 import { type Code, codeOf, fileError } from '../../kernel/files/errors.ts';
 import type { Kind } from '../../kernel/files/inode.ts';
 import type { ThreadHost } from '../thread-host.ts';
@@ -49,9 +49,8 @@ export function* link({ host }: Caller, from: unknown, to: unknown): Steps {
 
 export function* symlink({ host }: Caller, target: unknown, path: unknown, type?: unknown): Steps {
   const paths = [pathOf(target, 'target'), pathOf(path)] as const;
-  if (typeof type === 'string' && !LINK_TYPES.includes(type)) {
-    const message = `Symlink type must be one of "dir", "file", or "junction". Received "${type}"`;
-    throw codedError(Error, 'ERR_FS_INVALID_SYMLINK_TYPE', message);
+  if (type != null && !LINK_TYPES.includes(type)) {
+    throw invalidValue('type', type, "must be one of: 'dir', 'file', 'junction', null, undefined");
   }
   yield 'write';
   host.files.paths.symlink(...paths);
@@ -141,7 +140,7 @@ export function* listed(
 export function* readdir({ host }: Caller, path: unknown, given?: unknown): Steps<unknown[]> {
   const options = optionsOf(given);
   if (options.recursive !== null) booleanOf(options, 'recursive');
-  const entries = yield* listed(host, pathOf(path), options, !options.withFileTypes);
+  const entries = yield* listed(host, pathOf(path), options, true);
   return options.withFileTypes
     ? entries.map(({ name, kind, folder }) => direntOf(encoded(name, options), kind, folder))
     : entries.map(({ relative }) => encoded(relative, options));
@@ -217,16 +216,6 @@ export function* mkstemp(caller: Caller, prefix: unknown, given?: unknown): Step
 
 // --- removing
 
-function removalOptionsOf(given: unknown = {}): { isRecursive: boolean; options: Options } {
-  assertType('options', given, 'object');
-  const options = given as Options;
-  const { retryDelay = 0, maxRetries = 0 } = options;
-  const isRecursive = strictBooleanOf(options, 'recursive');
-  assertInteger('options.retryDelay', retryDelay, 0, MAX_INT32);
-  assertInteger('options.maxRetries', maxRetries, 0, MAX_UINT32);
-  return { isRecursive, options };
-}
-
 /** Removes one name per step, and tries again if other code adds one meanwhile. */
 function* removeAll(host: ThreadHost, path: string, retries: number): Steps {
   yield 'write';
@@ -245,9 +234,14 @@ function* removeAll(host: ThreadHost, path: string, retries: number): Steps {
   }
 }
 
-export function* rm({ host }: Caller, file: unknown, given?: unknown): Steps {
+export function* rm({ host }: Caller, file: unknown, given: unknown = {}): Steps {
   const path = pathOf(file);
-  const { isRecursive, options } = removalOptionsOf(given);
+  assertType('options', given, 'object');
+  const options = given as Options;
+  const { retryDelay = 0, maxRetries = 0 } = options;
+  const isRecursive = strictBooleanOf(options, 'recursive');
+  assertInteger('options.retryDelay', retryDelay, 0, MAX_INT32);
+  assertInteger('options.maxRetries', maxRetries, 0, MAX_UINT32);
   const isForced = strictBooleanOf(options, 'force');
   yield 'read';
 
@@ -257,15 +251,16 @@ export function* rm({ host }: Caller, file: unknown, given?: unknown): Steps {
     const failure = { code: 'EISDIR', message: 'is a directory', syscall: 'rm', path } as const;
     throw systemError('ERR_FS_EISDIR', 'Path is a directory', failure);
   }
-  yield* removeAll(host, path, Number(options.maxRetries ?? 0));
+  yield* removeAll(host, path, maxRetries);
 }
 
-export function* rmdir({ host }: Caller, folder: unknown, given?: unknown): Steps {
+export function* rmdir({ host }: Caller, folder: unknown, given: unknown = {}): Steps {
   const path = pathOf(folder);
-  const { isRecursive, options } = removalOptionsOf(given);
+  const { recursive } = (given ?? {}) as Options;
+  if (recursive !== undefined) {
+    throw invalidValue('options.recursive', recursive, 'is no longer supported');
+  }
+  assertType('options', given, 'object');
   yield 'write';
-
-  const { paths } = host.files;
-  if (!isRecursive || paths.get(path, 'lstat', false).kind !== 'folder') paths.rmdir(path);
-  else yield* removeAll(host, path, Number(options.maxRetries ?? 0));
+  host.files.paths.rmdir(path);
 }

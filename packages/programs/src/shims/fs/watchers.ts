@@ -64,6 +64,9 @@ export class FSWatcher extends EventEmitter {
     this.#host.timers.setImmediate(() => this.#context.run(emit)).unref();
   }
 
+  /** Does nothing in Node either. */
+  start(): void {}
+
   close(): void {
     if (this.#unwatch === null) return;
     this.#unwatch();
@@ -111,6 +114,9 @@ export class StatWatcher extends EventEmitter {
     const missing = previous;
     host.timers.setImmediate(() => this.#isStopped || this.emit('change', missing, missing));
   }
+
+  /** Does nothing in Node either. */
+  start(): void {}
 
   stop(): void {
     if (this.#isStopped) return;

@@ -119,16 +119,19 @@ function systemQuestions(host: ThreadHost, defaultOrder: () => string): Record<s
   const getAddressInfo = findInSlots(host);
   const lookup: Question = ([given, options], done) => {
     if (given) assertType('hostname', given, 'string');
-    const name = given as string;
+    const name = (given || '') as string;
+    if (name.includes('\0'))
+      throw invalidValue('hostname', name, 'must be a string without null bytes');
     const { all, family: asked, hints = 0, order = defaultOrder() } = lookupOptionsOf(options);
     const family = FAMILIES[asked ?? 0];
     const answer = (addresses: readonly string[]): void => {
       const found = addresses.map((address) => ({ address, family: isIP(address) }));
       if (all) done(null, found);
-      else done(null, found[0]?.address ?? null, found[0]?.family ?? (family || 4));
+      else done(null, found[0]!.address, found[0]!.family);
     };
-    if (!name || isIP(name) !== 0) {
-      process.nextTick(answer, name ? [name] : []);
+    if (name === '') throw invalidValue('hostname', given, 'must be a non-empty string');
+    if (isIP(name) !== 0) {
+      process.nextTick(answer, [name]);
       return;
     }
 
@@ -304,8 +307,11 @@ export function dnsOf(host: ThreadHost): object {
       },
     });
 
+  const promised = withPromise(lookup!, ['address', 'family']);
   const promises = Object.assign(moduleOf(withPromise), {
-    lookup: withPromise(lookup!, ['address', 'family']),
+    // Node rejects for a missing name, and throws for other bad arguments.
+    lookup: (name: unknown, options?: unknown) =>
+      name ? promised(name, options) : Promise.try(promised, name, options),
     lookupService: withPromise(lookupService!, ['hostname', 'service']),
   });
   const promisified = (question: Question, value: unknown): unknown =>

@@ -33,6 +33,8 @@ export interface HttpServer extends Server {
 interface Receiving {
   /** Infinity once it has timed out. */
   since: number;
+  /** False until the connection's first byte. */
+  hasBegun: boolean;
   /** Null until its headers are complete. */
   request: realHttp.IncomingMessage | null;
   /** Node's handler, which answers with 408 or emits `clientError`. */
@@ -74,7 +76,7 @@ export function connectionListener(this: HttpServer, given: Socket): void {
 
   const socket = given as HttpSocket;
   const onError = socket.listeners('error').at(-1) as Receiving['onError'];
-  const receiving: Receiving = { since: host.micros(), request: null, onError };
+  const receiving: Receiving = { since: host.micros(), hasBegun: false, request: null, onError };
   const { connections, limit } = trackingOf(this);
   if (connections.size > limit) connectionsOf(this);
   connections.set(socket, receiving);
@@ -83,6 +85,7 @@ export function connectionListener(this: HttpServer, given: Socket): void {
   const { onIncoming } = parser;
   parser[parser.constructor.kOnMessageBegin] = () => {
     receiving.since = host.micros();
+    receiving.hasBegun = true;
     receiving.request = null;
   };
   parser.onIncoming = (request, keepAlive) => {
@@ -132,8 +135,9 @@ export const CLOSING = {
   },
 
   closeIdleConnections(this: object): void {
-    for (const [socket, { request }] of connectionsOf(this)) {
-      if (request?.complete && (socket._httpMessage?.finished ?? true)) socket.destroy();
+    for (const [socket, { hasBegun, request }] of connectionsOf(this)) {
+      const isAnswered = request?.complete && (socket._httpMessage?.finished ?? true);
+      if (!hasBegun || isAnswered) socket.destroy();
     }
   },
 };

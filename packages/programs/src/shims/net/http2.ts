@@ -29,6 +29,11 @@ type Create = (...args: unknown[]) => EventEmitter;
 type OnSocket = (socket: Duplex) => void;
 
 const UNKNOWN_PROTOCOL_MS = 10_000;
+const UNKNOWN_PROTOCOL =
+  'HTTP/1.0 403 Forbidden\r\nContent-Type: text/plain\r\n\r\n' +
+  'Missing ALPN Protocol, expected `h2` to be available.\n' +
+  'If this is a HTTP request: The server was not configured with the `allowHTTP1` option or a ' +
+  'listener for the `unknownProtocol` event.\n';
 
 function protocolsOf({ allowHTTP1, ALPNCallback }: Options): object {
   return ALPNCallback ? {} : { ALPNProtocols: allowHTTP1 === true ? ['h2', 'http/1.1'] : ['h2'] };
@@ -65,9 +70,7 @@ function createSecureServer(host: ThreadHost, options: Options = {}, onRequest?:
     else if (!server.emit('unknownProtocol', socket)) {
       const timer = host.timers.set(() => socket.destroy(), unknownProtocolTimeout).unref();
       socket.once('close', () => timer.close());
-      socket.end(
-        'HTTP/1.0 403 Forbidden\r\nContent-Type: text/plain\r\n\r\nMissing ALPN Protocol\n',
-      );
+      socket.end(UNKNOWN_PROTOCOL);
     }
   });
 }

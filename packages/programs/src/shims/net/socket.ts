@@ -5,6 +5,7 @@ import {
   assertInteger,
   assertType,
   codedError,
+  invalidType,
   invalidValue,
   outOfRange,
 } from '../../kernel/errors.ts';
@@ -29,6 +30,7 @@ export interface SocketOptions extends DuplexOptions {
   readonly readable?: boolean;
   readonly keepAlive?: boolean;
   readonly keepAliveInitialDelay?: number;
+  readonly typeOfService?: number;
   readonly onread?: OnRead | null;
   readonly blockList?: ConnectOptions['blockList'];
 }
@@ -51,6 +53,7 @@ interface State {
   early: number;
   /** Null if keepalive is off. The times are in seconds, and 0 stands for the default. */
   keepAlive: readonly [delay: number, interval: number, count: number] | null;
+  typeOfService: number;
   /** True from the peer's end on, unless the socket may be half-open. */
   isHungUp: boolean;
   readonly onread: OnRead | null;
@@ -246,8 +249,9 @@ export class Socket extends Duplex {
   }
 
   override _final(done: Callback): void {
-    if (this.pending) this.once('connect', () => this._final(done));
-    else this._handle!.shutdown(done);
+    if (this.connecting) this.once('connect', () => this._final(done));
+    else if (this._handle === null) done();
+    else this._handle.shutdown(done);
   }
 
   // --- closing
@@ -317,6 +321,18 @@ export class Socket extends Duplex {
   /** Small writes are never delayed, with or without this. */
   setNoDelay(): this {
     return this;
+  }
+
+  /** The simulated network treats all types alike. */
+  setTypeOfService(tos: number): this {
+    if (Number.isNaN(tos)) throw invalidType('tos', 'of type number', tos);
+    assertInteger('tos', tos, 0, 255);
+    this[STATE].typeOfService = tos;
+    return this;
+  }
+
+  getTypeOfService(): number {
+    return this[STATE].typeOfService;
   }
 
   setKeepAlive(given?: boolean | KeepAliveOptions, ...rest: (number | undefined)[]): this {
@@ -395,9 +411,12 @@ function onConnected(socket: Socket): void {
 
 /** Holds a write back until `event`. */
 export function sendAfter(socket: Socket, event: string, bytes: Buffer, done: Callback): void {
+  let wasConnected = !socket.pending;
+  if (event !== 'connect') socket.once('connect', () => (wasConnected = true));
   const onClose = (): void => {
     const message = 'Socket closed before the connection was established';
-    done(codedError(Error, 'ERR_SOCKET_CLOSED_BEFORE_CONNECTION', message));
+    if (wasConnected) done(systemError('ECANCELED', 'write'));
+    else done(codedError(Error, 'ERR_SOCKET_CLOSED_BEFORE_CONNECTION', message));
   };
   socket[STATE].early = bytes.length;
   socket.once('close', onClose).once(event, () => {
@@ -423,7 +442,8 @@ function checkOptions(options: SocketOptions): void {
   for (const name of ['objectMode', 'readableObjectMode', 'writableObjectMode'] as const) {
     if (options[name]) throw invalidValue(`options.${name}`, options[name], 'is not supported');
   }
-  const { keepAliveInitialDelay: delay, fd, handle } = options;
+  const { keepAliveInitialDelay: delay, typeOfService = 0, fd, handle } = options;
+  assertInteger('options.typeOfService', typeOfService, 0, 255);
   if (delay !== undefined) assertType('options.keepAliveInitialDelay', delay, 'number');
   if (handle && !(handle instanceof Handle)) throw notSimulated('gives a socket its own handle');
   if (handle || fd === undefined) return;
@@ -459,6 +479,7 @@ export function initSocket(socket: Socket, [given]: unknown[]): void {
     queued: 0,
     early: 0,
     keepAlive: keepAliveOf({ enable: keepAlive, initialDelay: keepAliveInitialDelay }),
+    typeOfService: options.typeOfService ?? 0,
     isHungUp: false,
     onread: buffer && onread!,
     buffer,

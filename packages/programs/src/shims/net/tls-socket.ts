@@ -202,6 +202,9 @@ export function initTlsSocket(socket: TlsSocket, [given, settings]: unknown[]): 
   if (secureContext && !(secureContext instanceof SecureContext)) {
     throw codedError(TypeError, 'ERR_TLS_INVALID_CONTEXT', 'context must be a SecureContext');
   }
+  if (options.isServer && options.SNICallback) {
+    assertType('options.SNICallback', options.SNICallback, 'function');
+  }
   refuseOptions(options);
 
   const allowHalfOpen = (stream ?? options).allowHalfOpen;

@@ -149,9 +149,11 @@ export function forgetAddedGlobals(): void {
  * Returns `globalThis` for a thread with these globals. `hidden` is a key that it does not list.
  */
 export function globalThisOf(globals: Record<PropertyKey, unknown>, hidden: symbol): object {
-  // Symbols on the real global object hold state of Node's own `fetch`.
+  // On the real global object, symbols hold state of Node's own `fetch`, and the simulator's zod
+  // keeps its settings.
   const isShared = (key: PropertyKey): boolean =>
-    key === Symbol.toStringTag || (typeof key === 'string' && !added.has(key) && key in real);
+    key === Symbol.toStringTag ||
+    (typeof key === 'string' && !added.has(key) && key in real && !key.startsWith('__zod_'));
 
   const redirect = (key: PropertyKey): void => {
     // This thread may just have assigned the real global, so move that value to the thread first.
