@@ -15,9 +15,15 @@ export class EffectError extends Error {
 
   constructor(message: string, options: EffectErrorOptions = {}) {
     super(message, options);
+    const { retryAfter, final = false, cause: _, ...others } = options;
+    const [unknown] = Object.keys(others);
+    if (unknown !== undefined)
+      throw new TypeError(`EffectError has no option ${unknown}. Use retryAfter, final or cause`);
+    if (typeof final !== 'boolean')
+      throw new TypeError('the option final of EffectError must be true or false');
     this.name = 'EffectError';
-    this.retryAfter = options.retryAfter;
-    this.final = options.final === true;
+    this.retryAfter = retryAfter;
+    this.final = final;
   }
 }
 

@@ -180,6 +180,11 @@ test.each([
   expect([wait, settle(leader, wait - 1), settle(leader, 1).length]).toEqual([delay, [], 1]);
 });
 
+test('a mistyped option of EffectError is refused', () => {
+  expect(() => failing({ finale: true })).toThrow('has no option finale');
+  expect(() => failing({ final: 'true' })).toThrow('must be true or false');
+});
+
 test('maxAge comes before retryAfter', () => {
   const leader = emitted({ maxAge: 5000, onAbandoned: 'abandoned' });
   leader.end(settle(leader)[0], failing({ retryAfter: 60_000 }));

@@ -24,7 +24,10 @@ const definition = defineMachine({
       index: 'at',
       run({ jobs }, { key, row }, { emit, time }) {
         if (row.isReminder) emit.next(jobs.get('order'));
-        for (const input of row.inputs ?? [time]) emit.call(input);
+        for (const input of row.inputs ?? [
+          { time, dates: [new Date(time), new Date(time).toISOString()] },
+        ])
+          emit.call(input);
         jobs.delete(key);
       },
     },
@@ -77,11 +80,21 @@ test('a run that is about something else after a restore gets another key', () =
   original.tick();
   const [first, second] = [original, restored(original.chunks())].map((leader, customer) => {
     leader.command('enqueue', customer);
-    leader.command('schedule', [1, { customer }]);
+    leader.command('schedule', [1, { inputs: [customer] }]);
     leader.command('schedule', ['order', { at: null, customer }]);
     leader.command('schedule', [2, { isReminder: true, inputs: [] }]);
     leader.tick(10);
     return keysOf(leader);
   });
   expect(new Set([...first, ...second]).size).toBe(6);
+});
+
+test('a row that a result has changed only in the original keeps its key', () => {
+  const original = scheduled();
+  const [first, second] = [original, restored(original.chunks())].map((leader, paid) => {
+    leader.command('schedule', [1, { inputs: ['invoice'], paid }]);
+    leader.tick(10);
+    return keysOf(leader);
+  });
+  expect(second).toEqual(first);
 });

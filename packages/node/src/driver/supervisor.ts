@@ -109,6 +109,7 @@ export class TableSupervisor implements Supervisor {
   onHardStop(code: UserCode | null): void {
     this.hardStops += 1;
     this.#lastStopped = code;
+    if (code?.item !== undefined) this.#tracer?.ends?.suspect({ ...code, item: code.item });
     const handler = code === null ? 'Code of the machine' : describeCode(code.kind, code.name);
     const isReloading = this.#reloader.begin(code !== null && code.kind !== 'bookkeeping');
     const sentence = `${handler} was terminated by a hard stop, which skips finally blocks. It ran for too long, or the host paused this member.${isReloading ? RELOADS : ''}`;
@@ -137,7 +138,8 @@ export class TableSupervisor implements Supervisor {
       : (CONSEQUENCES[kind] ?? 'failed, and changed nothing');
     this.#log({
       type: 'MachineFailed',
-      handler: subject,
+      // The log is throttled by handler, and attempts that are retried must not crowd this one out.
+      handler: effect?.isLastAttempt ? `${subject}, last attempt` : subject,
       sentence: describeError(`${subject}${describeEffect(effect)} ${consequence}`, error),
     });
     // The error may quote rows, and problems are shown to anyone.

@@ -14,7 +14,13 @@ export interface CodeTracer {
   problems(): ReadonlyMap<string, string>;
   /** See `Supervisor.ends`. They are kept in `file`, and known from `begin` on. */
   readonly ends?:
-    | { readonly file: string; readonly list: readonly Work[]; set(list: readonly Work[]): void }
+    | {
+        readonly file: string;
+        readonly list: readonly Work[];
+        set(list: readonly Work[]): void;
+        /** This work counts as an end if the process ends soon. */
+        suspect(work: Work): void;
+      }
     | undefined;
 }
 

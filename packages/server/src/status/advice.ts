@@ -55,7 +55,7 @@ export function advice(
           .filter(isNew)
           .map(
             ({ code, sentence, rowKey }) =>
-              `${name} reports: ${sentence}${rowKey === undefined ? '' : ` ${code === 'WORK_HELD_BACK' ? 'It is held back for' : 'The row that failed last is'} ${rowKey}.`}`,
+              `${name} reports: ${sentence.replace('drop KEY', () => `drop ${rowKey ?? 'KEY'}`)}${rowKey === undefined ? '' : ` ${code === 'WORK_HELD_BACK' ? 'It is held back for' : 'The row that failed last is'} ${rowKey}.`}`,
           ),
       );
     }

@@ -5,6 +5,7 @@
  * random wherever the derived one might have been used before.
  */
 import { createHash } from 'node:crypto';
+import { decodeWritten, encodeValue } from '../../values/cbor.ts';
 import type { RowView } from '../rows/layout.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import type { Emitted } from './effects.ts';
@@ -25,8 +26,6 @@ export interface TimerRun {
   readonly deadline: number;
   /** The encoded key of the row, if the timer runs row by row. */
   readonly row: string | undefined;
-  /** The property of that row's table. */
-  readonly table: string | undefined;
 }
 
 /** The transaction that emits: a timer's run, or the command that gets the outcome of an effect. */
@@ -57,32 +56,36 @@ export function keysFor(
   transaction: Transaction,
   emitted: readonly Emitted[],
   origin: Origin | undefined,
+  time: number,
 ): string[] {
-  const hasReadOneRow = transaction.rowsUsed <= 1;
   const salt = origin && countersIn(transaction).get(SALT);
   const place = salt && 'timer' in origin ? takePlace(transaction, origin) : origin;
   if (!salt || !place) return emitted.map(() => crypto.randomUUID());
 
   const counts = new Map<string, number>();
   const count = (what: string): number => counts.set(what, (counts.get(what) ?? 0) + 1).get(what)!;
-  for (const { name } of emitted) count(name);
-  const row = 'timer' in origin && hasReadOneRow ? storedRowOf(transaction, origin) : undefined;
   const source = JSON.stringify([salt, 'timer' in origin ? origin.timer : '', place]);
+  const times = 'timer' in origin ? [time, origin.deadline] : [time];
   return emitted.map(({ name, input }) => {
-    // After a restore, the same place may be about something else. If the run has read only its
-    // row, that identifies its only effect of a name, even if the input holds the time. Otherwise
-    // only the input does.
-    const subject = row !== undefined && counts.get(name) === 1 ? row : input;
+    // After a restore, the same place may be about something else. The input is all that an effect
+    // knows, so it tells. The row does not, since results change it while effects are not paused.
+    const subject = encodeValue(withoutTimes(decodeWritten(input), times), 'input');
     const digest = hexDigest(source + JSON.stringify(name), subject);
-    const nth = count(` ${digest}`);
+    const nth = count(digest);
     return asUuid(nth === 1 ? digest : hexDigest(digest, String(nth)));
   });
 }
 
-/** The row as it was before the run. */
-function storedRowOf({ context }: Transaction, { table, row }: TimerRun): Uint8Array | undefined {
-  const declared = context.declarations.tables.find(({ property }) => property === table);
-  return declared && context.view.get(declared.layout.rows + row);
+/** A restored cluster runs a timer later than the original did, which may have been at its deadline. */
+function withoutTimes(value: unknown, times: readonly number[]): unknown {
+  const isTime = (time: number): boolean =>
+    value === time ||
+    (value instanceof Date && value.getTime() === time) ||
+    (typeof value === 'string' && value.endsWith('Z') && Date.parse(value) === time);
+  if (times.some(isTime)) return 'the time of the run';
+  if (Array.isArray(value)) return value.map((one) => withoutTimes(one, times));
+  if (!value || Object.getPrototypeOf(value) !== Object.prototype) return value;
+  return new Map(Object.entries(value).map(([key, one]) => [key, withoutTimes(one, times)]));
 }
 
 const hexDigest = (first: string, second: string | Uint8Array): string =>

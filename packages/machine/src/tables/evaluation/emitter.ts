@@ -176,7 +176,7 @@ export class Emitter {
     if (this.#emitted.length === 0) return;
     const { effect, call } = this.#call ?? {};
     const origin = effect === undefined ? this.#timerRun : { effect, command: call![0] };
-    const keys = keysFor(this.#transaction, this.#emitted, origin);
+    const keys = keysFor(this.#transaction, this.#emitted, origin, this.#time);
     // The result of an effect is exempt from the limit on waiting effects, since it removes one.
     addEffects(this.#transaction, this.#emitted, this.#time, effect === undefined, keys);
   }

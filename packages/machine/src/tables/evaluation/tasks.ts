@@ -43,8 +43,7 @@ export function timerTask(
   dueAt: number,
   row?: TimerRow,
 ): Task {
-  const table = spec.timers.get(name)?.rows?.table;
-  const origin = { timer: name, deadline: dueAt, row: row?.id, table };
+  const origin = { timer: name, deadline: dueAt, row: row?.id };
   const run: Task['run'] = (state, transaction) =>
     withTimerContext(spec, transaction, time, origin, (context) => {
       const timer = spec.timers.get(name)!;

@@ -193,15 +193,6 @@ export class Transaction {
     return [this.#fields?.value, ...this.#tables.values().map((rows) => rows.objects)];
   }
 
-  /** How many rows the handler has read or written. The fields count as one. */
-  get rowsUsed(): number {
-    const ofFields = this.#fields === null ? 0 : 1;
-    return this.context.declarations.tables.reduce(
-      (sum, table) => sum + (this.#tables.get(table)?.objects.length ?? 0),
-      ofFields,
-    );
-  }
-
   close(): void {
     this.#isOpen = false;
   }

@@ -10,6 +10,9 @@ import type { Origin } from './origins.ts';
 /** The oldest ends beyond this number are forgotten. */
 const MAX_ENDS = 1000;
 const CHECK_EVERY_MS = 1000;
+/** What a handler has allocated before its hard stop may exhaust the heap for this long. */
+const SUSPECT_MS = 20_000;
+const SUSPECT = 'stopped ';
 
 /** During a long run, this file names the running code. A second line may have its `Work`. */
 const runningFileIn = (directory: string): string => path.resolve(directory, 'running-handler');
@@ -54,6 +57,7 @@ export class Ends {
   list: readonly Work[] = [];
   readonly #directory: string;
   #watch: NodeJS.Timeout | undefined;
+  #suspicion: NodeJS.Timeout | undefined;
 
   constructor(directory: string) {
     this.#directory = path.resolve(directory);
@@ -63,21 +67,38 @@ export class Ends {
   /** Returns the code that was running when the last process ended, or ''. */
   load(): string {
     const [handler = '', ...last] = linesOf(runningFileIn(this.#directory));
-    this.set([...linesOf(this.file), ...last].flatMap(workIn).slice(-MAX_ENDS));
+    // A suspect is blamed only if no other work was running.
+    const lines = linesOf(this.file).map((line) =>
+      last.length === 0 && line.startsWith(SUSPECT) ? line.slice(SUSPECT.length) : line,
+    );
+    this.set([...lines, ...last].flatMap(workIn).slice(-MAX_ENDS));
     writeRunning(this.#directory, '');
     return handler;
   }
 
   set(list: readonly Work[]): void {
     this.list = list;
-    replaceFile(this.file, list.map(lineOf).join(''));
-    this.stop();
+    this.#save();
+    clearInterval(this.#watch);
     // An operator deletes the file to have all work tried again.
     if (list.length > 0 && existsSync(this.file))
       this.#watch = setInterval(() => existsSync(this.file) || this.set([]), CHECK_EVERY_MS);
   }
 
+  /** Call this after a hard stop. The work counts as an end if the process ends soon. */
+  suspect(work: Work): void {
+    this.#save(SUSPECT + lineOf(work));
+    this.#suspicion = setTimeout(() => this.#save(), SUSPECT_MS).unref();
+  }
+
+  #save(suspect = ''): void {
+    clearTimeout(this.#suspicion);
+    this.#suspicion = undefined;
+    replaceFile(this.file, this.list.map(lineOf).join('') + suspect);
+  }
+
   stop(): void {
     clearInterval(this.#watch);
+    if (this.#suspicion !== undefined) this.#save();
   }
 }
