@@ -121,6 +121,13 @@ describe('as on Node:', () => {
     return expectLikeNode(files, { env: { A: 'a' } });
   });
 
+  test('the files of a thread stay open if it does not track them', () =>
+    expectLikeNode(`import { once } from 'node:events'; import fs from 'node:fs'; import { Worker } from 'node:worker_threads';
+      const code = "require('worker_threads').parentPort.postMessage(require('fs').openSync('main.mjs'))";
+      const worker = new Worker(code, { eval: true, trackUnmanagedFds: false });
+      const [[fd]] = await Promise.all([once(worker, 'message'), once(worker, 'exit')]);
+      console.log(fs.fstatSync(fd).isFile());`));
+
   test.each(['main.mjs', 'main.mts'])('WebAssembly is imported by %s', (name) =>
     expectLikeNode({
       [name]: `import source compiled from './next.wasm';

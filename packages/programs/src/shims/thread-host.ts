@@ -21,6 +21,8 @@ export interface WorkerStart {
   readonly isText: boolean;
   readonly env: Record<string, string>;
   readonly args: readonly string[];
+  /** Whether the files that the thread has opened are closed when it ends. */
+  readonly closesFiles: boolean;
   /** Flags of Node. */
   readonly flags: readonly string[];
   /** Returns the values of `node:worker_threads` inside the thread. */

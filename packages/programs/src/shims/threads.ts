@@ -34,6 +34,7 @@ interface WorkerOptions {
   readonly stdin?: boolean;
   readonly stdout?: boolean;
   readonly stderr?: boolean;
+  readonly trackUnmanagedFds?: boolean;
   readonly transferList?: readonly unknown[];
 }
 
@@ -108,6 +109,7 @@ export function threadsOf(
         file: path,
         env,
         args: options.argv?.map(String) ?? [],
+        closesFiles: options.trackUnmanagedFds ?? true,
         flags: options.execArgv ?? [],
         exports: () => exports,
         output: (fd, text) => {

@@ -169,7 +169,7 @@ function throwIfFailed(error: unknown): void {
 
 export function fsOf(host: ThreadHost): object {
   for (const [name, shared] of CLASSES) watchShared(`fs.${name}`, shared);
-  if (host.worker !== null) {
+  if (host.worker?.closesFiles) {
     const { descriptors } = host.files;
     host.onEnd(() => descriptors.closeAllOf(host));
   }
