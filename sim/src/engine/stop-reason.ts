@@ -122,8 +122,10 @@ const isTrap = ({ called, file, owner }: Frame): boolean =>
   owner === 'seedraft' && (/\btrap\b/.test(called) || /[/\\]time[/\\]host\.[jt]s$/.test(file));
 
 /** Returns the first position in the user's code, or else the first outside our traps. */
-export function locationOf({ stack }: Error): string | null {
+export function locationOf({ name, stack }: Error): string | null {
   const frames = framesIn(stack).filter((frame) => !isTrap(frame));
-  const frame = frames.find(({ owner }) => owner === 'user') ?? frames[0];
+  const other =
+    name === 'AmbientAccess' ? frames.find(({ owner }) => owner === 'library') : frames[0];
+  const frame = frames.find(({ owner }) => owner === 'user') ?? other;
   return frame === undefined ? null : `${fileName(frame)}:${frame.position}`;
 }

@@ -10,9 +10,11 @@ export class AmbientAccess extends Error {
   readonly called: string;
   /** Whether it would have reached outside the simulation, as `fetch` does. */
   readonly isOutside: boolean;
+  /** The package that made the call, unless the user's own code did. */
+  readonly library: string | null;
 
   constructor(name: string, isOutside = false) {
-    const library = withAmbient(() => callingLibrary(withDeepStack(() => new Error())));
+    const library = runningLibrary();
     const by = library === null ? '' : `, by the package ${library}`;
     const remedy = isOutside
       ? 'a simulation reaches nothing real. Do I/O in an effect (docs/applications/effects.md) or in a client, and read fixed data while your file loads'
@@ -23,6 +25,7 @@ export class AmbientAccess extends Error {
     this.name = 'AmbientAccess';
     this.called = name;
     this.isOutside = isOutside;
+    this.library = library;
   }
 }
 
@@ -43,6 +46,9 @@ export function callingLibrary({ stack }: Error): string | null {
   const caller = framesIn(stack).find(({ owner }) => owner === 'user' || owner === 'library');
   return caller?.owner === 'library' ? packageAround(caller.file) : null;
 }
+
+export const runningLibrary = (): string | null =>
+  withAmbient(() => callingLibrary(withDeepStack(() => new Error())));
 
 /** What trapped functions return in place of throwing, by names such as `Date.now`. */
 export type Substitutes = (name: string) => ((...given: never[]) => unknown) | undefined;
@@ -92,6 +98,8 @@ export function withAmbient<T>(action: () => T): T {
 
 function refusal(called: string, isOutside: boolean): AmbientAccess {
   const refused = withDeepStack(() => new AmbientAccess(called, isOutside));
+  // A library may do without a clock or a timer, as a logger does without its throttle.
+  if (!isOutside && refused.library !== null) return refused;
   if (!access.isRunning && !access.isJudged) failLate(refused);
   else if (access.refused === null || (isOutside && !access.refused.isOutside))
     access.refused = refused;

@@ -1,6 +1,7 @@
 /** Functions that read the clock or randomness only for some arguments, or inside the engine. */
 import { type Bag, builtinModule, type HostFunction } from '../seal/host-objects.ts';
-import { access, isWatched, numberFrom } from './access.ts';
+import { access, isWatched, numberFrom, runningLibrary } from './access.ts';
+import { current } from './host.ts';
 
 /** `trapped` is the function with the usual trap, which always throws or takes a substitute. */
 export type Wrap = (original: HostFunction, called: string, trapped: HostFunction) => HostFunction;
@@ -25,7 +26,21 @@ const filling =
   (original, called) =>
     calling(original, (_, given) => [original, fill(given, () => numberFrom(clock, called))]);
 
-const withDate = filling('Date.now', ([date], now) => [date === undefined ? now() : date]);
+/**
+ * Luxon formats the current date only to check a zone. So where a run has no clock, a library gets
+ * a date that differs by years between hosts, and members differ if the text matters.
+ */
+function dateForLibrary(): number | undefined {
+  const { host, listener } = current;
+  if (host === null || !access.isRunning || access.substitutes?.('Date.now')) return undefined;
+  if (runningLibrary() === null) return undefined;
+  listener?.({ kind: 'time zone', called: 'the current date of Intl', trap: dateForLibrary });
+  return 1e12 + 1001 * host.offset;
+}
+
+const withDate = filling('Date.now', ([date], now) => [
+  date === undefined ? (dateForLibrary() ?? now()) : date,
+]);
 
 const withOption = (clock: string, at: number, key: string): Wrap =>
   filling(clock, (given, now) => {

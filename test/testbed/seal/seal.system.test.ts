@@ -8,6 +8,7 @@ import fs from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import vm from 'node:vm';
 import { simulate } from 'seedraft';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { GLOBALS, MODULES, namesIn, OUTSIDE_GLOBALS } from '../../../sim/src/seal/builtin-names.ts';
@@ -128,6 +129,35 @@ test.for(['tables', 'class', 'protocol'])(
     assertUntouched();
   },
 );
+
+test('a client that the config connects sends nothing of a handler, and keeps no process alive', async () => {
+  const { TARGET, assertUntouched } = await watchedTarget();
+  const cwd = temporaryFolder();
+  fs.writeFileSync(
+    path.join(cwd, 'config.mjs'),
+    `import net from 'node:net';
+    import { SUBJECTS } from ${JSON.stringify(path.join(import.meta.dirname, 'subjects.mjs'))};
+    const queue = [];
+    const socket = net.connect(${JSON.parse(TARGET).port}, '127.0.0.1', () => queue.forEach((one) => socket.write(one)));
+    export default SUBJECTS.tables(() => void (socket.connecting ? queue.push('x') : socket.write('x')));`,
+  );
+  const { code, stdout } = await runSeedraft(
+    { cwd },
+    ...'run machine --config config.mjs --seed 1'.split(' '),
+  );
+  expect([code, stdout]).toEqual([10, expect.stringContaining('net.Socket.write()')]);
+  assertUntouched();
+});
+
+test('a library may do without a timer, and format a date that it discards', () => {
+  const filename = '/project/node_modules/library/index.js';
+  const ending = (subject, code) =>
+    simulate(subject(vm.runInThisContext(code, { filename })), SHORT, 1).verdict;
+  const format = 'new Intl.DateTimeFormat("en", { timeZone: "UTC" }).format()';
+  expect(ending(SUBJECTS.tables, '() => { try { setTimeout(() => {}); } catch {} }')).toBe('pass');
+  expect(ending(SUBJECTS.replayed, `() => void ${format}`)).toBe('pass');
+  expect(ending(SUBJECTS.replayed, `() => ${format}`)).toBe('violation');
+});
 
 test('a class may use files in its own directory, and only there', () => {
   const [elsewhere, link] = [temporaryFolder(), path.join(temporaryFolder(), 'link')];

@@ -19,6 +19,7 @@ import { type Config, configOf, hasDefinition, systemOf, validateConfig } from '
 import { ruleWarnings } from './idle-rules.ts';
 import { loadOn, loadsDiffer, type Read, warningOf } from './load-reads.ts';
 import { type BundledConfig, locateConfig } from './locate.ts';
+import { settlingSockets } from './open-sockets.ts';
 import { ownSource } from './own-source.ts';
 import { powerWarnings } from './powers.ts';
 import { notingSecrets } from './secret-reads.ts';
@@ -122,7 +123,7 @@ export async function runBundle(
 
   const config = configOf(
     await notingSecrets({ file, module }, () =>
-      loadOn(host, reads, () => importDefault({ file, module }, instance)),
+      settlingSockets(() => loadOn(host, reads, () => importDefault({ file, module }, instance))),
     ),
   );
   const problem = await validateConfig(config);

@@ -175,7 +175,9 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
       const did =
         'cause' in given.thrown ? `failed with ${describeThrown(cause)}` : 'changed the state';
       const left = `returned, and then a promise that it had left behind ${did}`;
-      return { ...blamed({ ...given, location: null }, left), advice: `${NO_PROMISE}.` };
+      const finding = blamed({ ...given, location: null }, left);
+      // The refusal's own message has its remedy.
+      return cause instanceof AmbientAccess ? finding : { ...finding, advice: `${NO_PROMISE}.` };
     },
   },
   {

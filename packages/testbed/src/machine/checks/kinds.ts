@@ -14,7 +14,7 @@ export const TABLES: CheckedKind = {
   ambient: {
     consequence: '',
     advice:
-      'Commands, queries and the run() of a timer may use the clock and randomness, but no functions such as setTimeout. migrate, the at() of a timer, and index functions must depend on their arguments alone.',
+      'Commands, queries and the run() of a timer may use the clock and randomness, but no functions such as setTimeout. A library that does I/O belongs in an effect. migrate, the at() of a timer, and index functions must depend on their arguments alone.',
   },
   howToReject:
     "A member would answer MACHINE_ERROR and keep running. To refuse an operation, return reject('CODE').",

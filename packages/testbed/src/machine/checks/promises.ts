@@ -9,6 +9,9 @@ import { Transaction } from '../../../../machine/src/index.ts';
 /** A callback has failed with `cause`, or without one, has changed an object of the state. */
 export class LateCallback extends Error {}
 
+/** A test may fake the timers later. */
+const { setImmediate } = globalThis;
+
 let created: Promise<unknown>[] | null = null;
 let isHooked = false;
 
