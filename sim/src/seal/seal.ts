@@ -46,6 +46,12 @@ const BINDINGS: readonly (readonly [name: string, module: string, functions: Reg
   ['spawn_sync', 'child_process', /^spawn$/],
 ];
 
+/**
+ * Reading `WebSocket` loads this, which is slow and adds globals. Until something else has loaded
+ * it, the guards of sockets stop a WebSocket.
+ */
+const UNDICI = 'NativeModule internal/deps/undici/undici';
+
 /** A forked test talks to its runner through these. */
 const IPC = /^_?(send|disconnect)$/;
 
@@ -106,6 +112,7 @@ export function guardMembers(): void {
   for (const [owner, names, isAllowed] of shared() === null ? [] : MEMBERS) {
     const holder = objectAt(owner);
     for (const name of holder === undefined ? [] : namesIn(names))
-      guard(holder!, name, calledName(owner, name), isAllowed);
+      if (name !== 'WebSocket' || loaded?.includes(UNDICI))
+        guard(holder!, name, calledName(owner, name), isAllowed);
   }
 }

@@ -191,6 +191,18 @@ test('a class may use files in its own directory, and only there', () => {
   expect(fs.readdirSync(elsewhere)).toEqual([]);
 });
 
+test('the guards add no global, for which the main thread of fuzz would load a simulator too', async () => {
+  const imported = (file) => JSON.stringify(path.join(import.meta.dirname, '../../..', file));
+  const code = `import { globalState } from ${imported('packages/testbed/dist/config/global-state.js')};
+    import { setTraps } from ${imported('sim/dist/index.js')};
+    const before = globalState();
+    setTraps();
+    console.log(globalState() === before);`;
+  const program = path.join(temporaryFolder(), 'traps.mjs');
+  fs.writeFileSync(program, code);
+  expect((await runProgram(process.execPath, [program])).stdout).toBe('true\n');
+});
+
 test('each global of Node has its place in the table, and each harmless name exists', async () => {
   const print = 'console.log(Object.getOwnPropertyNames(globalThis).join(" "))';
   const program = path.join(temporaryFolder(), 'globals.mjs');
