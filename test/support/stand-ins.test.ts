@@ -40,6 +40,7 @@ test('two values of one format have the same stand-in, so no guess can be tested
 test.for([
   ['SESSION_SECRET', 'keyboard cat of mine', 'keyboard'],
   ['CONCERT_API_KEY', 'q7Zr2mXv9L', 'q7Zr'],
+  ['DIGEST_EMAIL_API_KEY', 'q7Zr2mXv9L', 'q7Zr'],
   ['SIGNING', 'q7Zr2mXv9LkT4bNw8YcH3dFs', 'q7Zr'],
   ['DATABASE_URL', 'postgres://shop:p%40ssw0rd@db/shop', 'ssw0rd'],
   ['HOOK', 'https://hooks.example/services/abcDEF789abcDEF789abc', 'abcDEF'],
@@ -60,7 +61,7 @@ test.for([
   ['SORT_KEY', 'created_at_desc'],
   ['TLS_KEY', 'certs/server1.key'],
   ['ADMIN_PASSWORD', 'x9T4kq2Lw7b'],
-  ['ADMIN_PASSWORD_HASH_HEX', '9f86d081884c7d659a2feaa0c55ad015'],
+  ['ADMIN_PWHASH_HEX', '9f86d081884c7d659a2feaa0c55ad015'],
   ['DATABASE_URL', `postgres://shop:\${DB_PASSWORD}@db/shop`],
   ['DB_PASSWORD', 'shop2024'],
 ])('%s=%s stays', ([name, value]) => {

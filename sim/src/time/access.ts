@@ -96,10 +96,12 @@ export function withAmbient<T>(action: () => T): T {
   }
 }
 
+const TIMER = /set(Timeout|Interval|Immediate)$/;
+
 function refusal(called: string, isOutside: boolean): AmbientAccess {
   const refused = withDeepStack(() => new AmbientAccess(called, isOutside));
-  // A library may do without a clock or a timer, as a logger does without its throttle.
-  if (!isOutside && refused.library !== null) return refused;
+  // A library may do without a timer, as a logger does without its throttle.
+  if (!isOutside && refused.library !== null && TIMER.test(called)) return refused;
   if (!access.isRunning && !access.isJudged) failLate(refused);
   else if (access.refused === null || (isOutside && !access.refused.isOutside))
     access.refused = refused;

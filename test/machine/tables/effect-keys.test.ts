@@ -25,7 +25,7 @@ const definition = defineMachine({
       run({ jobs }, { key, row }, { emit, time }) {
         if (row.isReminder) emit.next(jobs.get('order'));
         for (const input of row.inputs ?? [
-          { time, dates: [new Date(time), new Date(time).toISOString()] },
+          { time, dates: [Math.floor(time / 1000), new Date(time), new Date(time).toISOString()] },
         ])
           emit.call(input);
         jobs.delete(key);

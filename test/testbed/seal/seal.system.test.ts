@@ -155,6 +155,7 @@ test('a library may do without a timer, and format a date that it discards', () 
     simulate(subject(vm.runInThisContext(code, { filename })), SHORT, 1).verdict;
   const format = 'new Intl.DateTimeFormat("en", { timeZone: "UTC" }).format()';
   expect(ending(SUBJECTS.tables, '() => { try { setTimeout(() => {}); } catch {} }')).toBe('pass');
+  expect(ending(SUBJECTS.replayed, '() => { try { Date.now(); } catch {} }')).toBe('violation');
   expect(ending(SUBJECTS.replayed, `() => void ${format}`)).toBe('pass');
   expect(ending(SUBJECTS.replayed, `() => ${format}`)).toBe('violation');
 });

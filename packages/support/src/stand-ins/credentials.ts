@@ -9,7 +9,7 @@ import { isCredentialName, passwordsIn, type Secret } from '../secrets/spellings
  * `.env:3` is that of a line without a variable, as in a key of several lines.
  */
 const NO_CREDENTIAL =
-  /(^|_)(HASH(ED|ES)?|DIGEST|SALT|PEPPER|FINGERPRINT|CERT)(_|$)|PUBLIC|^DOTENV_|:\d+$/i;
+  /(HASH(ED|ES)?|SALT|PEPPER)(_|$)|(DIGEST|FINGERPRINT|CERT)$|PUBLIC|^DOTENV_|:\d+$/i;
 const PASSWORD = /PASS(WORD|WD|PHRASE)?$|_PWD?$/i;
 /** A server checks these passwords, or they are keys. Any other may have a stored hash. */
 const OF_SERVER =

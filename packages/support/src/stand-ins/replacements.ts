@@ -49,8 +49,9 @@ export class Replacements {
     for (const variable of fresh) {
       this.#seen.add(variable);
       if (staying.includes(variable.value)) continue;
-      // Other files must not change a stand-in, since they differ between checkouts.
-      const file = withSlashes(path.relative(root, variable.file ?? root));
+      // Other files must not change a stand-in, since they differ between checkouts. And CI may
+      // have a variable in its environment that a developer has in `.env`.
+      const file = withSlashes(path.relative(root, variable.file ?? path.join(root, '.env')));
       for (const [at, { name, value: written }] of credentialsIn(variable).entries()) {
         const value = variable.value.includes('://') ? percentDecoded(written) : written;
         if (!isDistinct({ name, value }) || staying.includes(value) || root.includes(value))

@@ -19,7 +19,7 @@ import { type Config, configOf, hasDefinition, systemOf, validateConfig } from '
 import { ruleWarnings } from './idle-rules.ts';
 import { loadOn, loadsDiffer, type Read, warningOf } from './load-reads.ts';
 import { type BundledConfig, locateConfig } from './locate.ts';
-import { settlingSockets } from './open-sockets.ts';
+import { keepingSockets, settlingSockets } from './open-sockets.ts';
 import { ownSource } from './own-source.ts';
 import { powerWarnings } from './powers.ts';
 import { notingSecrets } from './secret-reads.ts';
@@ -99,7 +99,9 @@ async function hostWarnings(
  * ```
  */
 export async function loadConfig(file: string | URL): Promise<Config> {
-  const loaded = await findConfig(file instanceof URL ? fileURLToPath(file) : file);
+  const loaded = await keepingSockets(() =>
+    findConfig(file instanceof URL ? fileURLToPath(file) : file),
+  );
   loadedFrom.set(loaded.config!, loaded);
   return loaded.config!;
 }

@@ -13,6 +13,18 @@ const CHANNEL = 'net.client.socket';
 const QUIET_MS = 100;
 const MAX_WAITS = 30;
 
+let keepers = 0;
+
+/** A program that loads a config may go on using its connections. A command must end. */
+export async function keepingSockets<T>(load: () => Promise<T>): Promise<T> {
+  keepers += 1;
+  try {
+    return await load();
+  } finally {
+    keepers -= 1;
+  }
+}
+
 /** Runs `load`, and waits for the handshakes that it has begun. Its sockets keep no process alive. */
 export async function settlingSockets<T>(load: () => Promise<T>): Promise<T> {
   const sockets = new Set<Socket>();
@@ -29,7 +41,7 @@ export async function settlingSockets<T>(load: () => Promise<T>): Promise<T> {
       await sleep(QUIET_MS);
       if (traffic() === before) break;
     }
-    for (const socket of sockets) socket.unref();
+    if (keepers === 0) for (const socket of sockets) socket.unref();
     return loaded;
   } finally {
     unsubscribe(CHANNEL, note);

@@ -2,6 +2,7 @@
  * A campaign's report, as a pure function of its records. `corpus merge` passes the records of all
  * shards, and `fuzz` those of its own.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { identityText } from '../../../../sim/src/index.ts';
 import { commandLine, EXIT } from '../../../support/src/index.ts';
 import { type DetailedFailure, listFailure } from '../campaign/failure-detail.ts';
@@ -131,12 +132,14 @@ function lacksOf(
 ): string[] {
   const finished = ends.filter(({ reason }) => reason !== 'interruption');
   const lacks = new Set<string>();
-  const cuts = new Map(
-    shards.map((one) => [JSON.stringify([one.whole, one.count, one.timeLimit]), one]),
-  );
-  for (const { whole, count, timeLimit = Infinity } of cuts.values()) {
+  const cuts = new Map(shards.map((one) => [JSON.stringify([one.whole, one.count]), one]));
+  for (const { whole, count } of cuts.values()) {
     for (let index = 1; index <= Math.min(count, SHARDS_NAMED); index += 1) {
       const seeds = seedsOfShard({ whole, index, count });
+      const starts = shards.filter(
+        (one) => one.index === index && one.count === count && isDeepStrictEqual(one.whole, whole),
+      );
+      const timeLimit = Math.max(...starts.map((one) => one.timeLimit ?? Infinity));
       const isOwnEnd = ({ first, last, reason, timeLimit: ranFor = 0 }: EndLine): boolean =>
         first === seeds.first && last === seeds.last && (reason !== 'time' || ranFor >= timeLimit);
       // Other commands may have run the seeds that the shard has left.

@@ -80,6 +80,7 @@ export function keysFor(
 function withoutTimes(value: unknown, times: readonly number[]): unknown {
   const isTime = (time: number): boolean =>
     value === time ||
+    value === Math.floor(time / 1000) ||
     (value instanceof Date && value.getTime() === time) ||
     (typeof value === 'string' && value.endsWith('Z') && Date.parse(value) === time);
   if (times.some(isTime)) return 'the time of the run';
