@@ -4,7 +4,7 @@ import { smoke } from '../tools/smoke.ts';
 
 test('sqlite', async () => {
   const { mistakes, faults, large } = (await smoke('sqlite', '--json')).json();
-  expect(mistakes).toEqual({ random: expect.stringMatching(/^S20 /) });
+  expect(mistakes).toEqual({ random: expect.stringMatching(/^S22 /) });
   expect(faults).toMatchObject({ kills: 1, databases: 4 });
   expect(faults.acknowledged).toBeGreaterThan(80);
   expect(large.megabytes).toBeGreaterThanOrEqual(3);

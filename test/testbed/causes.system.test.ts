@@ -3,6 +3,7 @@
  * little, and that output fits the terminal. Shrinking returns a result on time whatever the user's
  * code does, and the regression test that it writes compiles.
  */
+
 import {
   existsSync,
   mkdirSync,
@@ -23,6 +24,7 @@ import { runProgram, runSeedraft } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { importWithBug } from '../tools/planted.ts';
 import { withSomeSeed } from '../tools/seeds.ts';
+import { unguarded } from '../tools/unguarded.ts';
 import { shareSimulatorThread } from '../tools/warm-thread.ts';
 
 shareSimulatorThread();
@@ -243,7 +245,7 @@ test.each([
 
 test('shrinking ends with a saved result at Ctrl-C in a candidate that never returns', async () => {
   const how = project('interrupted', {
-    before: inCandidate("for (process.kill(process.pid, 'SIGINT'); ; );"),
+    before: inCandidate(`for (${unguarded("process.kill(process.pid, 'SIGINT')")}; ; );`),
   });
   const { code, stdout } = await runSeedraft(
     how,

@@ -2,6 +2,7 @@
  * Proves, for the command line: a finding of the search has a run folder that every command reads,
  * and a test that runs; shards add up; and a handler in which the fuzzer dies is named.
  */
+
 import { spawnSync } from 'node:child_process';
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -10,6 +11,7 @@ import { ROOT } from '../../mutants/root.ts';
 import { runSeedraft } from '../../tools/command.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { temporaryFolder } from '../../tools/members.ts';
+import { unguarded } from '../../tools/unguarded.ts';
 import { shareSimulatorThread } from '../../tools/warm-thread.ts';
 
 shareSimulatorThread();
@@ -113,10 +115,6 @@ test("a campaign with a file of results ends at a search's finding too", async (
   const { failures } = JSON.parse((await seedraft('corpus merge all.ndjson --json')).stdout);
   expect(failures.map(({ seed }) => seed)).toEqual(['1+search']);
 });
-
-/** Gets past the simulator's guards, as a native addon does. */
-const unguarded = (code) =>
-  `process.getBuiltinModule('node:async_hooks')[Symbol.for('seedraft.seal')].storage.exit(() => ${code})`;
 
 /** Ends the process as a fatal error of V8 does, after a while in the handler. */
 const ABORT = `Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5000);
