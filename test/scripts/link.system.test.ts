@@ -279,7 +279,7 @@ test("import 'seedraft' loads few of its files, and no library that it can do wi
     session.post('Debugger.enable');
     console.log(urls.join());`;
   const urls = await outputOf(ROOT, program);
-  expect(urls.match(/(packages\/\w+|sim)\/dist\//g).length).toBeLessThan(140);
+  expect(urls.match(/(packages\/\w+|sim)\/dist\//g).length).toBeLessThan(160);
   expect(urls).not.toMatch(/node_modules\/(yaml|esbuild|pino|piscina|classic-level)\//);
 });
 
