@@ -57,6 +57,8 @@ async function bundle(file: string, folder: string): Promise<Program> {
   const text = await bundleProgram(path.join(SOURCE, file), {
     sharedFrom: folder,
     plugins: [importsFrom(folder)],
+    // The loader of `machineFile` uses this, and is never called here.
+    define: { 'import.meta.resolve': 'undefined' },
     external: ['seedraft/programs', 'wasmoon-lua5.1', '@aws-sdk/client-s3', 'esbuild'],
   });
   return new Program(text, ['SEEDRAFT', 'MACHINE']);
