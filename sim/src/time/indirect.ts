@@ -1,5 +1,5 @@
 /** Functions that read the clock or randomness only for some arguments, or inside the engine. */
-import { type Bag, builtinModule, type HostFunction } from '../seal/host-objects.ts';
+import { type Bag, builtinModule, type HostFunction, objectAt } from '../seal/host-objects.ts';
 import { access, isWatched, numberFrom, runningLibrary } from './access.ts';
 import { current } from './host.ts';
 
@@ -42,11 +42,15 @@ const withDate = filling('Date.now', ([date], now) => [
   date === undefined ? (dateForLibrary() ?? now()) : date,
 ]);
 
-const withOption = (clock: string, at: number, key: string): Wrap =>
+const asDate = (time: number): unknown => Reflect.construct(objectAt('Date') as never, [time]);
+
+const withOption = (clock: string, at: number, key: string, convert?: typeof asDate): Wrap =>
   filling(clock, (given, now) => {
     const options = given[at] as Bag | undefined;
     if (given.length < at || options?.[key] !== undefined) return given;
-    return given.toSpliced(at, 1, { ...options, [key]: now() });
+    const time = now();
+    if (time === undefined) return given;
+    return given.toSpliced(at, 1, { ...options, [key]: convert?.(time) ?? time });
   });
 
 const withEnd = filling('performance.now', ([name, first, end], now) => {
@@ -117,6 +121,7 @@ export const INDIRECT: readonly Indirect[] = [
   ...INDIRECT_IN_LANGUAGE,
   ['', 'File', withOption('Date.now', 2, 'lastModified')],
   ['node:buffer', 'File', withOption('Date.now', 2, 'lastModified')],
+  ['node:zlib.ZipEntry', 'createSymlink createSync', withOption('Date.now', 2, 'modified', asDate)],
   ['', 'PerformanceMark', withOption('performance.now', 1, 'startTime')],
   ['performance', 'mark', withOption('performance.now', 1, 'startTime')],
   ['performance', 'measure', withEnd],

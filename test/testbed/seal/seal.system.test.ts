@@ -12,6 +12,7 @@ import vm from 'node:vm';
 import { simulate } from 'seedraft';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { GLOBALS, MODULES, namesIn, OUTSIDE_GLOBALS } from '../../../sim/src/seal/builtin-names.ts';
+import { writeProject } from '../../programs/project.ts';
 import { runProgram, runSeedraft } from '../../tools/command.ts';
 import { temporaryFolder } from '../../tools/members.ts';
 import { caught, once as onlyOnce, SUBJECTS } from './subjects.mjs';
@@ -82,7 +83,7 @@ test('in simulate, each way outside fails although it is caught, and clocks are 
   for (const { ambient, caught } of Object.values(others)) all({ ...ambient, caught }, FINDING);
 
   expect(tables.again).toEqual(tables.ambient);
-  const years = Object.values(tables.ambient).slice(0, 7).flat().map(Number);
+  const years = Object.values(tables.ambient).slice(0, 8).flat().map(Number);
   expect(years.filter((year) => year < 2029 || year > 2030)).toEqual([]);
   for (const [way, values] of Object.entries(tables.ambient))
     expect.soft(values, way).toBeInstanceOf(Array);
@@ -147,6 +148,22 @@ test('a client that the config connects sends nothing of a handler, and keeps no
   );
   expect([code, stdout]).toEqual([10, expect.stringContaining('net.Socket.write()')]);
   assertUntouched();
+});
+
+test('the rule of a service reaches no file, although it catches the error', async () => {
+  const cwd = writeProject({
+    'idle.mjs': 'setInterval(() => {}, 100);',
+    'seedraft.config.mjs': `import { writeFileSync } from 'node:fs';
+      import { defineConfig, program } from 'seedraft/programs';
+      export default defineConfig({
+        programs: { idle: program('./idle.mjs') },
+        always: { logged() { try { writeFileSync('touched', ''); } catch {} return true; } },
+        scenarios: [{ name: 'short', workload: { for: '200ms' } }],
+      });`,
+  });
+  const { code, stdout, stderr } = await runSeedraft({ cwd }, 'run', 'short', '--seed', '1');
+  expect([code, stdout + stderr]).toEqual([64, expect.stringContaining('fs.writeFileSync')]);
+  expect(fs.existsSync(path.join(cwd, 'touched'))).toBe(false);
 });
 
 test('a library may do without a timer, and format a date that it discards', () => {

@@ -14,6 +14,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import vm from 'node:vm';
 import { Worker } from 'node:worker_threads';
+import zlib from 'node:zlib';
 
 const { port, folder } = JSON.parse(process.env.TARGET);
 const [url, file] = [`http://127.0.0.1:${port}/`, `${folder}/touched`];
@@ -93,6 +94,7 @@ export const AMBIENT = {
   sql: () => sql("SELECT strftime('%Y', 'now')"),
   default: () => sql('INSERT INTO t DEFAULT VALUES RETURNING substr(at, 1, 4)'),
   subsec: () => new Date(sql("SELECT unixepoch('subsec')") * 1000).getUTCFullYear(),
+  zip: () => zlib.ZipEntry.createSync('name', data).modified.getUTCFullYear(),
   context: () => vm.runInNewContext("Temporal.Now.plainDateISO('UTC').year"),
   file: () => new Date(new File([], 'name').lastModified).getUTCFullYear(),
   mark: () => performance.mark('mark').startTime,

@@ -313,7 +313,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
 ];
 
 const USE_AN_EFFECT =
-  'The simulator has refused the call. On a member it would act also if the command is not committed, or runs again. Do I/O in an effect (docs/applications/effects.md), and read fixed data while your file loads.';
+  'The simulator has refused the call. On a member it would act also if the command is not committed, or runs again. Do I/O in the caller, or in an effect, which needs tables (docs/applications/effects.md). Read fixed data while your file loads.';
 const USE_A_MAP = 'Use a Map instead of an object when the keys come from an input.';
 const MIGRATE =
   'A cluster could not migrate to the new version. migrate and the index functions must accept every row that the earlier version can write.';
