@@ -2,6 +2,7 @@
  * Proves: ordinary programs with their npm libraries run deterministically by seed, and faults
  * affect them as they would in reality.
  */
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -173,4 +174,18 @@ describe('a program', () => {
       /real work that no seed can repeat: Timeout at test\/programs\/services\/real-timer\.ts:5:\d+/,
     );
   });
+});
+
+test('an HTTP server reads a connection once, also if an earlier run has sealed Node', () => {
+  const script = `
+    import http from 'node:http';
+    (await import('./sim/dist/index.js')).setTraps()();
+    const { replaceListeners } = await import('./packages/programs/dist/shims/net/http-server.js');
+    const server = new http.Server();
+    replaceListeners(server, 'connection');
+    console.log(server.listenerCount('connection'));`;
+  const options = { cwd: ROOT, encoding: 'utf8' } as const;
+  expect(execFileSync(process.execPath, ['--input-type=module', '-e', script], options)).toBe(
+    '1\n',
+  );
 });

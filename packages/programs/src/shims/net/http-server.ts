@@ -122,9 +122,14 @@ function startChecking(this: HttpServer): void {
   tracking.check = timers.set(check, this.connectionsCheckingInterval, true).unref();
 }
 
+/** Goes by position, since what `node:http` exports may be the seal's guard around the listener. */
+function removeNodesListener(server: EventEmitter, event: string): void {
+  server.removeListener(event, server.listeners(event).at(-1) as () => void);
+}
+
 /** Replaces the listener with which Node's constructor would start its own checks. */
 export function trackConnections(server: EventEmitter): void {
-  server.removeListener('listening', server.listeners('listening').at(-1) as () => void);
+  removeNodesListener(server, 'listening');
   server.on('listening', startChecking);
 }
 
@@ -144,7 +149,7 @@ export const CLOSING = {
 
 /** Call after Node's constructor. The server then serves the sockets of `event`. */
 export function replaceListeners(server: EventEmitter, event: string): void {
-  server.removeListener('connection', serve);
+  removeNodesListener(server, 'connection');
   server.on(event, connectionListener);
   trackConnections(server);
 }
