@@ -71,7 +71,7 @@ export function brokenRule({
   const failed = CHECKS.find(({ id }) => id === check);
   if (failed !== undefined) {
     const { id, kind } = failed;
-    const name = `${ruleDefinition(rule)!.name}${kind === 'efficiency' ? ' (efficiency)' : ''}`;
+    const name = `${failed.name ?? ruleDefinition(rule)!.name}${kind === 'efficiency' ? ' (efficiency)' : ''}`;
     return { id, name, definition: failed.definition, kind };
   }
 

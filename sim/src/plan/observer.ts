@@ -170,6 +170,8 @@ export interface Observer {
    * later check by an operator.
    */
   onFollowUp?(of: number): void;
+  /** @internal A step of a schedule has caused no event, as `wait 1s` and `stall n1` never do. */
+  onSilentStep?(step: string): void;
   /** The safety phase is over, and the liveness phase begins with these members. */
   onLiveness?(core: readonly MemberId[]): void;
   onEnd?(): void;

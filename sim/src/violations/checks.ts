@@ -15,6 +15,8 @@ export interface CheckDefinition {
   /** The rule that it belongs to, such as `S22`. */
   readonly rule: string;
   readonly kind: CheckKind;
+  /** Its title, where that of its rule would mislead. */
+  readonly name?: string;
   /** One sentence, shown with every violation and in the manual. */
   readonly definition: string;
 }
@@ -91,8 +93,14 @@ const DEFINITIONS = {
     'A leader starts an extra heartbeat round exactly when a read waits, and serves that read once a quorum has answered.',
   ),
 
-  'S22.error': safety('No error escapes from a member or from its state machine.'),
-  'S22.contract': safety("A member of a user's protocol keeps the contract of `defineProtocol`."),
+  'S22.error': {
+    name: 'No error escapes',
+    ...safety('No error escapes from a member or from its state machine.'),
+  },
+  'S22.contract': {
+    name: 'A member keeps its contract',
+    ...safety("A member of a user's protocol keeps the contract of `defineProtocol`."),
+  },
   'S22.livelock': safety(
     'Simulated time keeps advancing: no instant has more events than the plan allows, and no member asks for an immediate tick more often in a row than that.',
   ),

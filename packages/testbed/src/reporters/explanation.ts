@@ -46,6 +46,8 @@ const seconds = (micros: number): string => (micros / 1e6).toFixed(3);
 
 /** The width of explanations in files and pipes. */
 const WIDTH = 100;
+/** A schedule with more events is probably not shrunk. */
+const LONG_SCHEDULE = 100;
 
 /**
  * Formats the cause, the history of its subject, the other relevant events, and the rule. The
@@ -79,6 +81,10 @@ export function explanationText(explanation: Explanation, isVerbose = false): st
     add('Events that led to it:', stepTable(others, width, isVerbose));
   if (header.calls === undefined && past.leftOut > 0)
     sections.push(`${past.leftOut} less relevant events are not shown.`);
+  if (header.isSchedule && others.length > LONG_SCHEDULE)
+    sections.push(
+      'A schedule is shown whole. `shrink` removes the steps that the failure does not need.',
+    );
 
   const definition = recordedRule(header);
   if (definition !== undefined) {

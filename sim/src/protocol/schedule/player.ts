@@ -96,8 +96,12 @@ export class SchedulePlayer {
     this.#previous = step;
     // A step that breaks a rule throws, so it is listed first.
     this.performed.push(step);
+    const { choices, observers } = this.#world;
+    const { events } = choices;
     const isPerformed = this.#perform(step);
     if (!isPerformed) this.performed.pop();
+    else if (choices.events === events)
+      for (const observer of observers.silentStep) observer.onSilentStep(formatProtocolStep(step));
     this.#route(step);
     return isPerformed;
   }

@@ -63,7 +63,8 @@ class Search {
     if (keys.length === 0 || !isSame(value, this.#valueAt(step.member, whole))) return null;
     const path = whole.slice(0, whole.indexOf(keys.at(-1)!) + 1);
     const score = KEY * (keys.length + Number(mentions(this.#sentence, valueText(value))));
-    if (!path.some(isNumbered)) return { step, path, score };
+    // `entry 5 of term 3` is about that entry, and not about the member's `term`.
+    if (!path.some(isNumbered)) return this.#indexes.length > 0 ? null : { step, path, score };
 
     const values = this.#members.map((member) => this.#valueAt(member, path));
     const isCompared = values.length > 1;

@@ -35,7 +35,8 @@ export class ProtocolReasons extends EventReasons {
   /** The first event that brought a member one of these values. */
   readonly #firstNews: EventNumber;
 
-  constructor(recording: Recording) {
+  /** `scheduled` has the events that the steps of a schedule have caused. */
+  constructor(recording: Recording, scheduled: ReadonlySet<EventNumber>) {
     super(recording);
     const { header, messages } = recording;
     this.#identifiers = new Set(header.identifiers);
@@ -51,7 +52,9 @@ export class ProtocolReasons extends EventReasons {
     const operations = [
       ...relevantOperations(recording),
       ...failingOperations(recording),
-      ...recording.operations.filter(({ id }) => causes.has(id)),
+      ...recording.operations.filter(
+        ({ id, events }) => causes.has(id) || scheduled.has(events[0]!),
+      ),
     ];
     this.#operations = new Map(operations.map((one) => [one.id, one]));
     // Each step of a shrunk schedule is needed.

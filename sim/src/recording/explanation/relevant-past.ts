@@ -16,7 +16,8 @@ import { contextOf } from './context.ts';
 import type { EventReasons } from './event-reasons.ts';
 import { ProtocolReasons } from './protocol-reasons.ts';
 import { RaftReasons } from './raft-reasons.ts';
-import { decisive, type Reason } from './reason.ts';
+import { decisive, minor, type Reason } from './reason.ts';
+import { isFirstBoot, scheduledEvents, silentStepsBefore } from './scheduled.ts';
 import { StoreReasons } from './store-reasons.ts';
 
 export interface RelevantStep {
@@ -42,16 +43,24 @@ const LIMIT = 40;
 
 const BROKEN = 'here the rule is broken';
 
-/** Returns at most `limit` relevant steps, or none for a run that broke no rule. */
-export function relevantPast(recording: Recording, limit: number = LIMIT): RelevantPast {
-  const { violation, diagnosis } = recording.header;
+/**
+ * Returns the relevant steps, or none for a run that broke no rule. Unless there is a `limit`, all
+ * steps of a schedule are among them.
+ */
+export function relevantPast(recording: Recording, limit?: number): RelevantPast {
+  const { violation, diagnosis, protocol, rule } = recording.header;
   if (violation === null) return { steps: [], leftOut: 0 };
   const { steps = [], event: failing = violation, isComplete = false } = diagnosis ?? {};
 
-  const reasons = isComplete ? new Map<EventNumber, Reason>() : causesOf(recording, violation);
+  const scheduled = new Set(scheduledEvents(recording).map(({ number }) => number));
+  const isTraced = !isComplete || scheduled.size > 0;
+  const reasons = isTraced
+    ? causesOf(recording, violation, scheduled)
+    : new Map<EventNumber, Reason>();
   for (const { event, why } of steps) {
-    const known = reasons.get(event);
-    const reason = decisive(known === undefined ? why : `${known.why}; ${why}`);
+    const known = reasons.get(event)?.why;
+    // The reason for a protocol's event already tells its input and its changes.
+    const reason = decisive(known === undefined ? why : protocol ? known : `${known}; ${why}`);
     // The earliest steps are the first to be left out, and a fault comes before its effects.
     const isFault =
       isComplete &&
@@ -62,9 +71,21 @@ export function relevantPast(recording: Recording, limit: number = LIMIT): Relev
   const deadline = isComplete ? deadlineAfter(recording, failing) : [];
   for (const event of isComplete ? [failing] : [failing, violation]) {
     const why = [reasons.get(event)?.why ?? [], deadline].flat().join('; ');
-    reasons.set(event, { why: why || BROKEN, weight: Infinity });
+    // A history is judged after the run, so its wrong answer is not marked yet.
+    const isWrongAnswer = rule === 'LIN' && event === failing && isTraced;
+    const marked = isWrongAnswer ? `${BROKEN}: ${why}` : why;
+    reasons.set(event, { why: why ? marked : BROKEN, weight: Infinity });
   }
-  return heaviest(reasons, limit);
+  if (limit !== undefined) return heaviest(reasons, limit);
+
+  const kept = new Map(heaviest(reasons, LIMIT).steps.map((step) => [step.event, step]));
+  for (const [event, { why, weight }] of reasons) {
+    if (!scheduled.has(event)) continue;
+    const silent = silentStepsBefore(recording.events[event]!).map((step) => `"${step}"`);
+    const after = silent.length === 0 ? '' : `(after ${silent.join(', ')}) `;
+    kept.set(event, { event, why: after + why, weight });
+  }
+  return { steps: [...kept.values()].sort(byEvent), leftOut: reasons.size - kept.size };
 }
 
 /** A deadline passes without an event, and may do so long after the last one. */
@@ -78,9 +99,13 @@ function deadlineAfter({ header, events }: Recording, failing: EventNumber): str
 }
 
 /** Follows the violation back through messages, writes and elections. */
-function causesOf(recording: Recording, violation: EventNumber): Map<EventNumber, Reason> {
+function causesOf(
+  recording: Recording,
+  violation: EventNumber,
+  scheduled: ReadonlySet<EventNumber>,
+): Map<EventNumber, Reason> {
   const { isJudgedAtEnd } = recording.header;
-  const [events, reasons] = candidatesOf(recording);
+  const [events, reasons] = candidatesOf(recording, scheduled);
   const found = new Map<EventNumber, Reason>();
   for (const event of events) {
     const reason = reasons.of(event);
@@ -90,22 +115,32 @@ function causesOf(recording: Recording, violation: EventNumber): Map<EventNumber
   const last = found.get(violation);
   found.delete(violation);
   const broken = last === undefined ? BROKEN : `${BROKEN}: ${last.why}`;
-  const end = isJudgedAtEnd ? 'the last event; the rule is checked after it' : broken;
-  const steps = folded(found, reasons).set(violation, decisive(end));
-  return new Map([...contextOf(recording, [...steps.keys()]), ...steps]);
+  const step = scheduled.has(violation)
+    ? `${last?.why ?? recording.events[violation]!.what}; `
+    : '';
+  const end = isJudgedAtEnd ? `${step}the last event; the rule is checked after it` : broken;
+  const steps = folded(found, reasons, scheduled).set(violation, decisive(end));
+  const others = recording.events
+    .filter((event) => scheduled.has(event.number) && !isFirstBoot(event))
+    .map(({ number, what }) => [number, minor(what.trimEnd())] as const);
+  const context = contextOf(recording, [...steps.keys(), ...scheduled]);
+  return new Map([...others, ...context, ...steps]);
 }
 
 /** Returns the candidate events for an explanation, and the object that judges their relevance. */
-function candidatesOf(recording: Recording): [readonly RecordedEvent[], EventReasons] {
+function candidatesOf(
+  recording: Recording,
+  scheduled: ReadonlySet<EventNumber>,
+): [readonly RecordedEvent[], EventReasons] {
   const { protocol, about } = recording.header;
   // For a storage violation, only that member's own disk events matter.
   if (about.store !== undefined)
     return [recording.events, new StoreReasons(recording, about.store)];
 
-  const ofProtocol = protocol === undefined ? null : new ProtocolReasons(recording);
+  const ofProtocol = protocol === undefined ? null : new ProtocolReasons(recording, scheduled);
   const starts = [...startsOf(recording), ...(ofProtocol?.arrivals ?? [])];
   const past = new Set(causalPast(recording, ...starts));
-  const events = recording.events.filter(({ number }) => past.has(number));
+  const events = recording.events.filter(({ number }) => past.has(number) || scheduled.has(number));
   return [events, ofProtocol ?? new RaftReasons(recording, events)];
 }
 
@@ -113,9 +148,11 @@ function candidatesOf(recording: Recording): [readonly RecordedEvent[], EventRea
 function folded(
   found: ReadonlyMap<EventNumber, Reason>,
   reasons: EventReasons,
+  scheduled: ReadonlySet<EventNumber>,
 ): Map<EventNumber, Reason> {
   const kinds = new Map<string, EventNumber[]>();
   for (const [event, { why, kind, content = '' }] of found) {
+    if (scheduled.has(event)) continue;
     // Only the first reason describes the operation in full.
     const key = kind ?? reasons.shortened(why) + content;
     if (!kinds.has(key)) kinds.set(key, []);
@@ -163,12 +200,14 @@ function lastOfEach(events: readonly RecordedEvent[]): readonly EventNumber[] {
   return [...last.values()];
 }
 
+const byEvent = (one: RelevantStep, other: RelevantStep): number => one.event - other.event;
+
 /** Keeps the `limit` most important steps, and of equal ones the latest. */
 function heaviest(reasons: ReadonlyMap<EventNumber, Reason>, limit: number): RelevantPast {
   const steps = [...reasons]
     .map(([event, { why, weight }]) => ({ event, why, weight }))
     .sort((one, other) => other.weight - one.weight || other.event - one.event)
     .slice(0, limit)
-    .sort((one, other) => one.event - other.event);
+    .sort(byEvent);
   return { steps, leftOut: reasons.size - steps.length };
 }

@@ -58,6 +58,11 @@ export class EventNotes implements Observer {
     if (of >= 0) this.follows(of);
   }
 
+  onSilentStep(step: string): void {
+    const line = `after the step ${step}`;
+    this.at(this.moment.event + 1).push({ type: 'step', member: null, line, step });
+  }
+
   onEnd(): void {
     this.isOver = true;
   }
