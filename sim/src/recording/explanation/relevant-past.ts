@@ -50,7 +50,12 @@ const BROKEN = 'here the rule is broken';
 export function relevantPast(recording: Recording, limit?: number): RelevantPast {
   const { violation, diagnosis, protocol, rule } = recording.header;
   if (violation === null) return { steps: [], leftOut: 0 };
-  const { steps = [], event: failing = violation, isComplete = false } = diagnosis ?? {};
+  const {
+    steps = [],
+    subject = null,
+    event: failing = violation,
+    isComplete = false,
+  } = diagnosis ?? {};
 
   const scheduled = new Set(scheduledEvents(recording).map(({ number }) => number));
   const isTraced = !isComplete || scheduled.size > 0;
@@ -59,8 +64,9 @@ export function relevantPast(recording: Recording, limit?: number): RelevantPast
     : new Map<EventNumber, Reason>();
   for (const { event, why } of steps) {
     const known = reasons.get(event)?.why;
-    // The reason for a protocol's event already tells its input and its changes.
-    const reason = decisive(known === undefined ? why : protocol ? known : `${known}; ${why}`);
+    // The history of a protocol's state is told apart, and would repeat the event's changes.
+    const isRepeated = known !== undefined && protocol !== undefined && subject !== null;
+    const reason = decisive(isRepeated ? known : [known ?? [], why].flat().join('; '));
     // The earliest steps are the first to be left out, and a fault comes before its effects.
     const isFault =
       isComplete &&
@@ -69,7 +75,7 @@ export function relevantPast(recording: Recording, limit?: number): RelevantPast
   }
 
   const deadline = isComplete ? deadlineAfter(recording, failing) : [];
-  for (const event of isComplete ? [failing] : [failing, violation]) {
+  for (const event of new Set(isComplete ? [failing] : [failing, violation])) {
     const why = [reasons.get(event)?.why ?? [], deadline].flat().join('; ');
     // A history is judged after the run, so its wrong answer is not marked yet.
     const isWrongAnswer = rule === 'LIN' && event === failing && isTraced;
