@@ -1,6 +1,8 @@
 /** The actions that all search strategies take on the system under test, and its message pool. */
 
 import type { StreamDraw } from '../workloads/user-workload.ts';
+import { DiskLosses } from './disk-losses.ts';
+import { SlowLinks } from './slow-links.ts';
 import type { SearchTarget, SentMessage } from './target.ts';
 
 /** A set of members, with one bit for each. */
@@ -19,7 +21,7 @@ export type Strategy = (moves: Moves) => () => void;
 export class Moves {
   readonly target: SearchTarget;
   readonly draw: StreamDraw;
-  /** The messages that are neither delivered nor dropped, oldest first. */
+  /** The messages that can arrive next, oldest first. */
   readonly inTransit: SentMessage[] = [];
   /** The sender of the last message that was delivered. */
   lastSender = 0;
@@ -40,8 +42,11 @@ export class Moves {
    * The probability that a request is aimed at a member that accepts requests, such as a leader.
    */
   readonly #preference: number;
+  readonly #slowLinks: SlowLinks | null;
+  readonly #losses: DiskLosses | null;
 
-  constructor(target: SearchTarget, draw: StreamDraw) {
+  /** `length` is the number of steps of the run. */
+  constructor(target: SearchTarget, draw: StreamDraw, length: number, hasSlowLinks: boolean) {
     this.target = target;
     this.draw = draw;
     this.#history = Array.from({ length: target.size }, () => new Map());
@@ -49,6 +54,8 @@ export class Moves {
     this.#duplicates = draw.pick([0, 0, 0, 0, 0.1, 0.5]);
     this.#preference = draw.pick([0.3, 0.7, 0.9]);
     this.#mixUps = target.mayReorder ? draw.pick([0, 0, 0, 0.05, 0.2]) : 0;
+    this.#slowLinks = hasSlowLinks ? new SlowLinks(target.size, draw) : null;
+    this.#losses = target.mayLoseDisks ? new DiskLosses(draw, length) : null;
     this.#collect();
   }
 
@@ -157,7 +164,9 @@ export class Moves {
   }
 
   crash(member: number): void {
-    this.target.crash(member);
+    const { target } = this;
+    if (target.isRunning(member))
+      target.crash(member, this.#losses?.takesDisk(target.steps) ?? false);
     this.#collect();
   }
 
@@ -181,10 +190,23 @@ export class Moves {
     this.#collect();
   }
 
+  /** Whether a slow link has a message that is not in `inTransit` yet. */
+  get hasDelayed(): boolean {
+    return this.#slowLinks?.isEmpty === false;
+  }
+
   /**
-   * Trims `inTransit`. Call it only between moves, since strategies keep indexes into that list.
+   * Makes a strategy's move, and then does what happens under every strategy. That must wait for
+   * the end of the move, since strategies keep indexes into `inTransit`.
    */
-  dropOldest(): void {
+  make(move: () => void): void {
+    const { target } = this;
+    const before = target.steps;
+    move();
+    // A move without a step counts too, or an idle system would never get its delayed messages.
+    this.#slowLinks?.advance(Math.max(1, target.steps - before), this.inTransit);
+    if (this.#losses?.needsCrash(target.steps))
+      this.reboot(this.draw.chance(0.5) ? target.last.member : this.anyMember());
     const surplus = this.inTransit.length - this.#maxInTransit;
     if (surplus > 0) this.inTransit.splice(0, surplus);
   }
@@ -195,7 +217,7 @@ export class Moves {
     if (sent.length === 0) return;
     this.lastSentAt = this.target.steps;
     for (const message of sent) {
-      this.inTransit.push(message);
+      if (!this.#slowLinks?.delay(message)) this.inTransit.push(message);
       const byType = this.#history[message.to]!;
       const earlier = byType.get(message.type);
       if (earlier === undefined) byType.set(message.type, [message]);

@@ -24,6 +24,12 @@ const STRATEGIES: readonly Strategy[] = [
 ];
 
 /**
+ * The share of a strategy's runs that have slow links. `bareMajorities` has none, since it drops
+ * most messages that miss their exchange.
+ */
+const SLOW_LINKS = 0.4;
+
+/**
  * Limits how often a strategy is called per wanted step, since on an idle system a call may cause
  * no step at all.
  */
@@ -37,11 +43,13 @@ const MAX_SILENT_STEPS = 40;
 
 /** Takes about `length` steps on a target whose members have started. */
 export function takeSteps(target: SearchTarget, draw: StreamDraw, length: number): void {
-  const moves = new Moves(target, draw);
-  const move = draw.pick(STRATEGIES)(moves);
+  const strategy = draw.pick(STRATEGIES);
+  const hasSlowLinks = strategy !== bareMajorities && draw.chance(SLOW_LINKS);
+  const moves = new Moves(target, draw, length, hasSlowLinks);
+  const move = strategy(moves);
   for (let left = MAX_MOVES_PER_STEP * length; left > 0 && target.steps < length; left -= 1) {
-    move();
-    moves.dropOldest();
-    if (!target.hasClients && target.steps > moves.lastSentAt + MAX_SILENT_STEPS) return;
+    moves.make(move);
+    const isSilent = target.steps > moves.lastSentAt + MAX_SILENT_STEPS && !moves.hasDelayed;
+    if (!target.hasClients && isSilent) return;
   }
 }

@@ -26,6 +26,7 @@ export interface SearchTarget<Message extends SentMessage = SentMessage> {
   readonly roles?: readonly (readonly number[])[] | undefined;
   readonly hasClients: boolean;
   readonly mayReorder: boolean;
+  readonly mayLoseDisks?: boolean;
   /** The number of steps that members have taken. */
   readonly steps: number;
   readonly last: LastStep;
@@ -49,7 +50,8 @@ export interface SearchTarget<Message extends SentMessage = SentMessage> {
   /** Makes the member's oldest pending write durable. */
   persist(member: number): void;
   tick(member: number): void;
-  crash(member: number): void;
+  /** With `losesDisk`, the member also loses its disk, or a part of it. */
+  crash(member: number, losesDisk: boolean): void;
   restart(member: number): void;
   /** A client sends a new request or a retry. */
   request(member: number): void;

@@ -38,6 +38,7 @@ export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
   readonly roles: SearchTarget['roles'];
   readonly hasClients: boolean;
   readonly mayReorder: boolean;
+  readonly mayLoseDisks: boolean;
   readonly sent: Message[] = [];
   readonly last = { member: 0, kind: 0, isMoment: false };
   steps = 0;
@@ -71,6 +72,7 @@ export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
         : roles.map((all) => all.map((one) => world.names.indexOf(one)));
     this.hasClients = this.#clients !== null;
     this.mayReorder = may.reorder;
+    this.mayLoseDisks = may.losses.length > 0;
     world.earlyObserver = this;
     this.#player.onSent = this.#onSent;
   }
@@ -189,7 +191,7 @@ export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
     this.#player.take({ step: 'tick', member: this.#nameOf(member) });
   }
 
-  crash(position: number): void {
+  crash(position: number, losesDisk: boolean): void {
     const { fates, crashAll, crashWhileWriting, losses } = this.#may;
     const draw = this.#draw;
     const { name: member, disk } = this.#members[position]!;
@@ -203,8 +205,7 @@ export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
     const part = draw.integer(1, Math.max(1, records - 1));
     const amount = fate === 'dropped' ? 0 : fate === 'kept' ? Infinity : part;
     const hasCrashed = this.#player.take({ step: 'crash', member, amount });
-    if (hasCrashed && losses.length > 0 && draw.chance(0.3))
-      this.#player.take({ step: draw.pick(losses), member });
+    if (hasCrashed && losesDisk) this.#player.take({ step: draw.pick(losses), member });
   }
 
   restart(position: number): void {
