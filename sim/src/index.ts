@@ -12,6 +12,8 @@ export { type LevelFiles, SimulatedLevel } from './disk/leveldb.ts';
 export { createObjectDisk } from './disk/object.ts';
 export { Engine, LimitReached } from './engine/engine.ts';
 export type {
+  Fault,
+  FaultWorld,
   HandlerFault,
   Injected,
   RaftFaultWorld,
@@ -22,6 +24,7 @@ export { callbacks, runCallbacks } from './engine/late.ts';
 export type { Flight, Link } from './engine/link.ts';
 export { linkWaitText } from './engine/link-wait.ts';
 export { withConsole } from './engine/log-lines.ts';
+export { lacking, type Need, type Offer, refusalOf } from './engine/needs.ts';
 export { Network } from './engine/network.ts';
 export {
   isBrokenAfterLimit,
@@ -32,7 +35,6 @@ export {
 } from './engine/outcomes.ts';
 export { Process } from './engine/process.ts';
 export type { SimulatedPrograms } from './engine/programs.ts';
-export { isPrograms } from './engine/programs.ts';
 export type { RaceFinding, RaceReport, RaceStatement } from './engine/races.ts';
 export type { KnownCrash, PlayOptions, RunResult } from './engine/result.ts';
 export { type HandlerCount, type MissedFault, rangeOf } from './engine/result.ts';
@@ -62,12 +64,13 @@ export {
 } from './explore/exploration.ts';
 export { Atlas } from './faults/atlas.ts';
 export {
+  CLUSTER_FAULTS,
   classesOf,
-  DRAWN_FAULTS,
+  drawnClasses,
+  drawnFaults,
   FAULT_CLASSES,
   FAULTS,
   faultNamed,
-  faultsFor,
   KNOB_CLASSES,
 } from './faults/index.ts';
 export type {
@@ -165,7 +168,6 @@ export { TABLE_RULES } from './properties/table-rules.ts';
 export { lossLimitOf, maxDriftOf } from './protocol/assumptions.ts';
 export { MAX_VALUE_BYTES, tooLarge } from './protocol/carried.ts';
 export { checkAgainstModel } from './protocol/checked-history.ts';
-export { isProtocol } from './protocol/contract.ts';
 export { describeEvent } from './protocol/describe-event.ts';
 export type { Invocation } from './protocol/early-observer.ts';
 export { memberFailure } from './protocol/effects.ts';
@@ -243,11 +245,11 @@ export { withFound } from './run/found.ts';
 export type { RunOptions } from './run/run.ts';
 export { NO_COUNTS, Run, run } from './run/run.ts';
 export { withEveryCheck } from './run/sampled.ts';
+export { type Subject, subjectOf, subjectOfPlan } from './run/subject.ts';
 export {
   EVERYTHING,
   type Expected,
   expectedOf,
-  expectedOfPrograms,
   type Gap,
   missingFaults,
   namedGaps,
@@ -257,7 +259,7 @@ export {
 export { planToBriefScenario, withNames } from './scenario/brief.ts';
 export { calmSeed, patientSeed } from './scenario/calm.ts';
 export { CALM_NETWORK } from './scenario/defaults.ts';
-export { type PlanOptions, planOptionsOf, scenarioToPlan } from './scenario/draw-plan.ts';
+export { scenarioToPlan } from './scenario/draw-plan.ts';
 export { WHOLE_EXAMPLE } from './scenario/examples.ts';
 export { writtenFaultsOf } from './scenario/expand-faults.ts';
 export { kindNamed } from './scenario/fault-line.ts';

@@ -8,9 +8,9 @@ import { setV8Flags } from '../../packages/support/src/v8-flags.ts';
 import {
   defineScenario,
   type Protocol,
-  planOptionsOf,
   run,
   scenarioToPlan,
+  subjectOf,
 } from '../../sim/src/index.ts';
 import { loadProtocols } from '../soak/protocol-catalog.ts';
 import { median } from './rounds.ts';
@@ -39,7 +39,7 @@ function hunt(own: Protocol, search: Mode, root: string, limit: number): Hunt {
   const start = process.cpuUsage();
   let events = 0;
   for (let seed = 1; ; seed += 1) {
-    const result = run(scenarioToPlan(scenario, `${root}/${seed}`, planOptionsOf(own)), { own });
+    const result = run(scenarioToPlan(scenario, `${root}/${seed}`, subjectOf(own)), { own });
     const { user, system } = process.cpuUsage(start);
     const spent = (user + system) / 1e6;
     events += (result.searched ?? result).events;

@@ -4,7 +4,7 @@
  * meanings into the last column, which is kept.
  */
 import { expect, test } from 'vitest';
-import { NAMED_FAULTS } from '../../sim/src/faults/index.ts';
+import { FAULTS } from '../../sim/src/faults/index.ts';
 import { fieldOf, keysOf, metaOf } from '../../sim/src/scenario/schema-walk.ts';
 import { formatRatio } from '../../sim/src/time/units.ts';
 import { read } from './manual.ts';
@@ -18,7 +18,7 @@ const sectionOf = (name) =>
 const ROWS = /(?<=^\| parameter \| default \| meaning \|\n.*\n)(?:\|.*\n)*/m;
 
 test('the tables of parameters are current', async () => {
-  const current = NAMED_FAULTS.reduce((text, fault) => {
+  const current = FAULTS.reduce((text, fault) => {
     const section = sectionOf(fault.name);
     return text.replace(section, () => section.replace(ROWS, (rows) => rowsFor(fault, rows)));
   }, page);
@@ -26,22 +26,20 @@ test('the tables of parameters are current', async () => {
 });
 
 test('every fault has a table, and every parameter a meaning', () => {
-  expect(
-    NAMED_FAULTS.map(({ name }) => name).filter((name) => !ROWS.test(sectionOf(name))),
-  ).toEqual([]);
+  expect(FAULTS.map(({ name }) => name).filter((name) => !ROWS.test(sectionOf(name)))).toEqual([]);
   expect(page.match(/^\|.*\| +\|$/gm)).toBeNull();
 });
 
-function rowsFor({ schema, subject }, rows) {
+function rowsFor({ schema, main }, rows) {
   const meanings = new Map(
     [...rows.matchAll(/^\| \**`(\w+)`.* \| (.*) \|$/gm)].map(([, key, meaning]) => [key, meaning]),
   );
   const keys = keysOf(schema).toSorted(
-    (one, other) => Number(other === subject) - Number(one === subject),
+    (one, other) => Number(other === main) - Number(one === main),
   );
   return keys
     .map((key) => {
-      const name = key === subject ? `**\`${key}\`**` : `\`${key}\``;
+      const name = key === main ? `**\`${key}\`**` : `\`${key}\``;
       return `| ${name} | ${describeDefault(fieldOf(schema, key))}| ${meanings.get(key) ?? ''} |\n`;
     })
     .join('');

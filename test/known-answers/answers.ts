@@ -11,12 +11,12 @@ import {
   expandSeed,
   type Plan,
   type Protocol,
-  planOptionsOf,
   Randomness,
   type RunResult,
   run,
   type ScenarioInput,
   scenarioToPlan,
+  subjectOf,
 } from '../../sim/src/index.ts';
 import { ROOT } from '../mutants/root.ts';
 import { echo, hasty } from '../sim/counter-protocol.ts';
@@ -61,7 +61,7 @@ const CRASH: NonNullable<ScenarioInput['faults']> = [
 
 function protocolAnswer(own: Protocol, seed: string): string {
   const scenario = defineScenario({ name: 'protocol', swarm: 'all', faults: CRASH });
-  return runAnswer(run(scenarioToPlan(scenario, seed, planOptionsOf(own)), { own }));
+  return runAnswer(run(scenarioToPlan(scenario, seed, subjectOf(own)), { own }));
 }
 
 function scheduleAnswer({ cluster, steps, ...options }: Played, seed: string): string {

@@ -6,13 +6,13 @@
 import { defineModel } from 'seedraft/check';
 import { expect, test } from 'vitest';
 import { encodeRequest } from '../../packages/machine/src/index.ts';
-import { configOf, planOptions, systemOf } from '../../packages/testbed/src/config/define.ts';
+import { configOf, subjectOfConfig, systemOf } from '../../packages/testbed/src/config/define.ts';
 import { readScenario, run, scenarioToPlan } from '../../sim/src/index.ts';
 import { SHORT, seatsWith } from './fixtures.ts';
 
 function runWith(tested, scenario, options) {
   const config = configOf(tested);
-  const plan = scenarioToPlan(readScenario(scenario).scenario, '1', planOptions(config));
+  const plan = scenarioToPlan(readScenario(scenario).scenario, '1', subjectOfConfig(config));
   return run(plan, { own: systemOf(config), ...options });
 }
 

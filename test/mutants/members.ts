@@ -2,13 +2,14 @@
  * Runs whole members and their clients as `seedraft fuzz members` does, with or without a planted
  * bug.
  */
+
 import path from 'node:path';
 import type { ProgramsConfig } from 'seedraft/programs';
 import members from '../../packages/chaos/src/members/config.ts';
 import {
   bundleProgram,
   drive,
-  impossibleFaults,
+  lacksOf,
   MEMBER,
   machinesOf,
   Program,
@@ -22,6 +23,7 @@ import {
   ScenarioError,
   type ScenarioInput,
   scenarioToPlan,
+  subjectOf,
 } from '../../sim/src/index.ts';
 import { sourceWith } from './build.ts';
 import type { Planted } from './mutant.ts';
@@ -74,15 +76,13 @@ export async function membersWith(bug: Planted | null, ownClient?: string): Prom
     const { always = {}, eventually = {}, sometimes = {} } = config;
     const described = {
       machines: machinesOf(config).map(({ name }) => name),
-      without: impossibleFaults(machinesOf(config)),
+      lacks: lacksOf(config),
       rules: Object.keys({ ...always, ...eventually }),
       sometimes: Object.keys(sometimes),
     };
     const read = readScenario(scenario, described.machines);
     if (!read.ok) throw new ScenarioError(scenario.name, read.problems);
-    const plan = scenarioToPlan(read.scenario, `${seed}`, {
-      programs: described as never,
-    });
+    const plan = scenarioToPlan(read.scenario, `${seed}`, subjectOf(described as never));
     const system = new ProgramsSystem(plan, { config, programs }, {});
     const run = new Run(plan, {}, () => system);
     return { system, result: await drive(system.world, () => run.step()) };

@@ -2,11 +2,12 @@
  * Plants mistakes in examples/driver. Proves that the default campaign names the duty that each one
  * breaks, and that correct drivers pass, also with changes of members and with several groups.
  */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { loadConfig, simulate } from 'seedraft';
 import { expect, onTestFinished, test } from 'vitest';
-import { CHECKS, defineScenario, scenarioToPlan } from '../../sim/src/index.ts';
+import { CHECKS, defineScenario, scenarioToPlan, subjectOf } from '../../sim/src/index.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { plannerOf } from './recorded.ts';
 import { inThisThread } from './this-thread.ts';
@@ -267,10 +268,10 @@ test('a torn write and a rolling restart catch a driver that keeps appending aft
 });
 
 test('extra crashes are drawn only if crashes are enabled, and skip spared hosts', async () => {
-  const programs = { machines: ['a', 'b', 'c'], hasCores: true };
+  const programs = { machines: ['a', 'b', 'c'], lacks: [] };
   const drawn = (swarm) =>
     Array.from({ length: 30 }, (_, seed) =>
-      scenarioToPlan(defineScenario({ name: 'a', swarm }), `${seed}`, { programs }),
+      scenarioToPlan(defineScenario({ name: 'a', swarm }), `${seed}`, subjectOf(programs)),
     ).flatMap(({ faults }) => faults.map(({ fault }) => fault));
   expect(drawn('all')).toEqual(expect.arrayContaining(['crash-again', 'rolling-restart']));
   expect(drawn(['network', 'disk']).join()).not.toMatch(/crash|restart/);

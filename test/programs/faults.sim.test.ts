@@ -10,6 +10,7 @@ import {
   readScenario,
   run,
   scenarioToPlan,
+  subjectOf,
 } from '../../sim/src/index.ts';
 import { recorderOf } from './recorded.ts';
 
@@ -174,10 +175,10 @@ describe('plans', () => {
   });
 
   test('say when a cut strikes', () => {
-    const programs = { ...system, without: [] };
+    const programs = { ...system, lacks: ['cores'] };
     const scenario = defineScenario({ name: 'cuts', swarm: ['network'] });
     const cuts = Array.from({ length: 20 }, (_, seed) =>
-      scenarioToPlan(scenario, `${seed}`, { programs }),
+      scenarioToPlan(scenario, `${seed}`, subjectOf(programs)),
     )
       .flatMap(({ faults }) => faults)
       .filter(({ fault }) => fault === 'commit-cut' || fault === 'traffic-cut');

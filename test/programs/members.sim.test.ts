@@ -7,7 +7,12 @@ import { expect, test } from 'vitest';
 import members from '../../packages/chaos/src/members/config.ts';
 import { machineOf } from '../../packages/chaos/src/members/ports.ts';
 import { campaignOf } from '../../packages/programs/src/run/cluster-members.ts';
-import { checkAgainstModel, defineScenario, scenarioToPlan } from '../../sim/src/index.ts';
+import {
+  checkAgainstModel,
+  defineScenario,
+  scenarioToPlan,
+  subjectOf,
+} from '../../sim/src/index.ts';
 import { membersWith } from '../mutants/members.ts';
 import { PROGRAMS } from '../mutants/planted/programs.ts';
 import { noteSeed, seedsToTry } from '../tools/seeds.ts';
@@ -96,9 +101,9 @@ test.each(['mixed', 'restarts', 'cuts', 'joins'])('the scenario %s is short', as
 
 /** The first seed that draws this machine for a scenario. */
 function seedWith(name, kind) {
-  const programs = { machines: ['store-1', 'store-2', 'store-3'] };
+  const programs = { machines: ['store-1', 'store-2', 'store-3'], lacks: ['cores'] };
   const drawnBy = (seed) =>
-    campaignOf(scenarioToPlan(defineScenario({ name }), `${seed}`, { programs })).drawn;
+    campaignOf(scenarioToPlan(defineScenario({ name }), `${seed}`, subjectOf(programs))).drawn;
   return Array.from({ length: 50 }, (_, at) => at + 1).find(
     (seed) => machineOf(name, drawnBy(seed)) === kind,
   );
@@ -124,10 +129,10 @@ test.for([
 
 test('each long scenario takes the place of a short one for about one seed in twenty', () => {
   const { rare } = members;
-  const programs = { machines: ['store-1', 'store-2', 'store-3'], rare };
+  const programs = { machines: ['store-1', 'store-2', 'store-3'], lacks: ['cores'], rare };
   const mixed = defineScenario(scenarioNamed('mixed'));
   const plans = Array.from({ length: 400 }, (_, at) =>
-    scenarioToPlan(mixed, `${at}`, { programs }),
+    scenarioToPlan(mixed, `${at}`, subjectOf(programs)),
   );
   for (const { name } of rare.scenarios) {
     const { length } = plans.filter(({ scenario }) => scenario === name);

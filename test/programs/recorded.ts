@@ -1,14 +1,15 @@
 /** Records runs of a config with programs. */
+
 import path from 'node:path';
 import { loadConfig } from 'seedraft';
-import { readScenario, record, scenarioToPlan } from '../../sim/src/index.ts';
+import { readScenario, record, scenarioToPlan, subjectOf } from '../../sim/src/index.ts';
 import { assertStruck } from '../tools/struck.ts';
 
 export function plannerOf(system) {
   return (given: object, seed = 1) => {
     const read = readScenario({ name: 'test', ...given }, system.machines);
     if (!read.ok) throw new Error(JSON.stringify(read.problems));
-    return scenarioToPlan(read.scenario, String(seed), { programs: system });
+    return scenarioToPlan(read.scenario, String(seed), subjectOf(system));
   };
 }
 

@@ -2,12 +2,13 @@
  * Proves: clients and faults begin once the programs are ready, a slow starter is reached by most
  * operations under random faults, and a start that fails is repeated until it is hopeless.
  */
+
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { program } from '../../packages/programs/src/define.ts';
 import { validatePrograms } from '../../packages/programs/src/index.ts';
-import { planToScenario, readScenario, scenarioToPlan } from '../../sim/src/index.ts';
+import { planToScenario, readScenario, scenarioToPlan, subjectOf } from '../../sim/src/index.ts';
 import { assertStruck } from '../tools/struck.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { plannerOf } from './recorded.ts';
@@ -95,7 +96,7 @@ test('most operations reach a slow starter that random faults restart', async ()
   // Shrinking writes the drawn faults into a scenario.
   const at = results.findIndex(({ faults }) => faults['own:SIGTERM'] > 0);
   const printed = readScenario(planToScenario(plans[at]), system.machines).scenario;
-  const again = scenarioToPlan(printed, plans[at].seed, { programs: system });
+  const again = scenarioToPlan(printed, plans[at].seed, subjectOf(system));
   expect((await run(again)).hash).toBe(results[at].hash);
 });
 

@@ -5,6 +5,7 @@
  * Use `simulate` for clusters and servers, for stack traces, for rules that keep variables, and for
  * programs that change built-in objects. Only one run may be active at a time.
  */
+
 import { realpathSync } from 'node:fs';
 import path from 'node:path';
 import { loadConfig } from 'seedraft';
@@ -18,7 +19,13 @@ import {
 import { withUntested } from '../../packages/testbed/src/campaign/exercised.ts';
 import { layoutOf } from '../../packages/testbed/src/programs/project.ts';
 import { findScenarios, loadScenario } from '../../packages/testbed/src/scenarios.ts';
-import { type Plan, Run, type ScenarioInput, scenarioToPlan } from '../../sim/src/index.ts';
+import {
+  type Plan,
+  Run,
+  type ScenarioInput,
+  scenarioToPlan,
+  subjectOf,
+} from '../../sim/src/index.ts';
 
 /** `file` is a config in the root of its project. */
 export async function inThisThread(file: string) {
@@ -51,7 +58,7 @@ export async function inThisThread(file: string) {
       typeof scenario === 'string' ? [scenario, []] : [scenario.name, [scenario]];
     const active = { config: { ...config, scenarios }, bundle: null, words: [] };
     const parsed = loadScenario(findScenarios([name], active)[0]);
-    const plan = scenarioToPlan(parsed, String(seed), { programs: config.system });
+    const plan = scenarioToPlan(parsed, String(seed), subjectOf(config.system));
     return withUntested(parsed, plan, await run(plan));
   }
 

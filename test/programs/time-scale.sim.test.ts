@@ -12,7 +12,7 @@ import { TempProject } from '../tools/temp-project.ts';
 import { plannerOf } from './recorded.ts';
 import { inThisThread } from './this-thread.ts';
 
-const programs = { machines: ['a-1', 'b-1', 'c-1', 'd-1'], spared: ['d-1'] };
+const programs = { machines: ['a-1', 'b-1', 'c-1', 'd-1'], spared: ['d-1'], lacks: ['cores'] };
 const planOf = plannerOf(programs);
 const plansOf = (scenario) => Array.from({ length: 200 }, (_, seed) => planOf(scenario, seed));
 const isStretched = ({ workload }) => workload.timeScale > 1;

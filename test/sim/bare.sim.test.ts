@@ -10,10 +10,8 @@ import { scenarios } from 'seedraft/fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { estimateOf, UnitOrder } from '../../packages/testbed/src/campaign/order.ts';
 import { readPlan } from '../../packages/testbed/src/run-folder/plan-file.ts';
-import { BARE_FAULTS } from '../../sim/src/bare/nemesis.ts';
 import { faultNamed } from '../../sim/src/faults/index.ts';
-import { defineScenario, planOptionsOf, run, scenarioToPlan } from '../../sim/src/index.ts';
-import { expandSeed, Randomness } from '../../sim/src/time/random.ts';
+import { defineScenario, run, scenarioToPlan, subjectOf } from '../../sim/src/index.ts';
 import { MUTANTS } from '../mutants/mutants.ts';
 import { switchable } from '../mutants/switchable.ts';
 import { importWithBug } from '../tools/planted.ts';
@@ -255,17 +253,6 @@ test('what a scenario fixes is not drawn', () => {
   expect(faults.filter(({ fault }) => faultNamed(fault).group !== 'network')).toEqual([]);
 });
 
-test.each(BARE_FAULTS)('%s strikes bare cores', (fault) => {
-  withSomeSeed(fault, 1, (seed) => {
-    const calm = planOf(seed, { swarm: 'none', workload: { for: '2s' } });
-    const parameters = faultNamed(fault).draw(new Randomness(expandSeed(seed)).draw('test', 0));
-    const faults = [{ id: 0, at: 700_000, duration: 0, fault, parameters }];
-    const result = run({ ...calm, faults });
-    assertPass(result);
-    return result.missedFaults.length === 0;
-  });
-});
-
 test.each([
   { faults: [{ at: '1s', 'bit-rot': 'leader' }] },
   { search: 'steps' },
@@ -273,12 +260,12 @@ test.each([
   { cluster: { turn: '1ms' } },
   { workload: { kind: 'locks' } },
 ])('%j is refused', (fixed) => {
-  expect(() => planOf('1', fixed)).toThrow('needs whole members');
+  expect(() => planOf('1', fixed)).toThrow('remove "bare: true"');
 });
 
 test("a user's state machine is refused", () => {
   const own = counters();
-  const plan = scenarioToPlan(defineScenario(BARE), '1', planOptionsOf(own));
+  const plan = scenarioToPlan(defineScenario(BARE), '1', subjectOf(own));
   expect(run(plan, { own }).reason).toContain('--no-config');
   expect(() => scenarios({ bare: true, config: own })).toThrow('only the Raft core');
 });

@@ -3,6 +3,7 @@
  * checked against its own model; each kind of bug is found by a rule that names it; a wrong
  * workload or model is a usage error, never a finding; and all of it is deterministic.
  */
+
 import { defineModel, type Model } from 'seedraft/check';
 import { describe, expect, it } from 'vitest';
 import type { ApplyContext, StateMachine } from '../../packages/replica/src/index.ts';
@@ -15,6 +16,7 @@ import {
   type UserSystem,
   violation,
 } from '../../sim/src/index.ts';
+import { clusterPlanner } from '../../sim/src/scenario/draw-plan.ts';
 import { withSomeSeed } from '../tools/seeds.ts';
 import { type PlanOverrides, plainPlan, plannedFault } from './plans.ts';
 import { Counters, counters, countersModel } from './user-machines.ts';
@@ -62,7 +64,7 @@ describe('a correct machine', () => {
   it('passes under the swarm, and the same plan gives the same run', () => {
     const swarm = defineScenario({ name: 'swarm', swarm: 'all', workload: { for: '8s' } });
     for (const seed of ['1', '2']) {
-      const plan = scenarioToPlan(swarm, seed, { own: true });
+      const plan = scenarioToPlan(swarm, seed, clusterPlanner({}));
       expect(plan.workload.kind).toBe('own');
       const [one, two] = [runOwn({}, plan), runOwn({}, plan)];
       expect(one.verdict, one.sentence ?? one.reason ?? '').toBe('pass');

@@ -15,7 +15,6 @@ import {
   type Protocol,
   type ProtocolInput,
   type ProtocolPorts,
-  planOptionsOf,
   planToScenario,
   type RunOptions,
   readScenario,
@@ -24,6 +23,7 @@ import {
   sameFailureAs,
   scenarioToPlan,
   shrinkPlan,
+  subjectOf,
   violation,
 } from '../../sim/src/index.ts';
 import { reasonOf } from '../../sim/src/protocol/describe-event.ts';
@@ -42,7 +42,7 @@ const withMember = (
 
 function planOf(protocol: Protocol, scenario: ScenarioInput = { name: 'calm' }, seed = '1'): Plan {
   const short = { workload: { for: '4s' }, ...scenario } as ScenarioInput;
-  return scenarioToPlan(defineScenario(short), seed, planOptionsOf(protocol));
+  return scenarioToPlan(defineScenario(short), seed, subjectOf(protocol));
 }
 
 const runOf = (own: Protocol, scenario?: ScenarioInput, seed?: string, options: RunOptions = {}) =>
@@ -472,7 +472,7 @@ describe('the contract of a member', () => {
     const result = runOf(echo(), { name: 'raft', faults: [{ at: '1s', transfer: 'n2' }] });
     expect(result.verdict).toBe('mistake');
     expect(result.reason).toMatch(
-      /the fault transfer does not apply to a protocol; use one of network, /,
+      /^the fault transfer needs .*, which this run of a protocol lacks; remove the fault$/,
     );
   });
 

@@ -1,4 +1,5 @@
 /** Proves that the simulator and the node give a replica the same settings, and the same calls. */
+
 import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -8,6 +9,7 @@ import { nodeOptions } from '../../packages/server/src/serve/node-options.ts';
 import { mergeSettings } from '../../packages/server/src/serve/settings.ts';
 import { startMember } from '../../packages/server/src/start-member.ts';
 import { readScenario, run, scenarioToPlan } from '../../sim/src/index.ts';
+import { clusterPlanner } from '../../sim/src/scenario/draw-plan.ts';
 import { until } from '../tools/until.ts';
 
 /** A short run would never reach production's values of these. */
@@ -30,9 +32,9 @@ const SMALLER = [
   'effectGrace',
 ];
 const SYSTEMS = {
-  'the store': {},
-  'a class or a replayed definition': { own: true },
-  tables: { own: true, hasTables: true },
+  'the store': clusterPlanner(),
+  'a class or a replayed definition': clusterPlanner({}),
+  tables: clusterPlanner({ hasTables: true }),
 };
 
 function plansOf(swarm, system, length = 1000) {

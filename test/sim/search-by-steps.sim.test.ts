@@ -5,7 +5,7 @@
  */
 import { parseScenario } from 'seedraft';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { defineScenario, planOptionsOf, run, scenarioToPlan } from '../../sim/src/index.ts';
+import { defineScenario, run, scenarioToPlan, subjectOf } from '../../sim/src/index.ts';
 import { withFound } from '../../sim/src/run/found.ts';
 import { MUTANTS } from '../mutants/mutants.ts';
 import { switchable } from '../mutants/switchable.ts';
@@ -74,7 +74,7 @@ test('a few seeds pass, and reach changes of members, reads and snapshots', () =
 
 test("the search by steps refuses a user's state machine", () => {
   const own = counters();
-  expect(run(planOf('1', planOptionsOf(own)), { own })).toMatchObject({
+  expect(run(planOf('1', subjectOf(own)), { own })).toMatchObject({
     verdict: 'mistake',
     reason: expect.stringContaining('but not a machine or programs'),
   });

@@ -2,10 +2,12 @@
  * Simulated clusters of a class without `digest`, in the wrapper of a real member. The simulator's
  * own comparison of states is off, so only the members can notice a difference.
  */
+
 import { defineModel } from 'seedraft/check';
 import { hash64 } from '../../packages/codec/src/index.ts';
 import { GuardedClass } from '../../packages/node/src/index.ts';
 import { readScenario, run, scenarioToPlan } from '../../sim/src/index.ts';
+import { clusterPlanner } from '../../sim/src/scenario/draw-plan.ts';
 import { type Draw, drawFrom, one } from './draw.ts';
 
 type Balance = [name: string, amount: number];
@@ -180,7 +182,7 @@ export function runClass(seed: string, divergence: Divergence): ClassRun {
     swarm: isSound ? ['process', 'partition', 'clients'] : 'none',
   });
   if (!read.ok) throw new Error(read.problems[0]!.message);
-  const result = run(scenarioToPlan(read.scenario, seed, { own: true }), {
+  const result = run(scenarioToPlan(read.scenario, seed, clusterPlanner({})), {
     own: { ...checked, model, forRun: () => checked },
     // The rule would end the run before the culprit has stopped.
     rules: hasCulprit ? [] : ['S23'],

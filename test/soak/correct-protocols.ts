@@ -7,9 +7,9 @@ import { parseArgs } from 'node:util';
 import {
   defineScenario,
   type Protocol,
-  planOptionsOf,
   run,
   scenarioToPlan,
+  subjectOf,
 } from '../../sim/src/index.ts';
 import { loadProtocols } from './protocol-catalog.ts';
 
@@ -33,7 +33,7 @@ function check(name: string, protocol: Protocol, number: number): number {
   const without = [...(protocol.without ?? []), ...EXCLUSIONS[number % EXCLUSIONS.length]!];
   const own = { ...protocol, without };
   const seed = `${flags.root}/${number}`;
-  const result = run(scenarioToPlan(SWARM, seed, planOptionsOf(own)), { own });
+  const result = run(scenarioToPlan(SWARM, seed, subjectOf(own)), { own });
   total.seeds += 1;
   if (result.verdict === 'inconclusive') total.inconclusive += 1;
   else if (result.verdict !== 'pass') total.alarms += 1;

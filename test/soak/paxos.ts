@@ -3,7 +3,7 @@
  */
 import { parseArgs } from 'node:util';
 import { type ProtocolConfig, shrinkRun } from 'seedraft';
-import { defineScenario, planOptionsOf, run, scenarioToPlan } from '../../sim/src/index.ts';
+import { defineScenario, run, scenarioToPlan, subjectOf } from '../../sim/src/index.ts';
 import { PAXOS_MISTAKES, paxosWith } from './paxos-mistakes.ts';
 
 const { values: flags } = parseArgs({
@@ -31,7 +31,7 @@ function hunt({ protocol: own }: ProtocolConfig): string {
     seconds() < Number(flags.seconds) && failures.length < FAILURES;
     seed += 1
   ) {
-    const plan = scenarioToPlan(SWARM, `${seed}`, planOptionsOf(own));
+    const plan = scenarioToPlan(SWARM, `${seed}`, subjectOf(own));
     const result = run(plan, { own });
     if (result.rule !== null)
       failures.push({ plan, result, text: `seed ${seed} after ${seconds().toFixed(1)} s` });

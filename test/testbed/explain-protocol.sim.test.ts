@@ -14,7 +14,6 @@ import {
   defineProtocol,
   type Protocol,
   packRecording,
-  planOptionsOf,
   type Recording,
   readScenario,
   record,
@@ -23,6 +22,7 @@ import {
   type ScenarioInput,
   scenarioToPlan,
   stateAt,
+  subjectOf,
   unpackRecording,
   violation,
 } from '../../sim/src/index.ts';
@@ -34,7 +34,7 @@ const whys = (of: Recording) => relevantPast(of).steps.map(({ why }) => why);
 function recorded(own: Protocol, scenario: Omit<ScenarioInput, 'name'>, seed = '1'): Recording {
   const read = readScenario({ name: 'own', ...scenario });
   if (!read.ok) throw new Error(read.problems[0]?.message);
-  return record(scenarioToPlan(read.scenario, seed, planOptionsOf(own)), { own }).recording;
+  return record(scenarioToPlan(read.scenario, seed, subjectOf(own)), { own }).recording;
 }
 
 describe('a recording of a protocol', () => {

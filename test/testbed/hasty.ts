@@ -10,11 +10,11 @@ import {
   type Protocol,
   type ProtocolMember,
   type ProtocolPorts,
-  planOptionsOf,
   readScenario,
   record,
   run,
   scenarioToPlan,
+  subjectOf,
 } from '../../sim/src/index.ts';
 import { withSomeSeed } from '../tools/seeds.ts';
 
@@ -70,5 +70,5 @@ function planOf(seed: string): Plan {
     faults: [{ id: 2, at: '0ms', 'disk-error': { target: 'n1', restart: '100ms' } }],
   });
   if (!read.ok) throw new Error(read.problems[0]?.message);
-  return scenarioToPlan(read.scenario, seed, planOptionsOf(hastyProtocol));
+  return scenarioToPlan(read.scenario, seed, subjectOf(hastyProtocol));
 }

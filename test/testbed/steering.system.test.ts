@@ -1,6 +1,7 @@
 /**
  * `fuzz --learn` keeps the seeds that reach what others do not, and `fuzz --steer` runs them first.
  */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -10,7 +11,7 @@ import { coverageOf } from '../../packages/testbed/src/campaign/coverage.ts';
 import { Learner } from '../../packages/testbed/src/steering/learner.ts';
 import { newSeedsOf } from '../../packages/testbed/src/steering/new-seeds.ts';
 import { ranked } from '../../packages/testbed/src/steering/ranking.ts';
-import { defineScenario, scenarioToPlan } from '../../sim/src/index.ts';
+import { defineScenario, scenarioToPlan, subjectOf } from '../../sim/src/index.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { installZod } from '../tools/temp-project.ts';
 import { shareSimulatorThread } from '../tools/warm-thread.ts';
@@ -82,7 +83,7 @@ describe('a learner', () => {
 test.each(['none', 'all'] as const)('new seeds repeat no learned run, with swarm: %s', (swarm) => {
   const scenario = defineScenario({ name: 'short', swarm, workload: { for: '3s' } });
   const best = Array.from({ length: 20 }, (_, n) => `${2 * n}`);
-  const newSeed = newSeedsOf(scenario, {});
+  const newSeed = newSeedsOf(scenario, subjectOf());
   const seeds = Array.from({ length: 60 }, (_, n) => newSeed(best, n, `${n}`));
   const planOf = (seed: string) => JSON.stringify({ ...scenarioToPlan(scenario, seed), seed: '' });
   const known = new Set(best.map(planOf));

@@ -7,11 +7,7 @@ import { describe, expect, test } from 'vitest';
 import type { CampaignResult } from '../../packages/testbed/src/campaign/campaign.ts';
 import { CampaignTally } from '../../packages/testbed/src/campaign/tally.ts';
 import type { UnitVerdict } from '../../packages/testbed/src/campaign/unit.ts';
-import {
-  checkVacuity,
-  expectedFrom,
-  RARE_RUNS,
-} from '../../packages/testbed/src/campaign/vacuity.ts';
+import { checkVacuity, RARE_RUNS } from '../../packages/testbed/src/campaign/vacuity.ts';
 import { campaignVerdict, verdictExit } from '../../packages/testbed/src/campaign/verdict.ts';
 import {
   defineScenario,
@@ -21,8 +17,10 @@ import {
   knobClassesOf,
   NO_SUCCESS,
   scenarioToPlan,
+  subjectOf,
   VACUITY_RUNS,
 } from '../../sim/src/index.ts';
+import { clusterPlanner } from '../../sim/src/scenario/draw-plan.ts';
 import { unitResult } from './unit-results.ts';
 
 const FULL = { strictness: 'full', scenarios: [{ name: 'one' }] };
@@ -178,10 +176,10 @@ describe('vacuity', () => {
   test('requires of a custom machine only the faults that seeds draw for it', () => {
     const drawn = new Set<string>();
     for (let seed = 1; seed <= 200; seed += 1) {
-      const plan = scenarioToPlan(swarm, `${seed}`, { own: true });
+      const plan = scenarioToPlan(swarm, `${seed}`, clusterPlanner({}));
       for (const name of knobClassesOf(plan)) drawn.add(name);
     }
-    const { faults } = expectedFrom({ machine: () => null } as never);
+    const { faults } = subjectOf({ machine: () => null } as never).expected();
     expect(KNOB_CLASSES.filter((name) => faults.includes(name) !== drawn.has(name))).toEqual([]);
     expect(faults).not.toContain('state-rot');
   });
@@ -189,12 +187,14 @@ describe('vacuity', () => {
 
 test("a user's machine need not reach the situations that rely on a drill", () => {
   const point = 'a leader removed itself';
-  const { sometimes } = expectedFrom({ machine: () => null });
-  expect(expectedFrom(undefined).sometimes).toContain(`${point}, with the default settings`);
+  const { sometimes } = subjectOf({ machine: () => null }).expected();
+  expect(subjectOf(undefined).expected().sometimes).toContain(
+    `${point}, with the default settings`,
+  );
   expect(sometimes).not.toContain(`${point}, with the default settings`);
   expect(sometimes).toContain(point);
   for (const fault of ['reboots', 'interrupt']) {
-    expect(expectedFrom(undefined).faults).toContain(fault);
-    expect(expectedFrom({ machine: () => null }).faults).not.toContain(fault);
+    expect(subjectOf(undefined).expected().faults).toContain(fault);
+    expect(subjectOf({ machine: () => null }).expected().faults).not.toContain(fault);
   }
 });

@@ -15,9 +15,9 @@ import { recordRun } from '../../packages/testbed/src/report/record-run.ts';
 import type { ReportedRun } from '../../packages/viewer/src/index.ts';
 import {
   type Protocol,
-  planOptionsOf,
   readScenario,
   scenarioToPlan,
+  subjectOf,
   violation,
 } from '../../sim/src/index.ts';
 import { hastyPlan, hastyProtocol } from '../testbed/hasty.ts';
@@ -62,7 +62,7 @@ const evil: Protocol = {
 function evilRun(): ReportedRun {
   const read = readScenario({ name: 'evil', workload: { for: '1s' }, liveness: false });
   if (!read.ok) throw new Error(read.problems[0]?.message);
-  const plan = scenarioToPlan(read.scenario, '1', planOptionsOf(evil));
+  const plan = scenarioToPlan(read.scenario, '1', subjectOf(evil));
   return recordRun({ name: 'raw', plan, replay: EVIL }, evil).run;
 }
 
@@ -157,7 +157,7 @@ describe.skipIf(executablePath === null)('the page of a protocol', () => {
       faults: ['1s', '2s'].map((at) => ({ at, crash: 'leader', restart: '500ms' })),
       liveness: false,
     });
-    const plan = scenarioToPlan(scenario, '1', planOptionsOf(heavy));
+    const plan = scenarioToPlan(scenario, '1', subjectOf(heavy));
     const [light, shown] = [paxos.protocol, heavy].map(
       (own) => recordRun({ name: 'raw', plan, replay: '' }, own).run,
     );

@@ -1,12 +1,11 @@
 /**
  * Presents the real cluster as the world that the simulator's faults expect, so that the same fault
- * files choose targets, cut links and kill members in both. Faults that real processes do not
- * support are refused before a run (scenario.ts); if one is still called here, it throws, since
- * that is a bug.
+ * files choose targets, cut links and kill members in both.
  */
 
 import {
   currentVoters,
+  type FaultWorld,
   type MemberView,
   type NetworkKnobs,
   type Plan,
@@ -33,7 +32,9 @@ export interface WorldParts {
   readonly log: (message: string) => void;
 }
 
-export class ChaosWorld implements RaftFaultWorld {
+export class ChaosWorld
+  implements FaultWorld, Pick<RaftFaultWorld, 'wipe' | 'ask' | 'backUp' | 'tuneClients'>
+{
   readonly plan: Plan;
   readonly cluster: ChaosCluster;
   readonly operator: Operator;
@@ -188,24 +189,4 @@ export class ChaosWorld implements RaftFaultWorld {
     for (const timer of this.#timers) clearTimeout(timer);
     this.#timers.clear();
   }
-
-  // --- only in the simulator
-
-  isPersisting = (): boolean => false;
-  slow = (): never => onlySimulated('slow');
-  amnesia = (): never => onlySimulated('amnesia');
-  clockStep = (): never => onlySimulated('clock-step');
-  clockDrift = (): never => onlySimulated('clock-drift');
-  clockFreeze = (): never => onlySimulated('clock-freeze');
-  disk = (): never => onlySimulated('damage to disks');
-  setBack = (): never => onlySimulated('old-copy');
-  campaign = (): never => onlySimulated('campaign');
-  askMalformed = (): never => onlySimulated('mistaken-request');
-  hears = (): never => onlySimulated('peer-down');
-  spawn = (): never => onlySimulated('a member that joins without asking');
-  changeMembership = (): never => onlySimulated('a change that is not the operator’s');
-}
-
-function onlySimulated(what: string): never {
-  throw new Error(`only the simulator has ${what}; it should have been refused before the run`);
 }

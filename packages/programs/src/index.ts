@@ -15,13 +15,13 @@ export { drive } from './run/drive.ts';
 export type { HeldSocket } from './run/held-sockets.ts';
 export type { Copies } from './run/installed-files.ts';
 export {
-  impossibleFaults,
   MEMBER,
   machinesOf,
   mayServeMachine,
   memberBundleKey,
   validatePrograms,
 } from './run/machines.ts';
+export { lacksOf } from './run/offered-faults.ts';
 export { RealServers } from './run/real-servers.ts';
 export { ProgramRecorder } from './run/recording/recorder.ts';
 export { ProgramsSystem } from './run/system.ts';

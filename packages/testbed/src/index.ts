@@ -44,7 +44,7 @@ export {
   type MachineConfig,
   machineSystemOf,
   type ProtocolConfig,
-  planOptions,
+  subjectOfConfig,
   systemOf,
   validateConfig,
 } from './config/define.ts';
@@ -58,7 +58,7 @@ export {
   runBundle,
   warningsOf,
 } from './config/load.ts';
-export { CONFIG_FILE, findDefaultConfig, locateConfig, subjectOf } from './config/locate.ts';
+export { CONFIG_FILE, findDefaultConfig, locateConfig, testedName } from './config/locate.ts';
 export { campaignLine, FORMAT_WITHOUT_SHARDS } from './corpus/identity.ts';
 export { judge } from './corpus/judge.ts';
 export { type CorpusLine, isTorn, parseLine } from './corpus/line.ts';

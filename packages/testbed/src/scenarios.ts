@@ -23,7 +23,7 @@ import {
 } from '../../support/src/index.ts';
 import type { ScenarioSource } from './campaign/task.ts';
 import type { JudgedScenario } from './campaign/waivers.ts';
-import { type Config, fixedMembers, hasDefinition, planOptions } from './config/define.ts';
+import { type Config, fixedMembers, hasDefinition, subjectOfConfig } from './config/define.ts';
 import { type ActiveConfig, NO_CONFIG } from './config/load.ts';
 import { operationNames } from './machine/workload.ts';
 import { parseScenario, type ScenarioFile } from './scenario-file.ts';
@@ -246,6 +246,7 @@ export function judgedScenarios(
   sources: readonly ScenarioSource[],
   config: Config | null | undefined,
 ): JudgedScenario[] {
+  const subject = subjectOfConfig(config);
   return sources.map((source) => {
     const scenario = loadScenario(source);
     const { name, waive } = scenario;
@@ -255,8 +256,8 @@ export function judgedScenarios(
       name,
       ...(waive && { waive }),
       isOneOfShipped,
-      hasSearch: hasSearch(scenario, planOptions(config)),
-      hasRare: planOptions(config).programs?.rare?.insteadOf === name,
+      hasSearch: hasSearch(scenario, subject),
+      hasRare: subject.kind === 'programs' && subject.programs.rare?.insteadOf === name,
     };
   });
 }

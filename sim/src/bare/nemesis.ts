@@ -11,7 +11,6 @@ import {
 } from '../../../packages/core/src/index.ts';
 import type { ClientRequest } from '../../../packages/replica/src/index.ts';
 import { Injector } from '../engine/injector.ts';
-import type { HeldCopy } from '../engine/network.ts';
 import { faultNamed } from '../faults/index.ts';
 import { currentVoters } from '../faults/target.ts';
 import type { ClientOperation, CrashFate, DiskFault, MemberView } from '../plan/observer.ts';
@@ -22,18 +21,6 @@ import type { Draw } from '../time/random.ts';
 import type { BareMember } from './member.ts';
 import { BareOldCopies } from './old-copies.ts';
 import type { BareWorld } from './world.ts';
-
-/**
- * The faults that work when members are only Raft cores. The others need something that such a run
- * lacks: the rest of a member, its storage engine, clients, or an operator who retries.
- */
-export const BARE_FAULTS: readonly string[] = [
-  ...['network', 'clog', 'swizzle', 'hold', 'late-messages', 'partition'],
-  ...['crash', 'crash-all', 'reboots', 'pause', 'peer-down', 'slow', 'campaign'],
-  ...['clock-drift', 'clock-step', 'clock-freeze', 'disk-stall', 'disk-slow', 'old-copy'],
-  ...['add', 'remove', 'promote', 'demote', 'reconfigure', 'joint-change'],
-  ...['concurrent-changes', 'transfer', 'snapshot'],
-];
 
 export class BareNemesis extends Injector<BareMember> implements LivenessHost {
   readonly draw: Draw;
@@ -81,9 +68,6 @@ export class BareNemesis extends Injector<BareMember> implements LivenessHost {
   }
   isPersisting(id: MemberId): boolean {
     return this.#world.member(id).disk.pending.length > 0;
-  }
-  copyMessages(id: MemberId, take: (copy: HeldCopy) => void): () => void {
-    return this.#world.network.copyMessages(id, take);
   }
   campaign(id: MemberId): void {
     this.#world.member(id).request((at) => ({ type: 'Campaign', at }));
@@ -142,12 +126,6 @@ export class BareNemesis extends Injector<BareMember> implements LivenessHost {
   setBack(id: MemberId, age: Micros): boolean {
     this.#oldCopies.setBack(this.#world.member(id), age);
     return true;
-  }
-  amnesia(): never {
-    throw new Error('bare cores cannot lose their disks');
-  }
-  tuneClients(): never {
-    throw new Error('bare cores have no clients');
   }
 
   // --- the last phase

@@ -1,6 +1,6 @@
 /**
- * The interface of a fault. Each fault is a file in faults/ with a name, a schema for its
- * parameters, a function that draws them from a seed, and one that injects it. faults/index.ts
+ * The interface of a fault. Each fault is a file in faults/ with a name, its needs, a schema for
+ * its parameters, a function that draws them from a seed, and one that injects it. faults/index.ts
  * lists all faults.
  */
 
@@ -12,6 +12,7 @@ import type { NetworkKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
 import type { Text } from '../violations/text.ts';
+import type { Needy } from './needs.ts';
 import type { HeldCopy } from './network.ts';
 
 export type FaultGroup =
@@ -42,8 +43,8 @@ export type Evidence = 'corrupt' | 'disputed' | 'outvoted' | 'diverged';
 export const CLIENTS = 0;
 
 /**
- * The actions that faults can use in any simulation. Each returned function undoes its action, and
- * may be called repeatedly. RaftFaultWorld adds those that need a Raft cluster.
+ * The actions that faults can use on any subject. Each returned function undoes its action, and
+ * may be called repeatedly.
  */
 export interface FaultWorld extends WorldView {
   /**
@@ -75,11 +76,6 @@ export interface FaultWorld extends WorldView {
    * order.
    */
   clog(from: MemberId, to: MemberId, types?: readonly string[]): () => void;
-  /**
-   * @internal Passes a copy of each message from or to this member to `take`. Only a simulated
-   * network supports this.
-   */
-  copyMessages?(id: MemberId, take: (copy: HeldCopy) => void): () => void;
   /** False if more members would then be down than the system assumes. Absent if all may be. */
   mayCrash?(id: MemberId): boolean;
   crash(id: MemberId, disk: 'kept' | 'dropped' | 'torn' | 'drawn'): void;
@@ -92,22 +88,6 @@ export interface FaultWorld extends WorldView {
    * Pauses the member. When it resumes, its timers fire in a burst and it handles waiting messages.
    */
   pause(id: MemberId): () => void;
-  /** Makes each step of the member take `delay` longer. */
-  slow(id: MemberId, delay: Micros): () => void;
-  /**
-   * Restarts with the old id and flags on an empty disk. A Raft member must refuse this
-   * (MEMBER_WIPED).
-   */
-  amnesia(id: MemberId): void;
-  clockStep(id: MemberId, forward: Micros): void;
-  /** Sets the rate error in ppm. */
-  clockDrift(id: MemberId, ppm: number): () => void;
-  clockFreeze(id: MemberId): () => void;
-  /**
-   * Injects a disk fault. Returns false if too few intact copies would remain, or there was nothing
-   * to damage.
-   */
-  disk(id: MemberId, fault: DiskFault): boolean;
   /** Runs an action later, also if members crash before. */
   after(delay: Micros, action: () => void): void;
   /**
@@ -115,14 +95,6 @@ export interface FaultWorld extends WorldView {
    * otherwise runs `otherwise`.
    */
   when(predicate: () => boolean, within: Micros, action: () => void, otherwise?: () => void): void;
-  /** Starts a user-defined fault at this member, or sends it a signal. Absent if it takes neither. */
-  strike?(id: MemberId, fault: string): () => void;
-  /** @internal Makes the handlers of a member slow. Absent unless the system is a Raft cluster. */
-  slowHandlers?(id: MemberId, fault: HandlerFault): () => void;
-  /** True while a write of this member is in progress. */
-  isPersisting(id: MemberId): boolean;
-  /** Changes the rate of client operations, in ppm of the planned one; 0 pauses all clients. */
-  tuneClients(ratePpm: number): () => void;
   /** Wraps a callback that the system calls, so that what it reports counts for this fault. */
   postponed<Given>(action: (given: Given) => void): (given: Given) => void;
   /** Reports the effect of a postponed part of a fault, with the classes that it counts for. */
@@ -139,10 +111,38 @@ export interface FaultWorld extends WorldView {
   readonly impaired: readonly MemberId[];
 }
 
-/**
- * Actions that need a Raft cluster: for the groups `raft` and `membership`, and for replaced disks.
- */
-export interface RaftFaultWorld extends FaultWorld {
+/** Actions that only some subjects have. A fault that uses one says so in its `needs`. */
+export interface SimulatedWorld extends FaultWorld {
+  /** Passes a copy of each message from or to this member to `take`. */
+  copyMessages(id: MemberId, take: (copy: HeldCopy) => void): () => void;
+  /** Makes each step of the member take `delay` longer. */
+  slow(id: MemberId, delay: Micros): () => void;
+  /**
+   * Restarts with the old id and flags on an empty disk. A Raft member must refuse this
+   * (MEMBER_WIPED).
+   */
+  amnesia(id: MemberId): void;
+  clockStep(id: MemberId, forward: Micros): void;
+  /** Sets the rate error in ppm. */
+  clockDrift(id: MemberId, ppm: number): () => void;
+  clockFreeze(id: MemberId): () => void;
+  /**
+   * Injects a disk fault. Returns false if too few intact copies would remain, or there was nothing
+   * to damage.
+   */
+  disk(id: MemberId, fault: DiskFault): boolean;
+  /** Starts a user-defined fault at this member, or sends it a signal. */
+  strike(id: MemberId, fault: string): () => void;
+  /** True while a write of this member is in progress. */
+  isPersisting(id: MemberId): boolean;
+  /** Changes the rate of client operations, in ppm of the planned one; 0 pauses all clients. */
+  tuneClients(ratePpm: number): () => void;
+}
+
+/** Actions that need a Raft cluster. */
+export interface RaftFaultWorld extends SimulatedWorld {
+  /** Makes the handlers of a member slow. */
+  slowHandlers(id: MemberId, fault: HandlerFault): () => void;
   /**
    * Crashes the member and deletes its disk. The id never answers again; after `rejoinAfter`, a new
    * member asks to join as a learner.
@@ -165,21 +165,19 @@ export interface RaftFaultWorld extends FaultWorld {
   askMalformed(id: MemberId, request: ClientRequest): void;
   /** Copies the member's state, with a pause between pieces. */
   backUp(id: MemberId, pause: Micros): void;
-  /** @internal Returns a function that resumes them. */
-  pauseSwitches?(switches: readonly Switch[], onPaused: () => void): () => void;
+  /** Returns a function that resumes them. */
+  pauseSwitches(switches: readonly Switch[], onPaused: () => void): () => void;
+  /** Freezes the clients. Returns a function that resumes them, or undefined on failure. */
+  freezeClients(forgetsConnections: boolean): (() => void) | undefined;
   /**
-   * @internal Freezes the clients. Returns a function that resumes them, or undefined on failure.
-   */
-  freezeClients?(forgetsConnections: boolean): (() => void) | undefined;
-  /**
-   * @internal Gives a member evidence against its state. Returns a function that ends it, or null if
+   * Gives a member evidence against its state. Returns a function that ends it, or null if
    * the member cannot get that evidence now.
    */
-  mislead?(id: MemberId, kind: Evidence): (() => void) | null;
-  /** @internal Leaves an order to accept its state in the member's data directory. */
-  acceptState?(id: MemberId): void;
-  /** @internal See faults/state-limit.ts. Returns null if the member does not run. */
-  limitState?(id: MemberId, of: 'state' | 'heap' | 'disk'): (() => void) | null;
+  mislead(id: MemberId, kind: Evidence): (() => void) | null;
+  /** Leaves an order to accept its state in the member's data directory. */
+  acceptState(id: MemberId): void;
+  /** See faults/state-limit.ts. Returns null if the member does not run. */
+  limitState(id: MemberId, of: 'state' | 'heap' | 'disk'): (() => void) | null;
   campaign(id: MemberId): void;
   /** Notifies member `id` that `gone` is down, whether that is true or not. */
   hears(id: MemberId, gone: MemberId): void;
@@ -210,23 +208,23 @@ export function described(text: Text): Pick<Injected, 'sentence' | 'members'> {
   return { sentence: String(text), members: text.subject.members };
 }
 
-export interface Fault<Given = Record<string, unknown>, W extends FaultWorld = FaultWorld> {
+export interface Fault<Given = Record<string, unknown>, W extends FaultWorld = FaultWorld>
+  extends Needy {
   /** Equals the file name, and the key in scenario files. */
   readonly name: string;
   readonly group: FaultGroup;
-  /** The systems that it can strike other than a Raft cluster. */
-  readonly appliesTo?: readonly ('protocol' | 'programs')[];
-  /** What those systems must have for it. `loss` is the permission to lose stored data. */
-  readonly needs?: 'clients' | 'cores' | 'files' | 'loss' | 'peers';
+  /** Other words for it in a scenario and in `chaos --faults`. */
+  readonly aliases?: readonly string[];
+  /** Its words as a step of a schedule. */
+  readonly steps?: readonly string[];
+  /** False if only a scenario, or a planner that aims it, brings it about. */
+  readonly inSwarms?: false;
   /** One line for --help. */
   readonly summary: string;
   /** Accepts durations and ratios with units, and returns integers in microseconds and ppm. */
   readonly schema: ZodType<Given>;
-  /**
-   * The parameter that may be given directly: `crash: leader` stands for `crash: { target: leader
-   * }`.
-   */
-  readonly subject?: string;
+  /** The parameter that may follow the name directly, as `target` does in `crash: leader`. */
+  readonly main?: string;
   /**
    * Variants that are enabled and counted separately, as the classes `name:variant`. Default: one
    * class with the fault's name. The random selection enables classes, and the check for missing

@@ -6,14 +6,14 @@
  */
 
 import type { MemberId } from '../../../packages/core/src/index.ts';
-import type { CrashFate, DiskFault, MemberView } from '../plan/observer.ts';
+import type { CrashFate, MemberView } from '../plan/observer.ts';
 import type { FaultPlan, NetworkKnobs, Plan } from '../plan/plan.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Text } from '../violations/text.ts';
 import type { Engine } from './engine.ts';
 import type { Fault, FaultWorld } from './fault.ts';
-import { once } from './network.ts';
+import { type HeldCopy, once } from './network.ts';
 import type { Process } from './process.ts';
 import type { MissedFault } from './result.ts';
 
@@ -54,11 +54,7 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
   abstract leader(): MemberView | null;
   abstract crash(id: MemberId, disk: CrashFate): void;
   abstract restart(id: MemberId): void;
-  abstract amnesia(id: MemberId): void;
-  abstract disk(id: MemberId, fault: DiskFault): boolean;
-  abstract isPersisting(id: MemberId): boolean;
   abstract permits(id: MemberId): boolean;
-  abstract tuneClients(ratePpm: number): () => void;
 
   /** Schedules all planned faults. */
   schedule(): void {
@@ -193,6 +189,9 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
   }
   clog(from: MemberId, to: MemberId, types?: readonly string[]): () => void {
     return this.#engine.network.clog(from, to, types);
+  }
+  copyMessages(id: MemberId, take: (copy: HeldCopy) => void): () => void {
+    return this.#engine.network.copyMessages(id, take);
   }
 
   // --- process

@@ -2,7 +2,9 @@
  * Whole programs as the system under test. They need the host's runtime, so packages/programs runs
  * them.
  */
+
 import type { Plan } from '../plan/plan.ts';
+import type { Need } from './needs.ts';
 import type { PlayOptions, RunResult } from './result.ts';
 
 interface RareScenarios {
@@ -17,23 +19,12 @@ export interface SimulatedPrograms {
   readonly machines: readonly string[];
   /** Those of them that suffer from the network only, unless a scenario names them. */
   readonly spared?: readonly string[];
-  /**
-   * Faults, or classes of them, that these programs cannot suffer, such as a failover without a
-   * replica.
-   */
-  readonly without?: readonly string[];
-  /** Default: true. */
-  readonly hasClient?: boolean;
-  /** @internal Whether they drive cores, at whose steps crashes can be aimed. */
-  readonly hasCores?: boolean;
+  /** What their config lacks of all that programs can offer to faults. */
+  readonly lacks: readonly Need[];
   /** @internal Each of `scenarios` takes the place of `insteadOf` for about one seed in `oneIn`. */
   readonly rare?: RareScenarios | undefined;
   /** The rules that must hold, and the points that should be seen, by name. */
   readonly rules: readonly string[];
   readonly sometimes: readonly string[];
   play(plan: Plan, options: PlayOptions): RunResult;
-}
-
-export function isPrograms(own: object): own is SimulatedPrograms {
-  return 'machines' in own;
 }

@@ -15,13 +15,14 @@ import { currentVoters, newcomer } from './target.ts';
 export const add = defineFault({
   name: 'add',
   group: 'membership',
+  needs: ['raft'],
   summary: 'a new member joins as a learner or as a voter',
   schema: z.strictObject({
     with: newcomer().default('new'),
     role: z.enum(['learner', 'voter']).default('learner'),
     priority: z.int().optional(),
   }),
-  subject: 'with',
+  main: 'with',
   variants: ['learner', 'voter'],
   draw(draw, variant = draw.pick('variant', ['learner', 'voter'])) {
     const role = variant === 'voter' ? 'voter' : 'learner';

@@ -9,6 +9,7 @@
  */
 
 import { z } from 'zod';
+import type { SimulatedWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
@@ -17,15 +18,15 @@ import { resolve, target } from './target.ts';
 export const amnesia = defineFault({
   name: 'amnesia',
   group: 'process',
-  appliesTo: ['protocol'],
-  needs: 'loss',
+  needs: ['loss', 'peers'],
+  steps: ['wipe'],
   summary: 'a member restarts under its old id with an empty disk (it must be refused)',
   schema: z.strictObject({ target: target().default('random') }),
-  subject: 'target',
+  main: 'target',
   draw(draw) {
     return { target: draw.pick('target', ['leader', 'follower', 'random']) };
   },
-  inject(world, parameters, draw) {
+  inject(world: SimulatedWorld, parameters, draw) {
     const initialVoters = world.plan.members.filter(({ learner }) => !learner);
     const victim = resolve(world, parameters.target, draw).find(
       ({ id, name }) =>

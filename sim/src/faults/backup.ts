@@ -12,6 +12,7 @@ import { memberFault } from './define.ts';
 export const backup = memberFault({
   name: 'backup',
   group: 'membership',
+  needs: ['members'],
   summary: 'an operator backs up a running member',
   targets: ['leader', 'follower', 'random'],
   parameters: {

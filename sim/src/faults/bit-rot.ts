@@ -1,16 +1,6 @@
-/**
- * A stored bit flips. Checksums must detect it, and a damaged member must not take part until it is
- * repaired or replaced. Must stay recoverable: the atlas permits damage only while the other voters
- * hold a quorum of intact copies.
- */
-import type { Fault } from '../engine/fault.ts';
 import { damageFault } from './disk-damage.ts';
 
-export const bitRot: Fault = {
-  ...damageFault('bit-rot', 'a stored bit flips'),
-  appliesTo: ['protocol'],
-  needs: 'loss',
-};
+export const bitRot = damageFault('bit-rot', 'a stored bit flips');
 
 /**
  * LevelDB merges tables without verifying them. Afterwards only the record's own checksum shows the

@@ -11,6 +11,7 @@ import { memberFault } from './define.ts';
 export const campaign = memberFault({
   name: 'campaign',
   group: 'process',
+  needs: ['simulation', 'raft'],
   summary: 'an operator orders a member to start an election now',
   targets: ['follower', 'lagging follower', 'random'],
   hit(world: RaftFaultWorld, { id, name, status }) {

@@ -13,14 +13,13 @@ import { names, resolve, target } from './target.ts';
 export const clientsCut = defineFault({
   name: 'clients-cut',
   group: 'clients',
-  appliesTo: ['protocol', 'programs'],
-  needs: 'clients',
+  needs: ['simulation', 'clients'],
   summary: 'clients cannot reach some members, or do not receive their answers',
   schema: z.strictObject({
     target: target().default('all'),
     direction: z.enum(['symmetric', 'inbound', 'outbound']).default('symmetric'),
   }),
-  subject: 'target',
+  main: 'target',
   window: [200_000, 3_000_000],
   draw(draw) {
     return {

@@ -25,7 +25,8 @@ const NOT_BACK =
 export const clockStep = memberFault({
   name: 'clock-step',
   group: 'clock',
-  appliesTo: ['protocol', 'programs'],
+  needs: ['simulation'],
+  steps: ['jump', 'clock'],
   summary: "a member's clock jumps forward",
   targets: ['leader', 'follower', 'random'],
   parameters: {

@@ -13,8 +13,7 @@ import { names, resolve, target } from './target.ts';
 export const clog = defineFault({
   name: 'clog',
   group: 'network',
-  appliesTo: ['protocol', 'programs'],
-  needs: 'peers',
+  needs: ['peers'],
   summary: 'messages from one member to another wait, then arrive all together',
   schema: z.strictObject({
     from: target().default('random'),

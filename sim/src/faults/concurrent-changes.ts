@@ -17,11 +17,12 @@ import { currentVoters } from './target.ts';
 export const concurrentChanges = defineFault({
   name: 'concurrent-changes',
   group: 'membership',
+  needs: ['simulation', 'raft'],
   summary: 'several membership changes are requested at once',
   schema: z.strictObject({
     count: z.int().min(2).max(8).default(3),
   }),
-  subject: 'count',
+  main: 'count',
   draw(draw) {
     return { count: draw.between('count', 2, 4) };
   },

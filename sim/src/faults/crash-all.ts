@@ -8,14 +8,15 @@ import { z } from 'zod';
 import { described } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
-import { crashEach, restartIfDown } from './crash.ts';
+import { crashEach, FATE_NEEDS, restartIfDown } from './crash.ts';
 import { defineFault } from './define.ts';
 import { names } from './target.ts';
 
 export const crashAll = defineFault({
   name: 'crash-all',
   group: 'process',
-  appliesTo: ['protocol', 'programs'],
+  needs: [],
+  needsWith: FATE_NEEDS,
   summary: 'every member crashes at one instant; they come back one after another',
   schema: z.strictObject({
     disk: z.enum(['kept', 'dropped', 'torn', 'drawn']).default('drawn'),

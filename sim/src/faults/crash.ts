@@ -6,17 +6,20 @@
  */
 
 import { z } from 'zod';
-import type { FaultWorld } from '../engine/fault.ts';
+import type { FaultWorld, SimulatedWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import { type MemberView, ROW_STEPS } from '../plan/observer.ts';
 import type { Draw } from '../time/random.ts';
 import { duration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
-import { DRAWN_SITES, isAtSite, SITE_MESSAGES, SITES, type Site } from './sites.ts';
+import { DRAWN_SITES, isAtSite, SITE_MESSAGES, SITE_NEEDS, SITES, type Site } from './sites.ts';
 import { names, resolve, target } from './target.ts';
 
 const DISKS = ['kept', 'dropped', 'torn'] as const;
+
+/** The operating system keeps what a real process wrote before it was killed. */
+export const FATE_NEEDS = { dropped: ['simulation'], torn: ['simulation'] } as const;
 
 const schema = z.strictObject({
   target: target().default('random'),
@@ -33,11 +36,14 @@ type FaultParameters = z.output<typeof schema>;
 export const crash = defineFault({
   name: 'crash',
   group: 'process',
-  appliesTo: ['protocol', 'programs'],
+  needs: [],
+  needsWith: { ...FATE_NEEDS, ...SITE_NEEDS },
+  aliases: ['kill'],
+  steps: ['crash', 'tear'],
   summary:
     'a member loses power, at once or in a given state; unsynced data is kept, dropped or torn',
   schema,
-  subject: 'target',
+  main: 'target',
   variants: [...DISKS, ...DRAWN_SITES],
   draw(draw, variant = draw.pick('variant', [...DISKS, ...DRAWN_SITES])): FaultParameters {
     const disk = DISKS.find((one) => one === variant);
@@ -60,7 +66,7 @@ export const crash = defineFault({
       restart: draw.pick('restart', [1_000, 50_000, 200_000, 500_000, 1_000_000, 2_000_000]),
     };
   },
-  inject(world, parameters, draw) {
+  inject(world: SimulatedWorld, parameters, draw) {
     return parameters.when === undefined
       ? crashNow(world, parameters, resolve(world, parameters.target, draw))
       : crashAtSite(world, parameters, parameters.when, draw);
@@ -81,7 +87,7 @@ function crashNow(world: FaultWorld, parameters: FaultParameters, targets: reado
   };
 }
 
-function crashAtSite(world: FaultWorld, parameters: FaultParameters, site: Site, draw: Draw) {
+function crashAtSite(world: SimulatedWorld, parameters: FaultParameters, site: Site, draw: Draw) {
   if (world.plan.state === undefined && ROW_STEPS.some((step) => step === site)) return null;
 
   // `leader` and `random` are resolved at each step, when the situation may occur; other targets

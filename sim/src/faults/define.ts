@@ -14,10 +14,7 @@ export function defineFault<Schema extends ZodType, W extends FaultWorld>(
 }
 
 interface MemberFault<Shape extends ZodRawShape, W extends FaultWorld>
-  extends Pick<
-    Fault,
-    'name' | 'group' | 'appliesTo' | 'needs' | 'summary' | 'window' | 'variants'
-  > {
+  extends Omit<Fault, 'schema' | 'main' | 'draw' | 'inject'> {
   /** Targets for random faults. */
   readonly targets: readonly string[];
   /** Parameters besides the target. */
@@ -40,7 +37,7 @@ export function memberFault<Shape extends ZodRawShape, W extends FaultWorld>(
   return defineFault({
     ...fault,
     schema: z.strictObject({ target: target().default('random'), ...parameters }),
-    subject: 'target',
+    main: 'target',
     draw: (from, variant) => ({ target: from.pick('target', targets), ...draw?.(from, variant) }),
     inject(world: W, { target: word, ...rest }, from) {
       const member = resolveOne(world, String(word), from);

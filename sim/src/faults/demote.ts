@@ -15,9 +15,10 @@ import { currentVoters, resolveOne, target } from './target.ts';
 export const demote = defineFault({
   name: 'demote',
   group: 'membership',
+  needs: ['raft'],
   summary: 'a voter becomes a learner, possibly the leader',
   schema: z.strictObject({ target: target().default('follower') }),
-  subject: 'target',
+  main: 'target',
   draw(draw) {
     return { target: draw.pick('target', ['leader', 'follower']) };
   },

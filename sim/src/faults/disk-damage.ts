@@ -6,7 +6,7 @@
 
 import { z } from 'zod';
 import { type DISK_FAULT_MESSAGES, describeDiskFault } from '../disk/disk.ts';
-import type { Fault, FaultWorld, Injected } from '../engine/fault.ts';
+import type { Fault, Injected, SimulatedWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import type { DiskFault, MemberView } from '../plan/observer.ts';
 import type { Draw } from '../time/random.ts';
@@ -37,9 +37,11 @@ export function damageFault(
   return defineFault({
     name,
     group: 'disk',
+    needs: name === 'bit-rot' ? ['loss'] : ['simulation', 'members'],
+    steps: [name],
     summary,
     schema: damageSchema,
-    subject: 'target',
+    main: 'target',
     draw: (draw) => ({
       target: draw.pick('target', ['leader', 'follower', 'random', 'random']),
       settle: settle === 0 ? 0 : draw.between('settle', 1_000, settle),
@@ -47,13 +49,14 @@ export function damageFault(
         restart: draw.between('restart', 10_000, 1_500_000),
       }),
     }),
-    inject: (world, parameters, draw) => injectDamage(world, draw, parameters, name),
+    inject: (world: SimulatedWorld, parameters, draw) =>
+      injectDamage(world, draw, parameters, name),
   });
 }
 
 /** Damages the first of the targets (for `random`: of all members) that has something to damage. */
 export function injectDamage(
-  world: FaultWorld,
+  world: SimulatedWorld,
   draw: Draw,
   parameters: z.output<typeof damageSchema>,
   kind: keyof typeof DISK_FAULT_MESSAGES,
@@ -81,7 +84,7 @@ export function injectDamage(
  * afterwards.
  */
 export function injectStop(
-  world: FaultWorld,
+  world: SimulatedWorld,
   draw: Draw,
   parameters: { readonly target: string; readonly restart: number },
   fault: DiskFault,
@@ -99,7 +102,7 @@ export function injectStop(
 }
 
 function injectIntoFirst(
-  world: FaultWorld,
+  world: SimulatedWorld,
   draw: Draw,
   word: string,
   fault: DiskFault,

@@ -6,7 +6,7 @@
 
 import { z } from 'zod';
 import { describeDiskFault } from '../disk/disk.ts';
-import type { FaultWorld, Injected } from '../engine/fault.ts';
+import type { Injected, SimulatedWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import type { Draw } from '../time/random.ts';
 import { duration } from '../time/units.ts';
@@ -25,11 +25,12 @@ type FaultParameters = z.output<typeof schema>;
 export const diskError = defineFault({
   name: 'disk-error',
   group: 'disk',
-  appliesTo: ['protocol', 'programs'],
-  needs: 'files',
+  needs: ['files'],
+  needsWith: { read: ['members'] },
+  steps: ['read-error', 'write-error'],
   summary: 'the next read or write of a disk fails (EIO)',
   schema,
-  subject: 'target',
+  main: 'target',
   variants: ['read', 'write'],
   draw(draw, variant = draw.pick('variant', ['read', 'write'])): FaultParameters {
     return {
@@ -38,7 +39,7 @@ export const diskError = defineFault({
       restart: draw.between('restart', 10_000, 1_500_000),
     };
   },
-  inject(world, parameters, draw) {
+  inject(world: SimulatedWorld, parameters, draw) {
     if (parameters.operation === 'read') return injectReadError(world, draw, parameters);
     return injectStop(world, draw, parameters, { kind: 'write-error' }, ({ name }) => ({
       ...described(describeDiskFault('write-error', { name })),
@@ -49,7 +50,7 @@ export const diskError = defineFault({
 
 /** A member reads its disk only when it starts, so it is restarted. */
 function injectReadError(
-  world: FaultWorld,
+  world: SimulatedWorld,
   draw: Draw,
   parameters: FaultParameters,
 ): Injected | null {

@@ -5,6 +5,7 @@
  */
 
 import { z } from 'zod';
+import type { SimulatedWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
@@ -13,16 +14,15 @@ import { names, resolve, target } from './target.ts';
 export const diskFull = defineFault({
   name: 'disk-full',
   group: 'disk',
-  appliesTo: ['protocol', 'programs'],
-  needs: 'files',
+  needs: ['files'],
   summary: 'a disk has no space left for a while',
   schema: z.strictObject({ target: target().default('random') }),
-  subject: 'target',
+  main: 'target',
   window: [300_000, 4_000_000],
   draw(draw) {
     return { target: draw.pick('target', ['leader', 'follower', 'random', 'majority']) };
   },
-  inject(world, parameters, draw) {
+  inject(world: SimulatedWorld, parameters, draw) {
     const full = resolve(world, parameters.target, draw).filter((member) =>
       world.disk(member.id, { kind: 'full', on: true }),
     );

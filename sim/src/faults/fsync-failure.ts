@@ -7,6 +7,7 @@
 
 import { z } from 'zod';
 import { describeDiskFault } from '../disk/disk.ts';
+import type { SimulatedWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
@@ -17,8 +18,8 @@ import { target } from './target.ts';
 export const fsyncFailure = defineFault({
   name: 'fsync-failure',
   group: 'disk',
-  appliesTo: ['protocol', 'programs'],
-  needs: 'files',
+  needs: ['files'],
+  steps: ['fsync-failure'],
   summary: 'an fsync fails and the dirty pages are lost (the member must stop)',
   schema: z.strictObject({
     target: target().default('random'),
@@ -26,7 +27,7 @@ export const fsyncFailure = defineFault({
     /** Time until the power of a member that is still running fails. */
     power: duration().optional(),
   }),
-  subject: 'target',
+  main: 'target',
   draw(draw) {
     return {
       target: draw.pick('target', ['leader', 'follower', 'random']),
@@ -34,7 +35,7 @@ export const fsyncFailure = defineFault({
       ...(draw.chance('power', 500_000) && { power: draw.between('power after', 20_000, 800_000) }),
     };
   },
-  inject(world, parameters, draw) {
+  inject(world: SimulatedWorld, parameters, draw) {
     return injectStop(world, draw, parameters, { kind: 'fsync-failure' }, (victim) => {
       const { power } = parameters;
       const message = describeDiskFault('fsync-failure', victim);

@@ -13,14 +13,13 @@ import { names, resolve, target } from './target.ts';
 export const hold = defineFault({
   name: 'hold',
   group: 'network',
-  appliesTo: ['protocol', 'programs'],
-  needs: 'peers',
+  needs: ['peers'],
   summary: 'all messages of some members wait, then are flushed in order',
   schema: z.strictObject({
     target: target().default('all'),
     direction: z.enum(['symmetric', 'inbound', 'outbound']).default('symmetric'),
   }),
-  subject: 'target',
+  main: 'target',
   window: [200_000, 3_000_000],
   draw(draw) {
     return {

@@ -4,6 +4,7 @@
  */
 
 import type { Fault } from '../engine/fault.ts';
+import { type Offer, unmet } from '../engine/needs.ts';
 import { acceptState } from './accept-state.ts';
 import { add } from './add.ts';
 import { amnesia } from './amnesia.ts';
@@ -34,6 +35,7 @@ import { lateMessages } from './late-messages.ts';
 import { misdirectedWrite } from './misdirected-write.ts';
 import { mistakenRequest } from './mistaken-request.ts';
 import { network } from './network.ts';
+import { CLUSTER } from './offers.ts';
 import { oldCopy } from './old-copy.ts';
 import { oldMessages } from './old-messages.ts';
 import { lostStore, oldStore } from './one-store.ts';
@@ -41,7 +43,16 @@ import { own } from './own.ts';
 import { partition } from './partition.ts';
 import { pause } from './pause.ts';
 import { peerDown } from './peer-down.ts';
-import { PROGRAM_FAULTS } from './programs/index.ts';
+import { commitCut } from './programs/commit-cut.ts';
+import { connectionDrop, connectionReset } from './programs/connection.ts';
+import { crashAgain } from './programs/crash-again.ts';
+import { crashInWrite } from './programs/crash-in-write.ts';
+import { dnsFailure, dnsSlow } from './programs/dns.ts';
+import { electionCut } from './programs/election-cut.ts';
+import { failover } from './programs/failover.ts';
+import { hang } from './programs/hang.ts';
+import { rollingRestart } from './programs/rolling-restart.ts';
+import { trafficCut } from './programs/traffic-cut.ts';
 import { promote } from './promote.ts';
 import { reboots } from './reboots.ts';
 import { reconfigure } from './reconfigure.ts';
@@ -59,10 +70,11 @@ import { switches } from './switches.ts';
 import { swizzle } from './swizzle.ts';
 import { transfer } from './transfer.ts';
 import { update } from './update.ts';
+import { wallClockStep } from './wall-clock-step.ts';
 import { wipe } from './wipe.ts';
 import { wrongState } from './wrong-state.ts';
 
-/** The faults of a Raft cluster, by group, in the order of the documentation. */
+/** Plans list their classes in this order, so a new fault goes at the end. */
 export const FAULTS: readonly Fault[] = [
   network,
   clog,
@@ -115,42 +127,57 @@ export const FAULTS: readonly Fault[] = [
   clientsCut,
   slowAnswers,
   clientStorm,
-];
-
-/** Only situations draw these faults, and only for the built-in store. */
-export const SITUATION_FAULTS: readonly Fault[] = [reboots, interrupt];
-
-/** The faults that a seed can choose for some system. */
-export const DRAWN_FAULTS: readonly Fault[] = [
-  ...FAULTS,
-  ...SITUATION_FAULTS,
+  reboots,
+  interrupt,
   slowHandlers,
-  ...PROGRAM_FAULTS,
+  hang,
+  crashInWrite,
+  wallClockStep,
+  connectionReset,
+  connectionDrop,
+  trafficCut,
+  dnsSlow,
+  dnsFailure,
+  commitCut,
+  failover,
+  electionCut,
+  crashAgain,
+  rollingRestart,
   oldMessages,
   clientsFrozen,
-];
-
-/**
- * The faults that scenario files can name. `own` is a protocol's own fault, or a signal. No seed
- * draws `switches`, since users' rules may rely on timers that are on time. Only
- * scenario/wrong-states.ts draws `wrong-state` and `accept-state`.
- */
-export const NAMED_FAULTS: readonly Fault[] = [
-  ...DRAWN_FAULTS,
   switches,
   wrongState,
   acceptState,
   own,
 ];
 
-const BY_NAME = new Map(NAMED_FAULTS.map((fault) => [fault.name, fault]));
+const byWords = (wordsOf: (fault: Fault) => readonly string[]): ReadonlyMap<string, Fault> =>
+  new Map(FAULTS.flatMap((fault) => wordsOf(fault).map((word) => [word, fault])));
+const BY_NAME = byWords(({ name, aliases = [] }) => [name, ...aliases]);
+const BY_STEP = byWords(({ steps = [] }) => steps);
 
-export function faultNamed(name: string): Fault | null {
-  return BY_NAME.get(name) ?? null;
+export const faultNamed = (name: string): Fault | null => BY_NAME.get(name) ?? null;
+
+/** Returns the fault for which a step of a schedule stands: `amnesia` for the step `wipe`. */
+export const faultOfStep = (step: string): Fault | null => BY_STEP.get(step) ?? null;
+
+/** The faults that a seed may draw for a subject. `without` names faults to leave out. */
+export function drawnFaults(offer: Offer, without: readonly string[] = []): Fault[] {
+  return FAULTS.filter(
+    (fault) =>
+      fault.inSwarms !== false &&
+      unmet(offer, fault) === undefined &&
+      !without.includes(fault.name),
+  );
 }
 
-export function faultsFor(system: 'protocol' | 'programs'): Fault[] {
-  return NAMED_FAULTS.filter(({ appliesTo }) => appliesTo?.includes(system));
+/** The classes of those faults that fit the subject. `without` may also name classes. */
+export function drawnClasses(offer: Offer, without: readonly string[] = []): string[] {
+  return drawnFaults(offer, without).flatMap((fault) =>
+    classesOf(fault).filter(
+      (name, at) => !without.includes(name) && !unmet(offer, fault, fault.variants?.[at]),
+    ),
+  );
 }
 
 /** The classes by which a fault is enabled and counted. */
@@ -193,5 +220,11 @@ export const KNOB_GROUPS = {
 export type KnobClass = keyof typeof KNOB_GROUPS;
 export const KNOB_CLASSES = Object.keys(KNOB_GROUPS) as readonly KnobClass[];
 
+/** What a swarm draws for a cluster. Only machines with tables and the archive read its dates. */
+export const CLUSTER_FAULTS: readonly Fault[] = drawnFaults(CLUSTER, [wallClockStep.name]);
+
 /** The classes that a seed enables or disables for a cluster. */
-export const FAULT_CLASSES: readonly string[] = [...FAULTS.flatMap(classesOf), ...KNOB_CLASSES];
+export const FAULT_CLASSES: readonly string[] = [
+  ...CLUSTER_FAULTS.flatMap(classesOf),
+  ...KNOB_CLASSES,
+];

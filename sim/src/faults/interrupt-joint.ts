@@ -19,6 +19,7 @@ import { newcomer, target } from './target.ts';
 export const interruptJoint = defineFault({
   name: 'interrupt-joint',
   group: 'membership',
+  needs: ['simulation', 'members'],
   summary: 'the leader crashes in the middle of a joint change',
   schema: z.strictObject({
     add: z.array(newcomer()).default([]),

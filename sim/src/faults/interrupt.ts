@@ -32,12 +32,14 @@ interface Scene {
 export const interrupt = defineFault({
   name: 'interrupt',
   group: 'membership',
+  needs: ['simulation', 'members'],
+  inSwarms: false,
   summary: 'a second event strikes in the middle of a change of members, a catch-up or a handover',
   schema: z.strictObject({
     work: z.enum(['change', 'catch-up', 'transfer']).default('change'),
     by: z.enum(['election', 'restart', 'overwrite', 'change']).default('election'),
   }),
-  subject: 'work',
+  main: 'work',
   draw: (draw) => ({
     work: draw.pick('work', [
       'change',

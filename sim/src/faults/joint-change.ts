@@ -28,6 +28,7 @@ type FaultParameters = z.output<typeof schema>;
 export const jointChange = defineFault({
   name: 'joint-change',
   group: 'membership',
+  needs: ['simulation', 'raft'],
   summary: 'several members change at once through a joint configuration',
   schema,
   draw: drawJointChange,

@@ -18,7 +18,8 @@ const DIRECTIONS = ['inbound', 'outbound'] as const;
 export const lateMessages = defineFault({
   name: 'late-messages',
   group: 'network',
-  appliesTo: ['programs'],
+  needs: ['elections'],
+  needsWith: { types: ['types'] },
   summary: 'messages to or from some members wait for about an election timeout',
   schema: z.strictObject({
     target: target().default('leader'),
@@ -30,7 +31,7 @@ export const lateMessages = defineFault({
     /** Number of waits, with a heartbeat between them. The target is chosen anew for each. */
     times: z.int().min(1).max(100).default(1),
   }),
-  subject: 'target',
+  main: 'target',
   variants: DIRECTIONS,
   draw: (draw, variant = draw.pick('variant', DIRECTIONS)) => ({
     // While one follower waits, the others keep committing.

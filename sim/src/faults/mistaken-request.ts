@@ -108,12 +108,13 @@ function malformedChanges(known: Member, unknown: MemberId): ClientRequest[] {
 export const mistakenRequest = defineFault({
   name: 'mistaken-request',
   group: 'membership',
+  needs: ['simulation', 'members'],
   summary: 'an operator sends a request that the member must refuse',
   schema: z.strictObject({
     target: target().default('leader'),
     request: z.enum([...NAMES, MALFORMED, ALL]).default(NAMES[0]),
   }),
-  subject: 'request',
+  main: 'request',
   draw(draw) {
     return {
       target: draw.pick('target', ['leader', 'leader', 'leader', 'random']),

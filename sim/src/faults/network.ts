@@ -60,6 +60,9 @@ const VARIANTS = [
 ] as const;
 type Variant = (typeof VARIANTS)[number];
 
+/** TCP hides these from real processes. */
+const OF_PACKETS = ['duplicate', 'reorder', 'reorderWindow', 'corrupt', 'truncate', 'capacity'];
+
 const schema = z.strictObject({
   /** Both or neither: one direction of one link, or all links. */
   from: target().optional(),
@@ -71,7 +74,8 @@ type FaultParameters = z.output<typeof schema>;
 export const network = defineFault({
   name: 'network',
   group: 'network',
-  appliesTo: ['protocol', 'programs'],
+  needs: [],
+  needsWith: Object.fromEntries(OF_PACKETS.map((knob) => [knob, ['simulation']])),
   summary: 'drop, duplicate, reorder, corrupt, truncate, delay or limit messages for a while',
   schema,
   variants: VARIANTS,

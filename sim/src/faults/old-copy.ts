@@ -6,10 +6,11 @@
  */
 
 import { z } from 'zod';
-import type { Fault, RaftFaultWorld } from '../engine/fault.ts';
+import type { RaftFaultWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
+import { defineFault } from './define.ts';
 import { resolve, target } from './target.ts';
 
 const schema = z.strictObject({
@@ -17,19 +18,19 @@ const schema = z.strictObject({
   /** The age of the copy. */
   age: duration().default(500_000),
 });
-type Parameters = z.output<typeof schema>;
 
-export const oldCopy: Fault<Parameters, RaftFaultWorld> = {
+export const oldCopy = defineFault({
   name: 'old-copy',
   group: 'disk',
+  needs: ['simulation', 'raft'],
   summary:
     'a member restarts from an older copy of its disk (it must not vote until it has caught up)',
   schema,
-  subject: 'target',
+  main: 'target',
   draw(draw) {
     return { target: 'follower', age: draw.between('age', 50_000, 2_000_000) };
   },
-  inject(world, parameters, draw) {
+  inject(world: RaftFaultWorld, parameters, draw) {
     const victim = resolve(world, parameters.target, draw).find(({ id }) => world.permits(id));
     if (victim === undefined || !world.setBack(victim.id, parameters.age)) return null;
     return {
@@ -40,4 +41,4 @@ export const oldCopy: Fault<Parameters, RaftFaultWorld> = {
       isPending: true,
     };
   },
-};
+});

@@ -5,9 +5,9 @@
  */
 
 import { z } from 'zod';
+import type { SimulatedWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import type { HeldCopy } from '../engine/network.ts';
-import { UserMistake } from '../engine/stop-reason.ts';
 import { ratio } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
 import { defineFault, together } from './define.ts';
@@ -23,8 +23,7 @@ const OUT_OF_TURN = [3, 10, 50, 500];
 export const oldMessages = defineFault({
   name: 'old-messages',
   group: 'network',
-  appliesTo: ['protocol'],
-  needs: 'peers',
+  needs: ['protocol', 'types', 'peers'],
   summary: "a protocol's earlier messages arrive again, just ahead of new ones of their type",
   schema: z.strictObject({
     target: target().default('all'),
@@ -32,18 +31,13 @@ export const oldMessages = defineFault({
     share: ratio().default(500_000),
     types: z.array(z.string()).min(1).optional(),
   }),
-  subject: 'target',
+  main: 'target',
   window: [2_000_000, 10_000_000],
   draw: (draw) => ({
     target: draw.pick('target', ['all', 'all', 'random']),
     share: draw.pick('share', [100_000, 500_000, 900_000]),
   }),
-  inject(world, { target: word, share, types }, draw) {
-    if (world.plan.workload.kind !== 'protocol') {
-      throw new UserMistake(
-        'the fault old-messages needs a protocol of your own; for Raft, use the fault reboots instead',
-      );
-    }
+  inject(world: SimulatedWorld, { target: word, share, types }, draw) {
     const receivers = resolve(world, word, draw);
     if (receivers.length === 0) return null;
 
@@ -74,7 +68,7 @@ export const oldMessages = defineFault({
     const what = types?.join(' and ') ?? 'messages';
     return {
       ...described(msg`earlier ${what} to ${names(receivers)} arrive again`),
-      heal: together(receivers.map(({ id }) => world.copyMessages!(id, onSend))),
+      heal: together(receivers.map(({ id }) => world.copyMessages(id, onSend))),
     };
   },
 });

@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod';
-import type { FaultWorld, RaftFaultWorld } from '../engine/fault.ts';
+import type { RaftFaultWorld, SimulatedWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import { type MemberView, STORE_PARTS } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';
@@ -23,6 +23,7 @@ const TARGETS = ['leader', 'follower', 'random'];
 export const oldStore = memberFault({
   name: 'old-store',
   group: 'disk',
+  needs: ['simulation', 'members'],
   summary: "one of a member's stores is rolled back to an older copy",
   targets: TARGETS,
   parameters: {
@@ -77,6 +78,7 @@ export const oldStore = memberFault({
 export const lostStore = memberFault({
   name: 'lost-store',
   group: 'disk',
+  needs: ['simulation', 'members'],
   summary: "one of a member's stores is deleted",
   targets: TARGETS,
   parameters: {
@@ -85,7 +87,7 @@ export const lostStore = memberFault({
     restart: duration().default(500_000),
   },
   draw: (draw) => ({ restart: draw.between('restart', 10_000, 1_000_000) }),
-  hit(world, member, { store: named, restart }, draw) {
+  hit(world: SimulatedWorld, member, { store: named, restart }, draw) {
     if (!canDamage(world, member)) return null;
     interrupt(world, member, restart);
     const store = (named === undefined ? draw.shuffle('store', STORE_PARTS) : [named]).find(
@@ -97,12 +99,12 @@ export const lostStore = memberFault({
   },
 });
 
-function canDamage(world: FaultWorld, member: MemberView): boolean {
+function canDamage(world: SimulatedWorld, member: MemberView): boolean {
   return isRunning(member) && world.permits(member.id);
 }
 
 /** Stops the member for a while, so that its disk can be changed. */
-function interrupt(world: FaultWorld, member: MemberView, restart: Micros): void {
+function interrupt(world: SimulatedWorld, member: MemberView, restart: Micros): void {
   world.crash(member.id, 'kept');
   world.after(restart, () => restartIfDown(world, member));
 }

@@ -68,11 +68,16 @@ type Side = readonly MemberView[];
 export const partition = defineFault({
   name: 'partition',
   group: 'partition',
-  appliesTo: ['protocol', 'programs'],
-  needs: 'peers',
+  needs: ['peers'],
+  needsWith: {
+    types: ['types'],
+    'by-type': ['types'],
+    clients: ['simulation'],
+    'clients-cut-off': ['simulation'],
+  },
   summary: 'members do not reach each other, in one direction or both, for all messages or some',
   schema,
-  subject: 'shape',
+  main: 'shape',
   variants: [...SHAPES, 'inbound', 'outbound', 'by-type'],
   window: [400_000, 4_000_000],
   draw(draw, variant = draw.pick('variant', SHAPES)): FaultParameters {

@@ -14,10 +14,11 @@ import { names, resolve, target } from './target.ts';
 export const pause = defineFault({
   name: 'pause',
   group: 'process',
-  appliesTo: ['protocol', 'programs'],
+  needs: ['pauses'],
+  aliases: ['stop'],
   summary: 'a member stops for a while, then its timers fire in a burst',
   schema: z.strictObject({ target: target().default('random') }),
-  subject: 'target',
+  main: 'target',
   window: [50_000, 3_000_000],
   draw(draw) {
     return { target: draw.pick('target', ['leader', 'leader', 'follower', 'random', 'minority']) };

@@ -17,6 +17,7 @@ import { names, resolve, target } from './target.ts';
 export const peerDown = defineFault({
   name: 'peer-down',
   group: 'process',
+  needs: ['simulation', 'raft'],
   summary: "members are notified, truly or falsely, that the leader's process has ended",
   schema: z.strictObject({
     /** The member whose process is reported. */
@@ -29,7 +30,7 @@ export const peerDown = defineFault({
     /** After a true report: time until the member restarts. */
     restart: duration().default(500_000),
   }),
-  subject: 'target',
+  main: 'target',
   variants: ['right', 'wrong'],
   draw(draw, variant) {
     return {

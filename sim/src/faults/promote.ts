@@ -14,9 +14,10 @@ import { resolveOne, target } from './target.ts';
 export const promote = defineFault({
   name: 'promote',
   group: 'membership',
+  needs: ['raft'],
   summary: 'a learner becomes a voter (a new learner joins first when there is none)',
   schema: z.strictObject({ target: target().default('learner') }),
-  subject: 'target',
+  main: 'target',
   draw() {
     return { target: 'learner' };
   },

@@ -23,6 +23,8 @@ const LATE_COPIES = 2;
 export const reboots = memberFault({
   name: 'reboots',
   group: 'raft',
+  needs: ['simulation', 'raft'],
+  inSwarms: false,
   summary: 'a member restarts repeatedly, and messages of its earlier boots arrive late',
   targets: ['leader', 'follower', 'follower', 'lagging follower'],
   parameters: { times: z.int().min(1).max(100).default(3) },
@@ -52,7 +54,7 @@ class Reboots {
     this.#draw = draw;
     this.#leads = world.leader() === member;
     this.#asks = draw.pick('asks', [['read'], ['read', 'write'], ['write', 'read']]);
-    this.#stop = world.copyMessages!(member.id, (copy) => this.#onSend(copy));
+    this.#stop = world.copyMessages(member.id, (copy) => this.#onSend(copy));
   }
 
   /** Lets one boot work for a short time. */

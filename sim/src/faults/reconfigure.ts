@@ -28,6 +28,7 @@ const RESTART: Micros = 20_000;
 export const reconfigure = memberFault({
   name: 'reconfigure',
   group: 'membership',
+  needs: ['simulation', 'raft'],
   summary: 'an operator changes the role and the fields of one member, several times in a row',
   targets: ['leader', 'follower', 'follower', 'random'],
   parameters: { times: z.int().min(1).max(100).default(4) },

@@ -15,9 +15,10 @@ import { currentVoters, resolveOne, target } from './target.ts';
 export const remove = defineFault({
   name: 'remove',
   group: 'membership',
+  needs: ['raft'],
   summary: 'a member is removed, possibly the leader',
   schema: z.strictObject({ target: target().default('follower') }),
-  subject: 'target',
+  main: 'target',
   variants: ['leader', 'follower'],
   draw(_draw, variant = 'follower') {
     return { target: variant };

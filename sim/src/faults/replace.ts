@@ -15,12 +15,13 @@ import { newcomer, resolveOne, target } from './target.ts';
 export const replace = defineFault({
   name: 'replace',
   group: 'membership',
+  needs: ['members'],
   summary: 'a new member replaces another, possibly the leader',
   schema: z.strictObject({
     target: target().default('random'),
     with: newcomer().default('new'),
   }),
-  subject: 'target',
+  main: 'target',
   variants: ['leader', 'follower'],
   draw(_draw, variant = 'follower') {
     return { target: variant, with: 'new' };

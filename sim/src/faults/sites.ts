@@ -3,7 +3,8 @@
  * with the rule that it tests.
  */
 
-import type { FaultWorld } from '../engine/fault.ts';
+import type { SimulatedWorld } from '../engine/fault.ts';
+import type { Need } from '../engine/needs.ts';
 import { type MemberView, ROW_STEPS, STORE_STEPS } from '../plan/observer.ts';
 
 /** Every cluster reaches these situations, so the swarm draws them. */
@@ -20,6 +21,18 @@ export const SITES = [...DRAWN_SITES, ...STORE_STEPS, ...ROW_STEPS] as const;
 export type Site = (typeof SITES)[number];
 
 /** Describes each situation, for the report of a crash. */
+/** What it takes to see that a member is at a site. */
+export const SITE_NEEDS: Readonly<Record<string, readonly Need[]>> = {
+  ...Object.fromEntries(SITES.map((site) => [site, ['cores']])),
+  ...Object.fromEntries(
+    ['snapshot-loading', ...ROW_STEPS].map((site) => [site, ['cores', 'raft']]),
+  ),
+  'persist-pending': ['simulation'],
+  candidate: ['simulation', 'elections'],
+  uncommitted: ['simulation', 'elections'],
+  joint: ['configurations'],
+};
+
 export const SITE_MESSAGES: Readonly<Record<Site, string>> = {
   'persist-pending': 'one of its writes is in progress',
   candidate: 'it asks for votes',
@@ -40,7 +53,7 @@ export const SITE_MESSAGES: Readonly<Record<Site, string>> = {
 };
 
 /** True while the member is in this situation. */
-export function isAtSite(world: FaultWorld, member: MemberView, site: Site): boolean {
+export function isAtSite(world: SimulatedWorld, member: MemberView, site: Site): boolean {
   if (member.status !== 'up') return false;
   // S10, S11: messages must not depend on a write that is not durable yet.
   if (site === 'persist-pending') return world.isPersisting(member.id);

@@ -14,9 +14,10 @@ import { names, resolve, target } from './target.ts';
 export const slowAnswers = defineFault({
   name: 'slow-answers',
   group: 'clients',
+  needs: ['simulation', 'members'],
   summary: 'the answers of some members reach the clients late',
   schema: z.strictObject({ target: target().default('all'), delay: duration().default(500_000) }),
-  subject: 'target',
+  main: 'target',
   window: [500_000, 3_000_000],
   draw: (draw) => ({
     target: draw.pick('target', ['all', 'leader', 'leader', 'random']),

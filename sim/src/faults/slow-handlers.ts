@@ -5,8 +5,7 @@
  * end the process of their leader, and the other rows and the commands must go on.
  */
 import { z } from 'zod';
-import { described, type FaultWorld } from '../engine/fault.ts';
-import { UserMistake } from '../engine/stop-reason.ts';
+import { described, type RaftFaultWorld } from '../engine/fault.ts';
 import { ratio } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
 import { crashEach, restartIfDown } from './crash.ts';
@@ -30,13 +29,15 @@ const EFFECTS = {
 export const slowHandlers = defineFault({
   name: 'slow-handlers',
   group: 'process',
+  needs: ['simulation', 'tables'],
+  inSwarms: false,
   summary: 'with tables: handlers take long, are paused, or exceed their time limit',
   schema: z.strictObject({
     kind: z.enum([...KINDS, ...BAD_ROWS]).default('duration'),
     target: target().default('all'),
     share: ratio().default(100_000),
   }),
-  subject: 'kind',
+  main: 'kind',
   variants: KINDS,
   window: [500_000, 3_000_000],
   draw: (draw, variant) => ({
@@ -44,14 +45,7 @@ export const slowHandlers = defineFault({
     target: draw.pick('target', ['all', 'all', 'leader']),
     share: draw.pick('share', [20_000, 100_000, 500_000]),
   }),
-  inject(world: FaultWorld, { kind, target: word, share }, draw) {
-    if (
-      world.slowHandlers === undefined ||
-      world.members.some(({ machine }) => machine && !machine.evaluation)
-    )
-      throw new UserMistake(
-        'slow-handlers needs a definition with tables: use the fault slow instead',
-      );
+  inject(world: RaftFaultWorld, { kind, target: word, share }, draw) {
     const members = resolve(world, word, draw);
     if (members.length === 0) return null;
 
@@ -78,7 +72,7 @@ export const slowHandlers = defineFault({
       ),
       isPending: true,
       classes: [],
-      heal: together(members.map(({ id }) => world.slowHandlers!(id, fault))),
+      heal: together(members.map(({ id }) => world.slowHandlers(id, fault))),
     };
   },
 });

@@ -13,13 +13,14 @@ import { names, resolve, target } from './target.ts';
 export const snapshot = defineFault({
   name: 'snapshot',
   group: 'membership',
+  needs: ['raft'],
   summary: 'a member takes a snapshot now',
   schema: z.strictObject({
     target: target().default('random'),
     /** The number of requests that arrive together. */
     times: z.int().min(1).max(100).optional(),
   }),
-  subject: 'target',
+  main: 'target',
   draw(draw) {
     return {
       target: draw.pick('target', ['leader', 'follower', 'all', 'lagging follower']),

@@ -19,13 +19,14 @@ const SHOWN = {
 export const stateLimit = memberFault({
   name: 'state-limit',
   group: 'raft',
+  needs: ['simulation', 'members'],
   summary: 'a member has no room for more state for a while',
   targets: ['leader', 'follower'],
   window: [300_000, 2_000_000],
   parameters: { of: z.enum(LIMITED).default('state') },
   draw: (draw) => ({ of: draw.pick('of', LIMITED) }),
   hit(world: RaftFaultWorld, member, { of }) {
-    const heal = world.limitState?.(member.id, of);
+    const heal = world.limitState(member.id, of);
     return heal ? { ...described(msg`${member} ${SHOWN[of]}`), heal } : null;
   },
 });

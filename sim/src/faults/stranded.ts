@@ -25,6 +25,7 @@ interface Stranded extends Injected {
 export const stranded = defineFault({
   name: 'stranded',
   group: 'membership',
+  needs: ['simulation', 'members'],
   summary: 'a member is cut off while it alone has a change of members, some entries or a term',
   schema: z.strictObject({
     with: z.enum(VARIANTS).default('entries'),
@@ -36,7 +37,7 @@ export const stranded = defineFault({
      */
     stall: duration().default(0),
   }),
-  subject: 'with',
+  main: 'with',
   variants: VARIANTS,
   window: [400_000, 4_000_000],
   draw(draw, variant = draw.pick('variant', VARIANTS)) {

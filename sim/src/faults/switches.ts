@@ -4,7 +4,6 @@
  */
 import { z } from 'zod';
 import { described, type RaftFaultWorld } from '../engine/fault.ts';
-import { UserMistake } from '../engine/stop-reason.ts';
 import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 
@@ -13,19 +12,16 @@ const KINDS = ['commands', 'timers', 'both'] as const;
 export const switches = defineFault({
   name: 'switches',
   group: 'membership',
+  needs: ['simulation', 'switches'],
+  needsWith: { timers: ['tables'], both: ['tables'] },
+  inSwarms: false,
   summary: 'with tables: an operator pauses commands or timers',
   schema: z.strictObject({ paused: z.enum(KINDS).default('both') }),
-  subject: 'paused',
+  main: 'paused',
   window: [100_000, 1_000_000],
   draw: (draw) => ({ paused: draw.pick('paused', KINDS) }),
   inject(world: RaftFaultWorld, { paused }) {
     // The rules of the built-in store expect keys to expire on time, so its timers must run.
-    const isOfStore = paused === 'commands' && world.plan.workload.kind !== 'own';
-    const lacksTables = world.members.some(({ machine }) => machine && !machine.evaluation);
-    if (world.pauseSwitches === undefined || (lacksTables && !isOfStore))
-      throw new UserMistake(
-        'the fault switches needs a definition with tables; remove the fault from the scenario',
-      );
     const names = paused === 'both' ? (['commands', 'timers'] as const) : [paused];
     const shown = names.join(' and ');
     const onPaused = world.postponed<void>(() =>

@@ -15,14 +15,13 @@ import { names } from './target.ts';
 export const swizzle = defineFault({
   name: 'swizzle',
   group: 'network',
-  appliesTo: ['protocol', 'programs'],
-  needs: 'peers',
+  needs: ['peers'],
   summary: 'the links of some members are blocked one by one, and released in another order',
   schema: z.strictObject({
     fraction: ratio().default(500_000),
     spread: duration().default(1_000_000),
   }),
-  subject: 'fraction',
+  main: 'fraction',
   window: [1_000_000, 4_000_000],
   draw(draw) {
     return {

@@ -16,6 +16,7 @@ import { resolveOne, target } from './target.ts';
 export const transfer = defineFault({
   name: 'transfer',
   group: 'membership',
+  needs: ['raft'],
   summary: 'leadership is handed over on request',
   schema: z.strictObject({
     to: target().default('follower'),
@@ -26,7 +27,7 @@ export const transfer = defineFault({
     /** Delay of the leader's messages to its successor. */
     late: duration().optional(),
   }),
-  subject: 'to',
+  main: 'to',
   draw(draw) {
     return {
       to: draw.pick('to', ['follower', 'follower', 'lagging follower', 'learner']),

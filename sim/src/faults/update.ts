@@ -13,6 +13,7 @@ import { memberFault } from './define.ts';
 export const update = memberFault({
   name: 'update',
   group: 'membership',
+  needs: ['simulation', 'members'],
   summary: 'a member gets another name, peer address or priority',
   targets: ['leader', 'follower', 'random'],
   parameters: {

@@ -23,7 +23,7 @@ const STEPS = [5_000, 50_000, 500_000, 5_000_000, 60_000_000];
 export const wallClockStep = memberFault({
   name: 'wall-clock-step',
   group: 'clock',
-  appliesTo: ['programs'],
+  needs: ['dates'],
   summary: "a host's date jumps forward or back, while its timers go on",
   targets: ['random'],
   variants: ['forward', 'back'],

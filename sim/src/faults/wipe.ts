@@ -17,14 +17,14 @@ import { resolve, target } from './target.ts';
 export const wipe = defineFault({
   name: 'wipe',
   group: 'process',
-  appliesTo: ['programs'],
+  needs: ['replacements'],
   summary: 'a disk is lost for good, and a new member replaces the old one',
   schema: z.strictObject({
     target: target().default('random'),
     /** Time until the new member asks to join. */
     rejoin: duration().default(500_000),
   }),
-  subject: 'target',
+  main: 'target',
   draw(draw) {
     return {
       target: draw.pick('target', ['leader', 'follower', 'random']),

@@ -5,7 +5,6 @@
  */
 import { z } from 'zod';
 import { described, type RaftFaultWorld } from '../engine/fault.ts';
-import { UserMistake } from '../engine/stop-reason.ts';
 import { msg } from '../violations/text.ts';
 import { isRunning } from './crash.ts';
 import { defineFault, together } from './define.ts';
@@ -23,22 +22,20 @@ const EVIDENCE = {
 export const wrongState = defineFault({
   name: 'wrong-state',
   group: 'disk',
+  needs: ['simulation', 'members'],
+  inSwarms: false,
   summary: 'members get evidence that their state is corrupt, or differs from the others',
   schema: z.strictObject({
     target: target().default('random'),
     kind: z.enum(KINDS).default('disputed'),
   }),
-  subject: 'target',
+  main: 'target',
   window: [6_000_000, 9_000_000],
   draw: (draw) => ({ target: 'random', kind: draw.pick('kind', KINDS) }),
   inject(world: RaftFaultWorld, { target: word, kind }, draw) {
-    if (world.mislead === undefined)
-      throw new UserMistake(
-        'the fault wrong-state needs simulated members of a Raft cluster; remove the fault from the scenario',
-      );
     const misled = resolve(world, word, draw, 'target')
       .filter(isRunning)
-      .map((member) => ({ member, undo: world.mislead!(member.id, kind) }))
+      .map((member) => ({ member, undo: world.mislead(member.id, kind) }))
       .filter(({ undo }) => undo !== null);
     if (misled.length === 0) return null;
     return {

@@ -3,7 +3,7 @@
  */
 
 import { nearest } from '../../../packages/basics/src/index.ts';
-import { classesOf, KNOB_CLASSES, NAMED_FAULTS } from '../faults/index.ts';
+import { classesOf, FAULTS, KNOB_CLASSES } from '../faults/index.ts';
 import type { Protocol, ProtocolOperation } from './protocol.ts';
 
 /** The warning for each ignored option, by the option's name. */
@@ -52,7 +52,7 @@ const COUNTERPARTS: ReadonlyMap<string, string> = new Map([
 export function ignoredOptions(protocol: Protocol): Ignored {
   const { without = [], faults = [], members } = protocol;
   const excludable = [
-    ...NAMED_FAULTS.flatMap((fault) => [fault.name, fault.group, ...classesOf(fault)]),
+    ...FAULTS.flatMap((fault) => [fault.name, fault.group, ...classesOf(fault)]),
     ...KNOB_CLASSES,
     'bandwidth',
     ...faults.map((name) => `own:${name}`),

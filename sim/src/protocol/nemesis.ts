@@ -8,7 +8,7 @@
 import type { MemberId } from '../../../packages/core/src/index.ts';
 import { CLIENTS } from '../engine/fault.ts';
 import { Injector } from '../engine/injector.ts';
-import { type HeldCopy, once } from '../engine/network.ts';
+import { once } from '../engine/network.ts';
 import { faultNamed } from '../faults/index.ts';
 import { runUserCode } from '../machine/system.ts';
 import type { CrashFate, DiskFault, MemberView } from '../plan/observer.ts';
@@ -102,10 +102,6 @@ export class ProtocolNemesis extends Injector<SimProtocolMember> {
 
   #impair(id: MemberId): void {
     if (!this.#impaired.includes(id)) this.#impaired.push(id);
-  }
-
-  copyMessages(id: MemberId, take: (copy: HeldCopy) => void): () => void {
-    return this.#world.network.copyMessages(id, take);
   }
 
   strike(id: MemberId, fault: string): () => void {

@@ -69,7 +69,7 @@ export class ProtocolSystem implements System {
 
   constructor(
     plan: Plan,
-    given: Protocol | null,
+    given: Protocol,
     { record, rules, debugging = {} }: PlayOptions,
     steps: StepSource | undefined = plan.schedule?.map((text) => parseProtocolStep(text)!),
     setup?: ProtocolSetup,
@@ -281,15 +281,9 @@ export class ProtocolSystem implements System {
 
 function protocolFor(
   { members: { length } }: Plan,
-  protocol: Protocol | null,
+  protocol: Protocol,
   isValid: boolean,
 ): Protocol {
-  if (protocol === null) {
-    throw new UserMistake(
-      'the plan needs a user-defined protocol (kind: protocol), but none was given: name its config with --config',
-    );
-  }
-
   const error = isValid ? null : validateProtocol(protocol);
   if (error !== null) throw new UserMistake(error);
 

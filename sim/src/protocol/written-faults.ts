@@ -1,7 +1,6 @@
-/** Refuses the faults of a scenario that do not fit its protocol. No seed draws such a fault. */
+/** Refuses a written fault that names what its protocol does not declare. */
 
 import { UserMistake } from '../engine/stop-reason.ts';
-import { faultsFor } from '../faults/index.ts';
 import type { FaultPlan } from '../plan/plan.ts';
 import type { Protocol } from './protocol.ts';
 
@@ -10,21 +9,9 @@ export function assertFaultFits(
   { fault, parameters, trigger }: FaultPlan,
 ): void {
   const { name, messages, moments = [], faults = [] } = protocol;
-  const known = faultsFor('protocol').map((one) => one.name);
-  if (!known.includes(fault)) {
-    throw new UserMistake(
-      `the fault ${fault} does not apply to a protocol; use one of ${known.join(', ')}`,
-    );
-  }
   if (fault === 'own' && !faults.includes(parameters.name as string)) {
     throw new UserMistake(
       `own: ${parameters.name}: ${name} declares ${listed(faults)} (faults: [...])`,
-    );
-  }
-  const parameter = onlyForRaft(fault, parameters);
-  if (parameter !== null) {
-    throw new UserMistake(
-      `the fault ${fault} with ${parameter}: ${parameters[parameter]} does not apply to a protocol; remove ${parameter}`,
     );
   }
 
@@ -39,9 +26,3 @@ export function assertFaultFits(
 }
 
 const listed = (names: readonly string[]): string => names.join(', ') || 'none';
-
-/** Returns the name of a parameter whose value needs a Raft member, or null. */
-function onlyForRaft(fault: string, { when, operation }: FaultPlan['parameters']): string | null {
-  if (fault === 'crash' && when !== undefined && when !== 'persist-pending') return 'when';
-  return fault === 'disk-error' && operation === 'read' ? 'operation' : null;
-}

@@ -10,7 +10,6 @@ import type { ClientRequest, MemberMessage, Switch } from '../../../packages/rep
 import type { Clients } from '../clients/clients.ts';
 import type { Evidence, Fault, HandlerFault } from '../engine/fault.ts';
 import { Injector } from '../engine/injector.ts';
-import type { HeldCopy } from '../engine/network.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { currentVoters } from '../faults/target.ts';
 import type { ClientOperation, DiskFault, MemberView } from '../plan/observer.ts';
@@ -185,10 +184,6 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
   hears(id: MemberId, gone: MemberId): void {
     const member = this.#world.member(id);
     if (member.replica !== null) member.input(EventKind.PeerDown, id, gone, null);
-  }
-
-  copyMessages(id: MemberId, take: (copy: HeldCopy) => void): () => void {
-    return this.#world.network.copyMessages(id, take);
   }
 
   // --- disk

@@ -76,12 +76,12 @@ export class RaftSystem implements System {
   #live: Readonly<Record<string, number>> = {};
 
   constructor(plan: Plan, own: UserSystem | undefined, options: PlayOptions) {
-    const isSampled = plan.checks === 'sampled' && plan.workload.kind === 'own' && !own?.hasTables;
+    const isSampled = plan.checks === 'sampled' && own !== undefined && !own.hasTables;
     const { record, rules = isSampled ? SAMPLED_RULES : undefined, machine } = options;
     const sampling: Sampling | undefined = isSampled
       ? { beforeRestore: (restoring) => this.#states!.beforeRestore(restoring) }
       : undefined;
-    this.#user = plan.workload.kind === 'own' ? (own ?? null) : null;
+    this.#user = own ?? null;
     const isUpgraded = (): boolean => this.world.roster.rollout?.isComplete ?? true;
     const latestDate = (): number => this.world.roster.wallClocks.latest();
     const { calls, clients } = plan.workload;

@@ -7,10 +7,9 @@
  * history is `inconclusive`, and a failure of the simulator itself is an `error`.
  */
 
-import { BareSystem } from '../bare/system.ts';
 import { HeldFinding, passingKnown, RunFindings, soughtBy } from '../engine/findings.ts';
 import { runCallbacks } from '../engine/late.ts';
-import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
+import type { SimulatedPrograms } from '../engine/programs.ts';
 import type { PlayOptions, RunResult } from '../engine/result.ts';
 import {
   describeThrown,
@@ -26,30 +25,27 @@ import { withHandlerLogs } from '../machine/handler-logs.ts';
 import { type UserSystem, type WithoutCluster, withoutClusterFor } from '../machine/system.ts';
 import type { Plan, WrittenCall } from '../plan/plan.ts';
 import { UNDECIDED_HISTORY } from '../properties/history.ts';
-import { isProtocol } from '../protocol/contract.ts';
 import { validateProtocol } from '../protocol/options.ts';
 import type { Protocol } from '../protocol/protocol.ts';
 import { ProtocolSystem } from '../protocol/system.ts';
-import { RaftSystem } from '../raft/system.ts';
 import { knobClassesOf } from '../scenario/knob-classes.ts';
-import { StepsSystem } from '../steps/system.ts';
 import { AmbientAccess } from '../time/access.ts';
 import { setRunTraps, withoutAmbient } from '../time/ambient.ts';
 import { seconds } from '../time/clock.ts';
 import { type KnownFinding, knownEntryOf } from '../violations/identity.ts';
 import { Violation } from '../violations/violation.ts';
-import { isUsersSystem } from '../workloads/built-in.ts';
 import { runBareSeries } from './bare-series.ts';
 import { stopInDebugger } from './breakpoint.ts';
 import { runSampled } from './sampled.ts';
 import { searchBySteps } from './search-by-steps.ts';
+import { type Own, subjectOfPlan, whyUnfit } from './subject.ts';
 
 export interface RunOptions extends PlayOptions {
   /**
    * The user's system for plans with the workload `own`, `protocol` or `programs`; ignored by
    * others.
    */
-  readonly own?: UserSystem | Protocol | SimulatedPrograms | undefined;
+  readonly own?: Own | undefined;
   /** @internal The observers forget what they have seen whenever they are created again. */
   readonly observersRestart?: boolean;
 }
@@ -178,10 +174,6 @@ export function findingsOf(
 }
 
 function kindOfRun(plan: Plan, own: RunOptions['own']): RunKind {
-  if (plan.bare && isUsersSystem(plan.workload.kind))
-    return refused(
-      'bare: true tests only the Raft core, so it cannot test your config: add --no-config, or remove "bare: true" from the scenario',
-    );
   const runner = withoutClusterFor(plan, own);
   if (runner !== undefined) return { kind: 'without cluster', runner };
   if (plan.calls !== undefined)
@@ -196,52 +188,21 @@ function kindOfRun(plan: Plan, own: RunOptions['own']): RunKind {
     return refused(
       'workload.calls needs a state machine: name its file with --config. If the machine is a class, each call must have either a command or a query',
     );
-  const unfit = plan.workload.kind === 'protocol' ? null : onlyForProtocols(plan);
-  if (unfit !== null) return refused(unfit);
-  const key = kind === 'programs' ? undefined : keyForPrograms(plan);
-  if (key !== undefined)
-    return refused(`${key} needs a config with programs: remove it from the scenario`);
-  if (plan.series !== undefined) return { kind: 'bare series' };
 
-  if (plan.workload.kind === 'programs') {
-    const programs = own !== undefined && isPrograms(own) ? own : undefined;
-    if (programs?.machines.length === plan.members.length) return { kind: 'programs', programs };
-    return refused(
-      `the plan needs ${plan.members.length} hosts with programs (kind: programs), but the config has ${programs?.machines.length ?? 0}`,
-    );
+  const subject = subjectOfPlan(plan, own);
+  const unfit = whyUnfit(subject, plan);
+  if (unfit !== null) return refused(unfit);
+  if (subject.kind === 'programs') return { kind: 'programs', programs: subject.programs };
+  if (plan.series !== undefined) return { kind: 'bare series' };
+  if (plan.search !== undefined && plan.schedule === undefined) {
+    if (subject.kind !== 'protocol') return { kind: 'search by steps' };
+    const { protocol } = subject;
+    if (validateProtocol(protocol) === null) return { kind: 'search by steps', protocol };
   }
-  const searches = plan.search !== undefined && plan.schedule === undefined;
-  if (searches && own !== undefined && isProtocol(own) && validateProtocol(own) === null)
-    return { kind: 'search by steps', protocol: own };
-  if (searches && plan.workload.kind !== 'protocol') return { kind: 'search by steps' };
   return { kind: plan.checks === 'sampled' ? 'sampled cluster' : 'cluster' };
 }
 
 const refused = (reason: string): RunKind => ({ kind: 'refused', reason });
-
-function keyForPrograms({ races, workload, network }: Plan): string | undefined {
-  return Object.entries({
-    races,
-    'workload.timeScale': workload.timeScale,
-    'workload.warmUp': workload.warmUp,
-    'workload.grace': workload.grace,
-    'network.splitWrites': network.splitWrites,
-  }).find(([, value]) => value !== undefined)?.[0];
-}
-
-const MAX_VOTERS = 15;
-
-function onlyForProtocols({ date, search, faults, members, workload }: Plan): string | null {
-  if (search !== undefined && isUsersSystem(workload.kind))
-    return 'search: steps tests a protocol or the built-in store, but not a machine or programs: remove search from the scenario, or run the scenario swarm';
-  if (date !== undefined)
-    return 'date needs a config with a protocol: remove date from the scenario';
-  if (faults.some(({ trigger }) => trigger))
-    return 'trigger needs a config with a protocol: remove trigger from the scenario';
-  const voters = members.filter(({ learner }) => !learner).length;
-  if (voters <= MAX_VOTERS || workload.kind === 'programs') return null;
-  return `a simulated Raft cluster has at most ${MAX_VOTERS} voters: lower cluster.voters`;
-}
 
 function execute(plan: Plan, options: RunOptions): RunResult {
   const steps = new Run(plan, options);
@@ -260,11 +221,9 @@ function execute(plan: Plan, options: RunOptions): RunResult {
 }
 
 function systemOf(plan: Plan, { own, ...options }: RunOptions): System {
-  const protocol = own !== undefined && isProtocol(own) ? own : null;
-  if (plan.workload.kind === 'protocol') return new ProtocolSystem(plan, protocol, options);
-  if (plan.bare) return new BareSystem(plan, options);
-  if (plan.schedule !== undefined) return new StepsSystem(plan, options);
-  return new RaftSystem(plan, protocol === null ? (own as UserSystem) : undefined, options);
+  const subject = subjectOfPlan(plan, own);
+  if (subject.kind === 'programs') throw new Error('programs run in a thread of their own');
+  return subject.system(plan, options);
 }
 
 const UNDECIDED = `${UNDECIDED_HISTORY}: a bug ended the run, and the earlier answers could not be checked against the model, so one of them may be wrong`;

@@ -3,8 +3,7 @@
  * `sometimes` point that never occurred. Over enough seeds, each such gap fails the campaign.
  */
 
-import type { SimulatedPrograms } from '../engine/programs.ts';
-import { classesOf, FAULT_CLASSES, SITUATION_FAULTS } from '../faults/index.ts';
+import { FAULT_CLASSES } from '../faults/index.ts';
 import { LINEARIZABILITY } from '../properties/history.ts';
 import { RULES } from '../properties/index.ts';
 import { MESSAGE_TYPES } from '../properties/rulebook.ts';
@@ -36,9 +35,12 @@ export interface Expected {
   readonly without?: readonly string[];
 }
 
+/** Only situations draw these faults, and only for the built-in store. */
+const OF_SITUATIONS = ['reboots', 'interrupt'];
+
 /** All names, for campaigns with all shipped scenarios. */
 export const EVERYTHING: Expected = {
-  faults: [...FAULT_CLASSES, ...SITUATION_FAULTS.flatMap(classesOf)],
+  faults: [...FAULT_CLASSES, ...OF_SITUATIONS],
   rules: [...RULES.map(({ definition }) => definition.id), LINEARIZABILITY.id].concat(
     // Only scenarios with `steady` check L10.
     LIVENESS_RULES.map(({ id }) => id).filter((id) => id !== 'L10'),
@@ -46,6 +48,20 @@ export const EVERYTHING: Expected = {
   // A campaign need not have sent a `Receipt` message, since only the few seeds with slow links do.
   messages: MESSAGE_TYPES.filter((type) => type !== 'Receipt'),
   sometimes: SOMETIMES,
+};
+
+/**
+ * Only the built-in store has a reference model (S28), and only its state can be put on disk by a
+ * seed. By default, no other machine gets `reboots` or `interrupt`. Only with tables does it get a
+ * drill, which checks L8 and L9.
+ */
+export const EXPECTED_OF_MACHINE: Expected = {
+  ...EVERYTHING,
+  faults: EVERYTHING.faults.filter(
+    (name) => !['state-on-disk', 'state-rot', ...OF_SITUATIONS].includes(name),
+  ),
+  rules: EVERYTHING.rules.filter((id) => !['S28', 'L8', 'L9'].includes(id)),
+  sometimes: EVERYTHING.sometimes.filter((point) => !point.endsWith('with the default settings')),
 };
 
 /** Faults that need a write to act on. */
@@ -107,14 +123,6 @@ export function expectedOf(protocol: Protocol): Expected {
     sometimes: [],
     without,
   };
-}
-
-/**
- * The same for whole programs. Which faults are possible depends on their number and on what they
- * do.
- */
-export function expectedOfPrograms({ rules, sometimes }: SimulatedPrograms): Expected {
-  return { faults: [], rules, messages: [], sometimes };
 }
 
 /** Returns the antecedent of a built-in rule, or null for a user's rule. */

@@ -4,7 +4,8 @@
  * one election.
  */
 
-import { faultNamed } from '../faults/index.ts';
+import { drawnFaults, faultNamed } from '../faults/index.ts';
+import { BARE_CORES } from '../faults/offers.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
 import { type Draw, expandSeed, Randomness } from '../time/random.ts';
 import { CALM_WORKLOAD, DEFAULTS } from './defaults.ts';
@@ -135,7 +136,9 @@ const brief = (draw: Draw): number => draw.pick('brief', [1, 1, 30, 200]) * MS;
  */
 const anyMember: Adjust = (draw, names) => ({ target: draw.pick('member', names) });
 
-const FAULTS: readonly (readonly [name: string, weight: number, adjust?: Adjust])[] = [
+type Kind = readonly [name: string, weight: number, adjust?: Adjust];
+
+const TUNED: readonly Kind[] = [
   ['partition', 3, () => ({ shape: 'split', clients: false })],
   ['partition', 3, () => ({ shape: 'isolate-leader', clients: false })],
   ['clog', 2],
@@ -160,6 +163,27 @@ const FAULTS: readonly (readonly [name: string, weight: number, adjust?: Adjust]
   ['joint-change', 1, () => ({ add: [], remove: [], demote: ['random'] })],
 ];
 
+/** The settings of each run, or the faults above, already have the effects of these. */
+const NOT_DRAWN = [
+  'network',
+  'swizzle',
+  'hold',
+  'clock-drift',
+  'clock-step',
+  'clock-freeze',
+  'slow',
+  'disk-slow',
+  'concurrent-changes',
+];
+
+/** Any other fault that bare cores offer is drawn as in a swarm. */
+const KINDS: readonly Kind[] = [
+  ...TUNED,
+  ...drawnFaults(BARE_CORES, [...TUNED.map(([name]) => name), ...NOT_DRAWN]).map(
+    ({ name }): Kind => [name, 1],
+  ),
+];
+
 /**
  * Each cluster gets about half of the fault kinds, since one kind can mask bugs that another finds.
  */
@@ -168,7 +192,7 @@ function drawFaults(
   { swarm, faults: written }: Scenario,
   { names, duration: end }: { readonly names: readonly string[]; readonly duration: number },
 ): FaultLine[] {
-  const kinds = FAULTS.flatMap(([name, weight, adjust]) => {
+  const kinds = KINDS.flatMap(([name, weight, adjust]) => {
     const fault = faultNamed(name)!;
     const isOn = draw.chance('kind', 50 * PERCENT) && swarm.includes(fault.group as SwarmGroup);
     return Array.from({ length: isOn ? weight : 0 }, () => ({ fault, adjust }));

@@ -6,7 +6,7 @@
 
 import { replaceWords } from '../faults/target.ts';
 import type { Plan } from '../plan/plan.ts';
-import { type PlanOptions, scenarioToPlan } from './draw-plan.ts';
+import { clusterPlanner, scenarioToPlan } from './draw-plan.ts';
 import { planToScenario } from './print.ts';
 import { readScenario } from './scenario.ts';
 import type { ScenarioInput } from './schema.ts';
@@ -14,13 +14,13 @@ import type { ScenarioInput } from './schema.ts';
 type Branch = Record<string, unknown>;
 
 /**
- * With `plan.seed` and `options`, the scenario produces `plan` again (except for `swarm`, which
+ * With `plan.seed` and `planner`, the scenario produces `plan` again (except for `swarm`, which
  * describes how a plan was drawn). Throws UnprintablePlan.
  */
 export function planToBriefScenario(
   plan: Plan,
   story?: string,
-  options: PlanOptions = {},
+  planner = clusterPlanner(plan.workload.kind === 'own' ? {} : undefined),
 ): ScenarioInput {
   const { scenario: name, calls, expect } = plan;
   // No other setting concerns a run without a cluster.
@@ -31,8 +31,7 @@ export function planToBriefScenario(
   const producesPlan = (): boolean => {
     const read = readScenario(whole);
     if (!read.ok) return false;
-    const own = plan.workload.kind === 'own';
-    const again = scenarioToPlan(read.scenario, plan.seed, { own, ...options });
+    const again = scenarioToPlan(read.scenario, plan.seed, planner);
     return canonical({ ...again, swarm: [] }) === wanted;
   };
   prune(whole, producesPlan, new Set(['name', 'story', 'schedule']));

@@ -153,11 +153,11 @@ function faultExample(line: Fields, path: readonly string[], suggestion: string 
       { at: '2s', [name]: name === 'heal' ? 'all' : 'leader' },
     ];
 
-  const { schema, subject: direct, name: fault } = kindNamed(name)!;
-  const subject = name === ISOLATE ? 'target' : direct;
+  const { schema, main: direct, name: fault } = kindNamed(name)!;
+  const main = name === ISOLATE ? 'target' : direct;
   const sample = (key: string): unknown => sampleOf(fieldOf(schema, key)!);
   const example: Fields = {
-    [name]: subject === undefined ? true : sample(subject),
+    [name]: main === undefined ? true : sample(main),
     ...NEEDED[name],
   };
   if (takesDuration(fault) && !('restart' in example)) example.for = '1s';
@@ -168,9 +168,8 @@ function faultExample(line: Fields, path: readonly string[], suggestion: string 
   if (name === 'partition' && (key === 'groups' || Array.isArray(line.partition)))
     example.partition = [['n1'], ['n2', 'n3']];
   else if (key === 'queueBytes' && known.includes(key)) Object.assign(example, QUEUE);
-  else if (key !== undefined && key !== subject && known.includes(key))
-    example[key] ??= sample(key);
-  else if (Array.isArray(line[name]) && subject === 'target') example[name] = ['n1', 'n2'];
+  else if (key !== undefined && key !== main && known.includes(key)) example[key] ??= sample(key);
+  else if (Array.isArray(line[name]) && main === 'target') example[name] = ['n1', 'n2'];
 
   const repeats = ['every', 'times', 'until'].includes(key ?? '') && !known.includes(key!);
   const isRanged =

@@ -7,7 +7,7 @@
 import { z } from 'zod';
 import { nearest } from '../../../packages/basics/src/index.ts';
 import type { Fault } from '../engine/fault.ts';
-import { faultNamed, NAMED_FAULTS } from '../faults/index.ts';
+import { FAULTS, faultNamed } from '../faults/index.ts';
 import { MEMBER_NAME, target } from '../faults/target.ts';
 import type { Trigger } from '../plan/plan.ts';
 import { formatDuration } from '../time/format-duration.ts';
@@ -78,12 +78,12 @@ const common = z.object({
 export const COMMON_KEYS: readonly string[] = Object.keys(common.shape);
 
 /** What a key of a line can name: a fault, or a step that ends earlier faults. */
-export type Kind = Pick<Fault, 'name' | 'schema' | 'subject' | 'summary'>;
+export type Kind = Pick<Fault, 'name' | 'schema' | 'main' | 'summary'>;
 
 const step = (name: string, summary: string, word: z.ZodType<string>): Kind => ({
   name,
   summary,
-  subject: 'target',
+  main: 'target',
   schema: z.strictObject({ target: word.default('all') }),
 });
 
@@ -235,7 +235,7 @@ function keyOfFault(line: Record<string, unknown>, context: Context): string | n
     return null;
   }
 
-  const known = [...[...NAMED_FAULTS, ...STEPS].map(({ name }) => name), ISOLATE];
+  const known = [...[...FAULTS, ...STEPS].map(({ name }) => name), ISOLATE];
   const keys = Object.keys(line).filter((key) => !COMMON_KEYS.includes(key));
   for (const key of keys) {
     const suggestion = OTHER_NAMES.get(key) ?? nearest(key, known);
@@ -281,7 +281,7 @@ function gather(line: Record<string, unknown>, name: string, kind: Kind) {
       paths.set(key, [name, key]);
     }
   } else if (value !== null && value !== true && value !== undefined) {
-    const direct = name === ISOLATE ? 'target' : (kind.subject ?? name);
+    const direct = name === ISOLATE ? 'target' : (kind.main ?? name);
     const meant = name === 'partition' ? partitionOf(value) : { [direct]: value };
     for (const [key, given] of Object.entries(meant)) {
       parameters[key] = given;

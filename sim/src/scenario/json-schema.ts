@@ -3,8 +3,11 @@
  * from the schemas that the runner uses, and committed as scenarios/schema.json; a test keeps it
  * current.
  */
+
 import { z } from 'zod';
-import { faultNamed, NAMED_FAULTS } from '../faults/index.ts';
+import { unmet } from '../engine/needs.ts';
+import { FAULTS, faultNamed } from '../faults/index.ts';
+import { PROTOCOL } from '../faults/offers.ts';
 import { memberName, target } from '../faults/target.ts';
 import { range } from '../time/range.ts';
 import { duration } from '../time/units.ts';
@@ -17,8 +20,8 @@ type Json = Record<string, unknown>;
 /** The whole schema as plain JSON, with keys in a fixed order. */
 export function scenarioJsonSchema(): Json {
   const lines = [
-    ...[...NAMED_FAULTS, ...STEPS].map((kind) => lineSchemaOf(kind)),
-    lineSchemaOf({ ...faultNamed('partition')!, subject: 'target' }, ISOLATE),
+    ...[...FAULTS, ...STEPS].map((kind) => lineSchemaOf(kind)),
+    lineSchemaOf({ ...faultNamed('partition')!, main: 'target' }, ISOLATE),
   ];
   const schema = z.toJSONSchema(scenarioSchema, {
     io: 'input',
@@ -50,8 +53,8 @@ function lineSchemaOf(kind: Kind, name = kind.name): Json {
     }),
   );
   const whole = { ...single, properties: fields };
-  const ways = [whole, ...(kind.subject === undefined ? [] : [fields[kind.subject]])];
-  if (kind.subject === undefined || isStep(name)) ways.push({ const: true });
+  const ways = [whole, ...(kind.main === undefined ? [] : [fields[kind.main]])];
+  if (kind.main === undefined || isStep(name)) ways.push({ const: true });
   if (name === 'partition') {
     const member = inputSchema(target());
     ways.push(member, listOf({ anyOf: [member, listOf(inputSchema(memberName()))] }));
@@ -67,7 +70,7 @@ function lineSchemaOf(kind: Kind, name = kind.name): Json {
       until: inputSchema(duration()),
       times: { type: 'integer', minimum: 1 },
       id: { type: 'integer', minimum: 0 },
-      ...(faultNamed(kind.name)?.appliesTo?.includes('protocol') && {
+      ...(takesTrigger(kind.name) && {
         trigger: { $ref: '#/$defs/trigger' },
       }),
       [name]: { anyOf: ways },
@@ -78,6 +81,9 @@ function lineSchemaOf(kind: Kind, name = kind.name): Json {
     additionalProperties: false,
   };
 }
+
+const takesTrigger = (name: string): boolean =>
+  !isStep(name) && unmet(PROTOCOL, faultNamed(name)!) === undefined;
 
 const listOf = (items: Json): Json => ({ type: 'array', minItems: 1, items });
 

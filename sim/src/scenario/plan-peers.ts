@@ -2,7 +2,7 @@
 
 import { replaceWords } from '../faults/target.ts';
 import type { FaultPlan, MemberPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
-import { hasClients, type Peers } from '../protocol/fault-classes.ts';
+import type { Protocol } from '../protocol/protocol.ts';
 import { sizesOf } from '../protocol/roster.ts';
 import type { Draw, Randomness } from '../time/random.ts';
 import { CALM_RAFT, CALM_SNAPSHOT, CALM_WORKLOAD, DEFAULTS } from './defaults.ts';
@@ -24,7 +24,12 @@ import {
   drawUserFaults,
 } from './swarm.ts';
 
+/** The facts about members that a plan depends on. */
+type Peers = Pick<Protocol, 'members' | 'messages' | 'leads' | 'faults' | 'clockDriftBound'>;
+
 interface PeerOptions {
+  /** Default: true. */
+  readonly hasClients?: boolean;
   readonly classes: ReadonlySet<string>;
   /** Scales down the drawn client load and duration. */
   readonly divisor?: number;
@@ -41,7 +46,7 @@ export function planPeers(
   scenario: Scenario,
   seed: string,
   protocol: Peers,
-  { classes, divisor = 1, drawer, bandwidths }: PeerOptions,
+  { classes, hasClients = true, divisor = 1, drawer, bandwidths }: PeerOptions,
 ): Plan {
   const base = beginPlan(scenario, seed, classes);
   const { head, randomness, draw, intensity, switches, isDrawn, network, disk } = base;
@@ -50,7 +55,7 @@ export function planPeers(
     ? drawWorkload(draw, switches, { leaseReads: false, forwardProposals: false }, network)
     : CALM_WORKLOAD;
   const load = planWorkload(scenario, protocolWorkload(drawn, divisor), false);
-  const workload = hasClients(protocol) ? load : { ...load, clients: 0, rate: 0 };
+  const workload = hasClients ? load : { ...load, clients: 0, rate: 0 };
   const duration =
     scenario.workload.for ??
     Math.ceil((isDrawn('clients') ? drawDuration(draw) : DEFAULTS.duration) / divisor);

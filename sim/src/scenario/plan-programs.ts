@@ -1,9 +1,11 @@
 /** Plans the run of whole programs, by adapting the plan for members without Raft. */
+
+import { lacking } from '../engine/needs.ts';
 import type { SimulatedPrograms } from '../engine/programs.ts';
-import { classesOf } from '../faults/index.ts';
-import { PROGRAM_FAULTS } from '../faults/programs/index.ts';
+import { PROGRAMS } from '../faults/offers.ts';
+import { DRAWN_SITES } from '../faults/sites.ts';
 import type { FaultPlan, Plan } from '../plan/plan.ts';
-import { classesFor, peersOf } from '../protocol/fault-classes.ts';
+import { classesOfPeers } from '../protocol/fault-classes.ts';
 import { expandSeed, Randomness } from '../time/random.ts';
 import { CALM_WORKLOAD, PROGRAM_LOAD_DIVISOR } from './defaults.ts';
 import { withNumbers } from './plan-common.ts';
@@ -39,6 +41,13 @@ const DRIVER_SITES = [
 /** In µs. Other faults have to bring about most of these situations first. */
 const SITE_TIMEOUT = 10_000_000;
 
+/** Most programs have no leader, no elections and no states at which these could aim. */
+const NOT_DRAWN = [
+  ...['late-messages', 'wipe', 'partition:isolate-leader'],
+  ...DRAWN_SITES.map((site) => `crash:${site}`),
+];
+const CUTS_OF_DATABASES = ['traffic-cut:statement', 'traffic-cut:result'];
+
 export function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms): Plan {
   const scenario = withNumbers(rareOr(named, seed, programs), programs.machines);
   const plan = withTimeScale(scenario, programs, (one) => planAtUsualPace(one, seed, programs));
@@ -61,15 +70,13 @@ function rareOr(usual: Scenario, seed: string, { rare }: SimulatedPrograms): Sce
 }
 
 function planAtUsualPace(scenario: Scenario, seed: string, programs: SimulatedPrograms): Plan {
-  const { machines, spared = [], without = [], hasClient = true } = programs;
-  const peers = peersOf(programs, scenario.swarm.includes('process'));
-  const possible = PROGRAM_FAULTS.filter(
-    ({ name, needs }) => !without.includes(name) && (needs !== 'cores' || programs.hasCores),
-  );
-  const classes = new Set([
-    ...classesFor(peers),
-    ...possible.flatMap(classesOf).filter((name) => !without.includes(name)),
-  ]);
+  const { machines, spared = [], lacks } = programs;
+  const hasCores = !lacks.includes('cores');
+  // Operators stop programs, and start them again.
+  const signals = scenario.swarm.includes('process') ? ['SIGTERM'] : [];
+  const without = [...NOT_DRAWN, ...(lacks.includes('databases') ? CUTS_OF_DATABASES : [])];
+  const classes = classesOfPeers(lacking(PROGRAMS, lacks), signals, without);
+  const peers = { members: machines.length, messages: [], faults: signals };
   const plan = planPeers(scenario, seed, peers, {
     classes,
     divisor: PROGRAM_LOAD_DIVISOR,
@@ -80,7 +87,9 @@ function planAtUsualPace(scenario: Scenario, seed: string, programs: SimulatedPr
   // A single client would race with nobody.
   const several = scenario.swarm.includes('clients') ? workload.clients + 1 : CALM_WORKLOAD.clients;
   const clients =
-    scenario.workload.kind === 'none' || !hasClient ? 0 : (scenario.workload.clients ?? several);
+    scenario.workload.kind === 'none' || lacks.includes('clients')
+      ? 0
+      : (scenario.workload.clients ?? several);
   const members = plan.members.map((member, position) =>
     spared.includes(machines[position]!) && scenario.clocks[member.name] === undefined
       ? { ...member, clock: { offset: 0, drift: 0 } }
@@ -91,10 +100,7 @@ function planAtUsualPace(scenario: Scenario, seed: string, programs: SimulatedPr
   const faults = plan.faults.map((fault, position) =>
     position < explicitCount
       ? fault
-      : withCrashSite(
-          fault,
-          programs.hasCores ? DRIVER_SITES[position % DRIVER_SITES.length] : undefined,
-        ),
+      : withCrashSite(fault, hasCores ? DRIVER_SITES[position % DRIVER_SITES.length] : undefined),
   );
   const drop = scenario.network.drop ?? Math.min(network.drop, MAX_DROPPED);
   return {

@@ -109,7 +109,7 @@ function planInTime(named: Scenario, seed: string, protocol: Protocol): Plan {
   };
   const conditions = isAimed ? forAimedFaults(scenario, draw, aim) : scenario;
   const bandwidths = protocol.without?.includes('bandwidth') ? undefined : BANDWIDTHS;
-  const options = { classes, drawer, bandwidths };
+  const options = { classes, drawer, bandwidths, hasClients: protocol.workload !== undefined };
   const plan = planPeers(withLoad(conditions, draw, length), seed, protocol, options);
   return scenario.disk.crash === undefined ? withAllowedFates(plan, protocol) : plan;
 }

@@ -17,7 +17,7 @@ export interface Problem {
    * An example of valid YAML to show with the error: for the top-level key of `path`, or for a
    * whole scenario.
    */
-  readonly example?: string;
+  readonly example?: string | undefined;
 }
 
 /** Formats a path as `faults[0].crash`. */

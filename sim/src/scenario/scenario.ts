@@ -8,7 +8,7 @@ import { extremesOf, hasRanges, isEndless } from './expand-faults.ts';
 import { type OwnOperations, withOwnOperations } from './mix.ts';
 import { formatPath, type Problem, problemsOf } from './problems.ts';
 import { type Scenario, type ScenarioInput, scenarioSchema } from './schema.ts';
-import { NOT_BARE, validate } from './validate.ts';
+import { validate } from './validate.ts';
 
 export type ScenarioResult =
   | { readonly ok: true; readonly scenario: Scenario }
@@ -33,8 +33,7 @@ export function readScenario(
     if (!distinct.has(key)) distinct.set(key, problem);
   }
   const problems = [...distinct.values()].map((problem) => ({
-    // Omit the example if it would show the same setting that was just refused.
-    ...(!problem.message.endsWith(NOT_BARE) && { example: exampleFor(problem, value, members) }),
+    example: exampleFor(problem, value, members),
     ...problem,
   }));
   return { ok: false, problems };

@@ -9,8 +9,8 @@
 
 import type { Fault, FaultGroup } from '../engine/fault.ts';
 import {
+  CLUSTER_FAULTS,
   classesOf,
-  DRAWN_FAULTS,
   FAULT_CLASSES,
   FAULTS,
   faultNamed,
@@ -63,7 +63,7 @@ export function drawSwitches(
     if (!groups.includes(KNOB_GROUPS[knob]) || !supported.has(knob)) continue;
     if ((isProduction ? isOnInProduction(knob) : null) ?? on(knob)) classes.push(knob);
   }
-  for (const fault of DRAWN_FAULTS) {
+  for (const fault of FAULTS) {
     if (!(groups as readonly string[]).includes(fault.group)) continue;
     if (fault.group === 'disk' && intensity === 'swarm' && !disks) continue;
     for (const name of classesOf(fault)) if (supported.has(name) && on(name)) classes.push(name);
@@ -87,7 +87,7 @@ interface FaultClass {
  */
 function shuffledClasses(draw: Draw, switches: ReadonlySet<string>): FaultClass[] {
   const classes: FaultClass[] = [];
-  for (const fault of DRAWN_FAULTS) {
+  for (const fault of FAULTS) {
     if (OUTSIDE_EPISODES.has(fault.name)) continue;
     for (const variant of fault.variants ?? [undefined]) {
       const name = variant === undefined ? fault.name : `${fault.name}:${variant}`;
@@ -287,6 +287,8 @@ export function hasMembershipFault(faults: readonly Pick<FaultPlan, 'fault'>[]):
 
 /** Whether a fault damages stored data or stops a disk; such runs use real bytes. */
 export function touchesDisk(faults: readonly Pick<FaultPlan, 'fault'>[]): boolean {
-  const groups = new Map<string, FaultGroup>(FAULTS.map((fault) => [fault.name, fault.group]));
+  const groups = new Map<string, FaultGroup>(
+    CLUSTER_FAULTS.map((fault) => [fault.name, fault.group]),
+  );
   return faults.some((planned) => groups.get(planned.fault) === 'disk');
 }

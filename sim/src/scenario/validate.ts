@@ -4,9 +4,10 @@
  */
 
 import { nearest } from '../../../packages/basics/src/index.ts';
-import { BARE_FAULTS } from '../bare/nemesis.ts';
 import { PEER_TYPES } from '../engine/link.ts';
+import { refusalOf } from '../engine/needs.ts';
 import { faultNamed } from '../faults/index.ts';
+import { BARE_CORES } from '../faults/offers.ts';
 import { MEMBER_NAME, TRIGGER_WORDS } from '../faults/target.ts';
 import { EXPECTED_PROTOCOL_STEP, parseProtocolStep } from '../protocol/schedule/step.ts';
 import { EXPECTED_STEP, parseStep } from '../steps/parse.ts';
@@ -244,7 +245,7 @@ function checkDrill({ drill, liveness }: Scenario): Problem[] {
   ];
 }
 
-export const NOT_BARE = 'needs whole members, not bare cores; remove it, or remove "bare: true"';
+const NOT_BARE = 'needs whole members, not bare cores; remove it, or remove "bare: true"';
 
 /**
  * `bare: true` simulates only the Raft core, so some settings have no effect. This rejects them,
@@ -266,14 +267,17 @@ function checkBare(scenario: Scenario): Problem[] {
     'workload.kind': !['kv', 'none', undefined].includes(workload.kind),
     'workload.largeValues': workload.largeValues,
   };
-  return [
+  const problems = [
     ...Object.entries(settings).flatMap(([path, isSet]) =>
       isSet ? problem(path.split('.'), `this setting ${NOT_BARE}`) : [],
     ),
-    ...scenario.faults.flatMap(({ fault }, index) =>
-      BARE_FAULTS.includes(fault) ? [] : problem(['faults', index], `${fault} ${NOT_BARE}`),
-    ),
+    ...scenario.faults.flatMap(({ fault, parameters }, index) => {
+      const refusal = refusalOf(BARE_CORES, faultNamed(fault)!, parameters);
+      return refusal === null ? [] : problem(['faults', index], refusal);
+    }),
   ];
+  // An example would show the setting that was just refused.
+  return problems.map((one) => ({ ...one, example: undefined }));
 }
 
 /** A situation would silently replace these settings. */

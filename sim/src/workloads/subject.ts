@@ -1,6 +1,5 @@
 import { KvMachine, type KvOptions } from '../../../packages/kv/src/index.ts';
 import type { StateMachine } from '../../../packages/replica/src/index.ts';
-import { UserMistake } from '../engine/stop-reason.ts';
 import type { UserSystem } from '../machine/system.ts';
 import type { Plan } from '../plan/plan.ts';
 import { ANSWER_BYTES } from './any-command.ts';
@@ -21,12 +20,7 @@ export function subjectOf(
   substitute: (() => StateMachine) | undefined,
   isSampled: boolean,
 ): Subject {
-  if (plan.workload.kind === 'own') {
-    if (user !== undefined) return userSubject(user, isSampled);
-    throw new UserMistake(
-      'the plan needs a user-defined state machine (kind: own), but none was given: name its config with --config',
-    );
-  }
+  if (user !== undefined) return userSubject(user, isSampled);
 
   const system = builtInSystem(plan);
   // Use the snapshot's chunk size, so that a snapshot of several chunks also splits the state.

@@ -4,6 +4,7 @@
  * both kinds agree; one that is far behind gets a snapshot; a damaged row is detected and
  * fetched from the others.
  */
+
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,6 +21,7 @@ import {
   type StoreEvents,
 } from '../../../packages/store/src/index.ts';
 import { defineScenario, run, scenarioToPlan } from '../../../sim/src/index.ts';
+import { clusterPlanner } from '../../../sim/src/scenario/draw-plan.ts';
 import { startAgain } from '../../tools/members.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 import { freePort } from '../free-ports.ts';
@@ -40,7 +42,7 @@ describe('in the simulator, with crashes between any two steps', () => {
     const workload = { for: '5s' };
     const scenario = defineScenario({ name: 'rows', swarm: 'all', cluster, bytes, workload });
     withSomeSeed('a crash', pinned, (seed) => {
-      const result = run(scenarioToPlan(scenario, seed, { own: true }), { own: system });
+      const result = run(scenarioToPlan(scenario, seed, clusterPlanner({})), { own: system });
       expect(result.verdict, result.sentence ?? result.reason ?? '').toBe('pass');
       return result.strikes.crash > 0 && result.rules.S20 > 50;
     });

@@ -3,11 +3,12 @@
  * sees its effect, and does not see it in the same run without the fault. A new fault needs a proof
  * here.
  */
+
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { NAMED_FAULTS } from '../../../sim/src/faults/index.ts';
-import { defineScenario, run, scenarioToPlan } from '../../../sim/src/index.ts';
+import { FAULTS } from '../../../sim/src/faults/index.ts';
+import { defineScenario, run, scenarioToPlan, subjectOf } from '../../../sim/src/index.ts';
 import { simulate } from '../../tools/struck.ts';
 import { TempProject } from '../../tools/temp-project.ts';
 import { configOf, isSkipped, KINDS } from './kinds.ts';
@@ -126,7 +127,7 @@ describe.each(Object.keys(KINDS))('in a run of %s', (kind) => {
 
   const isProven = ({ name }) => name in PROOFS && !REFUSED[kind].includes(name);
 
-  test.each(NAMED_FAULTS.filter(isProven))('$name is seen', (fault) => {
+  test.each(FAULTS.filter(isProven))('$name is seen', (fault) => {
     const [parameters, isSeen, isRepeated] = PROOFS[fault.name];
     const seen = watch(faultsOf(fault, parameters, isRepeated));
     expect(seen).toSatisfy(isSeen);
@@ -134,7 +135,7 @@ describe.each(Object.keys(KINDS))('in a run of %s', (kind) => {
   });
 
   test('a low bandwidth makes pings slower', () => {
-    const network = NAMED_FAULTS.find(({ name }) => name === 'network');
+    const network = FAULTS.find(({ name }) => name === 'network');
     const { ping } = watch(faultsOf(network, { bandwidth: '1kbit/s' }));
     expect(slowest(ping)).toBeGreaterThan(Math.max(80, slowest(calm.ping)));
   });
@@ -151,16 +152,17 @@ describe.each(Object.keys(KINDS))('in a run of %s', (kind) => {
 
   test('every other fault is refused', () => {
     const planOf = (faults) =>
-      scenarioToPlan(defineScenario({ name: 'refused', faults }), '1', { programs: config.system });
+      scenarioToPlan(defineScenario({ name: 'refused', faults }), '1', subjectOf(config.system));
     const refusalOf = (fault, parameters) => {
       const faults = [{ id: 1, at: 0, duration: 0, fault, parameters }];
       const { verdict, reason } = run({ ...planOf([]), faults }, { own: config.system });
       return `${verdict}: ${reason}`;
     };
     const refused = [
-      ...NAMED_FAULTS.filter((one) => !isProven(one) && one.name !== 'crash-again').map(
-        ({ name }) => [name, { target: 'n1' }],
-      ),
+      ...FAULTS.filter((one) => !isProven(one) && one.name !== 'crash-again').map(({ name }) => [
+        name,
+        { target: 'n1' },
+      ]),
       ['crash', { when: 'elected' }],
       ['disk-error', { operation: 'read' }],
       ['partition', { types: ['AppendEntries'] }],

@@ -10,7 +10,7 @@ import { findScenarios, loadScenario } from '../../../packages/testbed/src/scena
 import { layoutOf } from '../../../packages/viewer/src/model/layout.ts';
 import { modelOf } from '../../../packages/viewer/src/model/run-model.ts';
 import { shownEvents } from '../../../packages/viewer/src/model/shown-events.ts';
-import { record, relevantPast, scenarioToPlan } from '../../../sim/src/index.ts';
+import { record, relevantPast, scenarioToPlan, subjectOf } from '../../../sim/src/index.ts';
 import { CASES, CaseProject } from './cases.ts';
 import { hasServer } from './installed.ts';
 
@@ -33,7 +33,7 @@ for (const one of CASES) {
       bundle: null,
       words: [],
     });
-    const plan = scenarioToPlan(loadScenario(source), seed, { programs: config.system });
+    const plan = scenarioToPlan(loadScenario(source), seed, subjectOf(config.system));
     const { recording } = record(plan, { own: config.system });
 
     const { steps } = relevantPast(recording);

@@ -1,11 +1,6 @@
-/** Proves: wrong options of a server are refused with a remedy, and its faults need a server. */
 import { postgres, program, redis } from 'seedraft/programs';
 import { expect, test } from 'vitest';
-import {
-  impossibleFaults,
-  machinesOf,
-  validatePrograms,
-} from '../../../packages/programs/src/run/machines.ts';
+import { lacksOf, validatePrograms } from '../../../packages/programs/src/index.ts';
 
 test.each([
   [postgres({ replicas: 2 }), 'replicas is not an option of postgres(); use one of bin,'],
@@ -26,9 +21,10 @@ test.each([
 });
 
 test.each([
-  [program('./shop.js'), ['commit-cut', 'failover', 'traffic-cut:statement', 'traffic-cut:result']],
-  [redis(), ['failover']],
+  [program('./shop.js'), ['databases', 'replicas']],
+  [redis(), ['replicas']],
   [postgres({ replica: true }), []],
-])('the swarm draws only possible faults for %j', (db, impossible) => {
-  expect(impossibleFaults(machinesOf({ programs: { db }, client: '' }))).toEqual(impossible);
+])('%j offers only what it has to faults', (db, lacks) => {
+  const ofRaft = ['cores', 'configurations', 'replacements'];
+  expect(lacksOf({ programs: { db }, client: '' })).toEqual([...ofRaft, ...lacks]);
 });

@@ -6,9 +6,9 @@
 
 import { describe, expect, test } from 'vitest';
 import {
+  CLUSTER_FAULTS,
   classesOf,
   defineScenario,
-  FAULTS,
   type FaultPlan,
   type Plan,
   Randomness,
@@ -44,7 +44,7 @@ const SMALL = defineScenario({
 /** One strike of this class after a second, and what prepares it a little before. */
 function planOf(name: string, seed: string): Plan {
   const [fault = '', variant] = name.split(':');
-  const found = FAULTS.find((one) => one.name === fault);
+  const found = CLUSTER_FAULTS.find((one) => one.name === fault);
   if (found === undefined) throw new Error(`no fault ${fault}`);
   const plan = scenarioToPlan(SMALL, seed);
   const draw = new Randomness(plan.root).draw('bite', 0);
@@ -64,7 +64,7 @@ function planOf(name: string, seed: string): Plan {
 }
 
 describe('every fault class takes effect', () => {
-  test.each(FAULTS.flatMap(classesOf))('%s', (name) => {
+  test.each(CLUSTER_FAULTS.flatMap(classesOf))('%s', (name) => {
     // A drawn target may be absent under one seed: three seeds are enough for any that can be there
     // at all.
     for (let seed = 1; ; seed += 1) {

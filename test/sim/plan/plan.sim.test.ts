@@ -5,10 +5,10 @@
 
 import { describe, expect, test } from 'vitest';
 import {
+  CLUSTER_FAULTS,
   classesOf,
   defineScenario,
   FAULT_CLASSES,
-  FAULTS,
   faultNamed,
   knobClassesOf,
   type Plan,
@@ -71,7 +71,9 @@ describe('a drawn plan', () => {
   });
 
   test('has each class on for about half of the other seeds (disk faults: a quarter)', () => {
-    const disks = new Set(FAULTS.filter(({ group }) => group === 'disk').flatMap(classesOf));
+    const disks = new Set(
+      CLUSTER_FAULTS.filter(({ group }) => group === 'disk').flatMap(classesOf),
+    );
     for (const name of FAULT_CLASSES) {
       const on = share((plan) => plan.swarm.includes(name), isSwitch(name) ? SWITCHING : PLANS);
       expect(on, name).toBeGreaterThan(disks.has(name) ? 0.18 : 0.38);
@@ -105,7 +107,9 @@ describe('a drawn plan', () => {
   });
 
   test('uses byte-level disks whenever it has disk faults, and in a tenth of the other plans', () => {
-    const disk = new Set(FAULTS.filter(({ group }) => group === 'disk').map(({ name }) => name));
+    const disk = new Set(
+      CLUSTER_FAULTS.filter(({ group }) => group === 'disk').map(({ name }) => name),
+    );
     const touched = (plan: Plan) => plan.faults.some(({ fault }) => disk.has(fault));
     expect(PLAIN_PLANS.filter(touched).every(({ bytes }) => bytes)).toBe(true);
     const others = PLAIN_PLANS.filter((plan) => !touched(plan));

@@ -4,12 +4,14 @@ import { expect, test } from 'vitest';
 import { TUNING } from '../../../packages/machine/src/tables/rows/tuning.ts';
 import { defineScenario, planToScenario, scenarioToPlan } from '../../../sim/src/index.ts';
 import { SEARCH_SUFFIX } from '../../../sim/src/plan/search.ts';
+import { clusterPlanner } from '../../../sim/src/scenario/draw-plan.ts';
 
 const planOf = (scenario, seed) =>
-  scenarioToPlan(defineScenario({ name: 'tables', ...scenario }), `${seed}`, {
-    own: true,
-    hasTables: true,
-  });
+  scenarioToPlan(
+    defineScenario({ name: 'tables', ...scenario }),
+    `${seed}`,
+    clusterPlanner({ hasTables: true }),
+  );
 const plansOf = (scenario) => Array.from({ length: 60 }, (_, seed) => planOf(scenario, seed + 1));
 
 test.each(['all', 'machine'])('swarm: %s draws every limit, the real ones, and drills', (swarm) => {

@@ -4,10 +4,10 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { NAMED_FAULTS } from '../../../sim/src/faults/index.ts';
-import { PROGRAM_FAULTS } from '../../../sim/src/faults/programs/index.ts';
+import { FAULTS } from '../../../sim/src/faults/index.ts';
 import { slowHandlers } from '../../../sim/src/faults/slow-handlers.ts';
 import { switches } from '../../../sim/src/faults/switches.ts';
+import { wallClockStep } from '../../../sim/src/faults/wall-clock-step.ts';
 import { classesOf, Randomness } from '../../../sim/src/index.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 import { FAULT_PROOFS, REFUSED } from './faults.ts';
@@ -15,9 +15,14 @@ import { KINDS, play, SYSTEMS } from './kinds.ts';
 import { watch } from './seen.ts';
 
 /** Their proofs need programs (programs/proofs) or tables (testbed/machine). */
-const OTHERS = [...PROGRAM_FAULTS, slowHandlers, switches];
+const OTHERS = [
+  ...FAULTS.filter(({ needs }) => needs.includes('programs')),
+  wallClockStep,
+  slowHandlers,
+  switches,
+];
 /** Slow links are added by hand, since they are not among the variants of the `network` fault. */
-const CLASSES = NAMED_FAULTS.filter((one) => !OTHERS.includes(one))
+const CLASSES = FAULTS.filter((one) => !OTHERS.includes(one))
   .flatMap(classesOf)
   .concat('network:bandwidth', 'network:queueBytes');
 

@@ -5,9 +5,9 @@ import { definedSystem } from '../../../packages/testbed/src/machine/system.ts';
 import {
   defineProtocol,
   defineScenario,
-  planOptionsOf,
   run,
   scenarioToPlan,
+  subjectOf,
 } from '../../../sim/src/index.ts';
 import { counters } from '../user-machines.ts';
 
@@ -98,5 +98,5 @@ export const KINDS = Object.keys(SYSTEMS);
 /** Runs a scenario that was parsed from a file, or one without a name as people write it. */
 export function play(own, scenario, seed, options = {}) {
   const defined = 'name' in scenario ? scenario : defineScenario({ name: 'proof', ...scenario });
-  return run(scenarioToPlan(defined, String(seed), planOptionsOf(own)), { own, ...options });
+  return run(scenarioToPlan(defined, String(seed), subjectOf(own)), { own, ...options });
 }

@@ -5,10 +5,10 @@
 import { expect, test } from 'vitest';
 import {
   defineScenario,
-  planOptionsOf,
   planToScenario,
   run,
   scenarioToPlan,
+  subjectOf,
 } from '../../../sim/src/index.ts';
 import { pings, planOf, play, SWARM, watching } from './play.ts';
 
@@ -81,7 +81,7 @@ test("a schedule derives a client's name from the operation id, as a timed run d
 });
 
 test('a swarm scenario gets a default date, which a saved plan keeps, and an invalid date is refused', () => {
-  const [plan, options] = [planOf(pings(), SWARM), planOptionsOf(pings())];
+  const [plan, options] = [planOf(pings(), SWARM), subjectOf(pings())];
   expect(plan.date).toBe('2027-01-01');
   expect(scenarioToPlan(defineScenario(planToScenario(plan)), '1', options).date).toBe(plan.date);
   expect(planOf(pings(), LOAD).date).toBeUndefined();

@@ -1,16 +1,16 @@
 import {
   defineProtocol,
   defineScenario,
-  planOptionsOf,
   run,
   scenarioToPlan,
+  subjectOf,
 } from '../../../sim/src/index.ts';
 
 export const SWARM = { swarm: 'all', search: 'time' };
 export const SEARCH = { swarm: 'all', search: 'steps' };
 
 export const planOf = (own, scenario, seed = 1) =>
-  scenarioToPlan(defineScenario({ name: 'test', ...scenario }), String(seed), planOptionsOf(own));
+  scenarioToPlan(defineScenario({ name: 'test', ...scenario }), String(seed), subjectOf(own));
 export const play = (own, scenario, seed, options) =>
   run(planOf(own, scenario, seed), { own, ...options });
 export const seeds = (length) => Array.from({ length }, (_, index) => index + 1);

@@ -6,10 +6,10 @@ import { shrinkRun, violation } from 'seedraft';
 import { expect, test } from 'vitest';
 import {
   defineScenario,
-  planOptionsOf,
   readScenario,
   run,
   scenarioToPlan,
+  subjectOf,
 } from '../../../sim/src/index.ts';
 import { formatProtocolStep, parseProtocolStep } from '../../../sim/src/protocol/schedule/step.ts';
 import { protocolStepsOf } from '../../../sim/src/shrink/protocol-steps-of-run.ts';
@@ -17,7 +17,7 @@ import { PAXOS_MISTAKES, paxosWith } from '../../soak/paxos-mistakes.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 
 const planOf = (own, scenario, seed = 1) =>
-  scenarioToPlan(defineScenario({ name: 'test', ...scenario }), `${seed}`, planOptionsOf(own));
+  scenarioToPlan(defineScenario({ name: 'test', ...scenario }), `${seed}`, subjectOf(own));
 const scheduled = (own, schedule) => planOf(own, { workload: { kind: 'protocol' }, schedule });
 const shrink = (own, plan, runs = 3000) =>
   shrinkRun(plan, run(plan, { own }), { own, origin: plan, budget: { runs }, onProgress() {} });

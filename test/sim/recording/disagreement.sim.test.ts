@@ -6,10 +6,10 @@ import { defineModel } from 'seedraft/check';
 import { describe, expect, test } from 'vitest';
 import type { StateMachine } from '../../../packages/replica/src/index.ts';
 import {
-  planOptionsOf,
   readScenario,
   record,
   scenarioToPlan,
+  subjectOf,
   type UserSystem,
 } from '../../../sim/src/index.ts';
 
@@ -90,7 +90,7 @@ function headerOf(
     }),
     model,
   };
-  const plan = scenarioToPlan(read.scenario, seed, planOptionsOf(own));
+  const plan = scenarioToPlan(read.scenario, seed, subjectOf(own));
   return record(plan, { own }).recording.header;
 }
 

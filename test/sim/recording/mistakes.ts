@@ -3,7 +3,7 @@ import { defineConfig, defineMachine, defineProtocol, violation } from 'seedraft
 import { defineModel } from 'seedraft/check';
 import { z } from 'zod';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
-import { defineScenario, planOptionsOf, record, scenarioToPlan } from '../../../sim/src/index.ts';
+import { defineScenario, record, scenarioToPlan, subjectOf } from '../../../sim/src/index.ts';
 
 const CALM = {
   cluster: { voters: 3 },
@@ -15,7 +15,7 @@ export function planOf(config, scenario = CALM) {
   const own = systemOf(config);
   return {
     own,
-    plan: scenarioToPlan(defineScenario({ name: 'mistake', ...scenario }), '1', planOptionsOf(own)),
+    plan: scenarioToPlan(defineScenario({ name: 'mistake', ...scenario }), '1', subjectOf(own)),
   };
 }
 

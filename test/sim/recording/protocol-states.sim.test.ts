@@ -7,11 +7,11 @@ import { register } from 'seedraft/check';
 import { expect, test } from 'vitest';
 import {
   defineScenario,
-  planOptionsOf,
   record,
   relevantPast,
   scenarioToPlan,
   stateAt,
+  subjectOf,
 } from '../../../sim/src/index.ts';
 import { compare, differencesOf } from '../../../sim/src/values/compare.ts';
 import { copyOf } from '../../../sim/src/values/copy.ts';
@@ -25,7 +25,7 @@ function recorded(protocol, check, faults = []) {
     rules: [{ name: 'rule', definition: 'It holds.', watch: () => ({ check }) }],
     ...protocol,
   };
-  return record(scenarioToPlan(defineScenario({ name: 'test', faults }), '1', planOptionsOf(own)), {
+  return record(scenarioToPlan(defineScenario({ name: 'test', faults }), '1', subjectOf(own)), {
     own,
   }).recording;
 }

@@ -6,11 +6,11 @@ import { readFileSync } from 'node:fs';
 import { parseScenario } from 'seedraft';
 import { expect, test } from 'vitest';
 import {
-  planOptionsOf,
   readScenario,
   record,
   relevantPast,
   scenarioToPlan,
+  subjectOf,
   whoWaits,
 } from '../../../sim/src/index.ts';
 import { repeatedRefusal } from '../../../sim/src/recording/diagnosis/refusals.ts';
@@ -72,7 +72,7 @@ test("requests that a protocol's member keeps refusing are explained with its ow
   });
   const read = readScenario({ name: 'closed', workload: { for: '1s' } });
   if (!read.ok) throw new Error(read.problems[0]?.message);
-  const plan = scenarioToPlan(read.scenario, '1', planOptionsOf(own));
+  const plan = scenarioToPlan(read.scenario, '1', subjectOf(own));
   const { header } = record(plan, { own }).recording;
   expect(header.verdict).toBe('liveness');
   expect(header.cause).toMatch(

@@ -8,7 +8,7 @@ import { describe, expect, test } from 'vitest';
 import { exercisedBy } from '../../../packages/testbed/src/campaign/exercised.ts';
 import { ExercisedSums } from '../../../packages/testbed/src/campaign/untested.ts';
 import { readPlan } from '../../../packages/testbed/src/run-folder/plan-file.ts';
-import { NAMED_FAULTS } from '../../../sim/src/faults/index.ts';
+import { FAULTS } from '../../../sim/src/faults/index.ts';
 import {
   type Plan,
   readScenario,
@@ -215,7 +215,7 @@ describe('a scenario error shows a valid example', () => {
   });
 
   test('for a wrong value in any parameter of any fault', () => {
-    for (const { name, schema } of NAMED_FAULTS)
+    for (const { name, schema } of FAULTS)
       for (const key of [...keysOf(schema), 'nonsense'])
         expect(refusalOf(fileOf(`{ ${name}: { ${key}: { a: 1 } } }`))).toContain(`${name}: `);
   });

@@ -1,6 +1,7 @@
 /**
  * Runs the members and clients of one release with the workload and the simulator of this checkout.
  */
+
 import path from 'node:path';
 import type { Plugin } from 'esbuild';
 import { cluster, defineConfig, program, type SeenOperation } from 'seedraft/programs';
@@ -13,7 +14,7 @@ import {
   Program,
   ProgramsSystem,
 } from '../../../packages/programs/src/index.ts';
-import { defineScenario, Run, scenarioToPlan } from '../../../sim/src/index.ts';
+import { defineScenario, Run, scenarioToPlan, subjectOf } from '../../../sim/src/index.ts';
 import { ROOT } from '../../mutants/root.ts';
 import { drawBuffer, drawFaults, IMPORTERS, WITH_LARGE_VALUES } from './faults.ts';
 import { RUN_ENDS, type StoreName } from './setting.ts';
@@ -91,9 +92,11 @@ export async function loadRelease(folder: string): Promise<RunRelease> {
     const workload = { for: `${RUN_ENDS}ms` };
     const scenario = defineScenario({ name: fault, workload, faults, liveness: false });
     const machines = machinesOf(config).map(({ name }) => name);
-    const plan = scenarioToPlan(scenario, `${seed}/${noise}`, {
-      programs: { machines, without: [], rules: [], sometimes: [] } as never,
-    });
+    const plan = scenarioToPlan(
+      scenario,
+      `${seed}/${noise}`,
+      subjectOf({ machines, lacks: ['cores'] } as never),
+    );
 
     const system = new ProgramsSystem(plan, { config, programs }, {});
     const run = new Run(plan, {}, () => system);

@@ -12,7 +12,7 @@ import { LiveQuery } from '../../../packages/machine/src/index.ts';
 import { Quota } from '../../../packages/machine/src/tables/evaluation/quota.ts';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
 import { mayUseKey } from '../../../packages/testbed/src/machine/tables/uses-key.ts';
-import { defineScenario, planOptionsOf, record, scenarioToPlan } from '../../../sim/src/index.ts';
+import { defineScenario, record, scenarioToPlan, subjectOf } from '../../../sim/src/index.ts';
 import upgraded from '../../machine/box-office.ts';
 import { CHANGING, STRANDED, UPGRADE } from '../../machine/table-scenarios.ts';
 import { runDetails } from '../../tools/run-details.ts';
@@ -183,7 +183,7 @@ const tickets = ({ checksHold = true, ...charge } = {}) =>
 
 function stepsOf(machine, scenario, seed) {
   const own = systemOf({ machine });
-  const plan = scenarioToPlan(defineScenario(scenario), `${seed}`, planOptionsOf(own));
+  const plan = scenarioToPlan(defineScenario(scenario), `${seed}`, subjectOf(own));
   const { result, recording } = record(plan, { own });
   return [result, recording.header.diagnosis?.steps.map(({ why }) => why).join('\n')];
 }

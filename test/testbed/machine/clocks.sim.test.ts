@@ -6,7 +6,7 @@ import { randomUUIDv7 } from 'node:crypto';
 import { defineMachine, parseScenario, simulate, table, testMachine } from 'seedraft';
 import { expect, test } from 'vitest';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
-import { defineScenario, planOptionsOf, record, scenarioToPlan } from '../../../sim/src/index.ts';
+import { defineScenario, record, scenarioToPlan, subjectOf } from '../../../sim/src/index.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 
 const feed = (stamp: (time: number) => number) =>
@@ -32,7 +32,7 @@ const RESTARTED = scenarioWith(1, { at: '1200ms', crash: 'n1', restart: '20ms' }
 
 function diagnosisOf(machine, scenario, seed: string) {
   const own = systemOf({ machine });
-  const plan = scenarioToPlan(defineScenario(scenario), seed, planOptionsOf(own));
+  const plan = scenarioToPlan(defineScenario(scenario), seed, subjectOf(own));
   return record(plan, { own }).recording.header.diagnosis;
 }
 

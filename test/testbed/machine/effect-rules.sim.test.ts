@@ -6,7 +6,7 @@ import { defineMachine, reject, table, testMachine } from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { systemOf, validateConfig } from '../../../packages/testbed/src/config/define.ts';
-import { defineScenario, planOptionsOf, record, scenarioToPlan } from '../../../sim/src/index.ts';
+import { defineScenario, record, scenarioToPlan, subjectOf } from '../../../sim/src/index.ts';
 import { listText } from '../../../sim/src/recording/diagnosis/text.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 import { simulate } from '../../tools/struck.ts';
@@ -67,7 +67,7 @@ const sometimes = {
 function clusterSteps(config, pinned) {
   const own = systemOf(config);
   return withSomeSeed('a failure', pinned, (seed) => {
-    const plan = scenarioToPlan(defineScenario(QUICK), `${seed}`, planOptionsOf(own));
+    const plan = scenarioToPlan(defineScenario(QUICK), `${seed}`, subjectOf(own));
     const { result, recording } = record(plan, { own });
     const steps = recording.header.diagnosis?.steps.map(({ why }) => why).join('\n');
     return result.check === 'MACHINE.rule' && steps;

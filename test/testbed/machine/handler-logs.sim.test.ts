@@ -6,7 +6,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { Counter } from '../../../examples/counter/counter.ts';
 import counter from '../../../examples/counter/seedraft.config.ts';
 import paxos from '../../../examples/multi-paxos/seedraft.config.ts';
-import { planOptions, systemOf } from '../../../packages/testbed/src/config/define.ts';
+import { subjectOfConfig, systemOf } from '../../../packages/testbed/src/config/define.ts';
 import { defineScenario, record, scenarioToPlan } from '../../../sim/src/index.ts';
 
 const SHORT = { name: 'short', cluster: { voters: 3 }, workload: { for: '1s' } };
@@ -64,7 +64,7 @@ test('a search without a cluster prints only the logs of the calls that lead to 
 
 test.each([true, false])('the diagnosis of a failure prints nothing (tables: %s)', (hasTables) => {
   const config = { machine: machineOf(hasTables, 3) };
-  const plan = scenarioToPlan(defineScenario(SHORT), '1', planOptions(config));
+  const plan = scenarioToPlan(defineScenario(SHORT), '1', subjectOfConfig(config));
   expect(printedBy(() => record(plan, { own: systemOf(config) }))).toEqual([]);
 });
 

@@ -3,7 +3,7 @@ import { defineMachine, simulate, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import counter from '../../../examples/counter/seedraft.config.ts';
 import paxos from '../../../examples/multi-paxos/seedraft.config.ts';
-import { planOptions } from '../../../packages/testbed/src/config/define.ts';
+import { subjectOfConfig } from '../../../packages/testbed/src/config/define.ts';
 import { readPlan } from '../../../packages/testbed/src/run-folder/plan-file.ts';
 import { findScenarios, loadScenario } from '../../../packages/testbed/src/scenarios.ts';
 import { scenarioToPlan } from '../../../sim/src/scenario/draw-plan.ts';
@@ -78,7 +78,7 @@ test('a mix for the built-in store is ignored if a machine lacks one of its oper
   const config = { machine: machineOf(() => ({ count: 0 })) };
   const planOf = (mix: object) => {
     const active = { config: { ...config, scenarios: [scenario(mix)] }, bundle: null, words: [] };
-    return scenarioToPlan(loadScenario(findScenarios([], active)[0]), '1', planOptions(config));
+    return scenarioToPlan(loadScenario(findScenarios([], active)[0]), '1', subjectOfConfig(config));
   };
   expect(planOf({ get: 5, put: 4 }).workload).not.toHaveProperty('operations');
   expect(readPlan(planOf({ get: 5, reset: 4 }))).toMatchObject({ ok: true });

@@ -24,6 +24,7 @@ import {
   shrinkPlan,
   soloSeeds,
 } from '../../../sim/src/index.ts';
+import { clusterPlanner } from '../../../sim/src/scenario/draw-plan.ts';
 import { booking, SAMPLED, SEATS, seatsWith } from '../../machine/fixtures.ts';
 import { gossipWith, planOf } from '../../sim/recording/mistakes.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
@@ -73,7 +74,7 @@ const MACHINE = defineScenario({ name: 'machine', swarm: 'machine' });
 
 test('its plans can be saved and read again, also varied and solo ones', () => {
   for (const seed of ['1', '2', '3', '4', '5+vary1', '1+solo1', '1+solo12']) {
-    const plan = scenarioToPlan(MACHINE, seed, { own: true });
+    const plan = scenarioToPlan(MACHINE, seed, clusterPlanner({}));
     expect(readPlan(JSON.parse(JSON.stringify(plan))), seed).toMatchObject({ ok: true });
     expect(plan.bytes).toBe(false);
   }
@@ -108,7 +109,7 @@ test('what a scenario gives is kept', () => {
   const given = { cluster: { voters: 5 }, workload: { clients: 2, for: '1s' }, checks: 'all' };
   const faults = [{ at: '500ms', crash: 'n4' }];
   const scenario = defineScenario({ name: 'own', swarm: 'machine', ...given, faults });
-  const plan = scenarioToPlan(scenario, '1', { own: true });
+  const plan = scenarioToPlan(scenario, '1', clusterPlanner({}));
   expect([plan.members.length, plan.workload.clients, plan.duration]).toEqual([5, 2, 1_000_000]);
   expect([plan.checks, plan.faults[0].parameters.target]).toEqual([undefined, 'n4']);
 });
@@ -159,7 +160,7 @@ test('it finds a snapshot that reads the state only when its chunks are asked fo
 test('a run that is ten times as long has no more snapshots, and about as many faults', () => {
   const [short, long] = ['20s', '200s'].map((length) => {
     const scenario = defineScenario({ name: 'long', swarm: 'machine', workload: { for: length } });
-    return scenarioToPlan(scenario, '1', { own: true });
+    return scenarioToPlan(scenario, '1', clusterPlanner({}));
   });
   expect(long.snapshot.everyEntries).toBeGreaterThan(9 * short.snapshot.everyEntries);
   expect(long.faults.length).toBeLessThan(2 * short.faults.length);

@@ -5,7 +5,7 @@
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
-import { defineScenario, planOptionsOf, run, scenarioToPlan } from '../../../sim/src/index.ts';
+import { defineScenario, run, scenarioToPlan, subjectOf } from '../../../sim/src/index.ts';
 import alarms from '../../machine/alarms.ts';
 import upgraded from '../../machine/box-office.ts';
 import { badRows, slowHandlers } from '../../machine/table-scenarios.ts';
@@ -34,7 +34,7 @@ function watch(kind, share, seed = '1', own = boxOffice, more = []) {
   const plan = scenarioToPlan(
     defineScenario(slowHandlers(kind, share, more)),
     seed,
-    planOptionsOf(own),
+    subjectOf(own),
   );
   const result = run(plan, { own, observers: () => [observer] });
   expect(result).toMatchObject({ verdict: 'pass', sentence: null, reason: null });
@@ -86,7 +86,7 @@ test('a hard stop fails its call, and holds its caller back', () => {
 function besideBadRows(kind, seed) {
   const own = systemOf(alarms);
   const operations = [];
-  const plan = scenarioToPlan(defineScenario(badRows(kind)), seed, planOptionsOf(own));
+  const plan = scenarioToPlan(defineScenario(badRows(kind)), seed, subjectOf(own));
   const result = run(plan, { own, observers: () => [{ onInvoke: (one) => operations.push(one) }] });
   expect(result).toMatchObject({ verdict: 'pass', sentence: null, reason: null });
   assertStruck(result);
@@ -114,7 +114,7 @@ test('swarm seeds draw every kind', () => {
   const scenario = defineScenario({ name: 'drawn', swarm: ['process'] });
   const faults = Array.from(
     { length: 20 },
-    (_, seed) => scenarioToPlan(scenario, `${seed}`, planOptionsOf(boxOffice)).faults,
+    (_, seed) => scenarioToPlan(scenario, `${seed}`, subjectOf(boxOffice)).faults,
   );
   const kinds = faults
     .flat()

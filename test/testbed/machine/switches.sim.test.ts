@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
-import { defineScenario, planOptionsOf, run, scenarioToPlan } from '../../../sim/src/index.ts';
+import { defineScenario, run, scenarioToPlan, subjectOf } from '../../../sim/src/index.ts';
 import boxOffice from '../../machine/box-office.ts';
 import { assertStruck } from '../../tools/struck.ts';
 
@@ -27,7 +27,7 @@ test.each([
   });
   const operations = [];
   const observers = () => [{ onInvoke: (operation) => operations.push(operation) }];
-  const result = run(scenarioToPlan(scenario, seed, planOptionsOf(own)), { own, observers });
+  const result = run(scenarioToPlan(scenario, seed, subjectOf(own)), { own, observers });
   expect(result).toMatchObject({ verdict: 'pass', sentence: null, reason: null });
   assertStruck(result);
   const outputs = JSON.stringify(operations.map(({ output }) => output));

@@ -13,7 +13,7 @@ import { Sessions } from '../../../packages/replica/src/sessions/sessions.ts';
 import { FetchedSnapshot } from '../../../packages/replica/src/snapshots/fetched-snapshot.ts';
 import { Execution } from '../../../packages/replica/src/state/execution.ts';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
-import { defineScenario, planOptionsOf, record, scenarioToPlan } from '../../../sim/src/index.ts';
+import { defineScenario, record, scenarioToPlan, subjectOf } from '../../../sim/src/index.ts';
 import { TABLE_LIMITS } from '../../../sim/src/plan/table-limits.ts';
 import { booking, runOf, SEATS, SHORT, seatsWith, seatTable } from '../../machine/fixtures.ts';
 import upgraded from '../../machine/shop.ts';
@@ -370,7 +370,7 @@ test('a command whose client got no entry with its answer fits no model', () => 
 });
 
 test('the seed chooses where the rows are, unless the scenario does', () => {
-  const options = planOptionsOf(systemOf({ machine: seatTable() }));
+  const options = subjectOf(systemOf({ machine: seatTable() }));
   const statesOf = (cluster) => {
     const scenario = defineScenario({ name: 'any', swarm: 'machine', cluster });
     const plans = Array.from({ length: 12 }, (_, n) => scenarioToPlan(scenario, `${n}`, options));
@@ -386,7 +386,7 @@ test('the report shows the rows that a step changed, by their keys', () => {
     fewSeats,
   );
   const { recording } = record(
-    scenarioToPlan(defineScenario(SHORT), '1', planOptionsOf(systemOf({ machine }))),
+    scenarioToPlan(defineScenario(SHORT), '1', subjectOf(systemOf({ machine }))),
     { own: systemOf({ machine }) },
   );
   const [{ rows }] = recording.header.diagnosis.states;

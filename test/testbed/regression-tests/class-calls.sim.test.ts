@@ -5,7 +5,7 @@
 import { shrinkRun } from 'seedraft';
 import { defineModel } from 'seedraft/check';
 import { expect, test } from 'vitest';
-import { defineScenario, planOptionsOf, run, scenarioToPlan } from '../../../sim/src/index.ts';
+import { defineScenario, run, scenarioToPlan, subjectOf } from '../../../sim/src/index.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 
 const ids = (bug: string, more = {}) => ({
@@ -44,7 +44,7 @@ function shrunk(own, runs = 2) {
   ];
   const scenario = defineScenario({ name: 'ids', workload: { for: '2s' }, faults });
   return withSomeSeed('a failure', 1, (seed) => {
-    const plan = scenarioToPlan(scenario, seed, planOptionsOf(own));
+    const plan = scenarioToPlan(scenario, seed, subjectOf(own));
     const options = { own, origin: plan, budget: { runs }, onProgress() {} };
     return shrinkRun(plan, run(plan, { own }), options);
   });

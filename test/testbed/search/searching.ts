@@ -6,13 +6,13 @@ import { shrinkSteps } from '../../../packages/testbed/src/machine/findings/shri
 import { ALL_CHECKS } from '../../../packages/testbed/src/machine/runner/runner.ts';
 import { Session } from '../../../packages/testbed/src/machine/runner/session.ts';
 import { TableApplication } from '../../../packages/testbed/src/machine/tables/application.ts';
-import { defineScenario, planOptionsOf, record, scenarioToPlan } from '../../../sim/src/index.ts';
+import { defineScenario, record, scenarioToPlan, subjectOf } from '../../../sim/src/index.ts';
 
 /** `size` is the number of operations of a cluster that would take as long. */
 export function search(config, { size = 100, seed = 1 } = {}) {
   const own = systemOf(configOf(config));
   const scenario = defineScenario({ name: 'search', workload: { rate: size, for: '1s' } });
-  const plan = scenarioToPlan(scenario, `${seed}+search`, planOptionsOf(own));
+  const plan = scenarioToPlan(scenario, `${seed}+search`, subjectOf(own));
   const { result, recording } = record(plan, { own });
   const { diagnosis } = recording.header;
   const source = diagnosis?.test?.body.join('\n');

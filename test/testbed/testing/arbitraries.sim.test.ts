@@ -12,7 +12,7 @@ import { scenarios } from 'seedraft/fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import paxos from '../../../examples/multi-paxos/seedraft.config.ts';
 import commit from '../../../examples/two-phase-commit/seedraft.config.ts';
-import { NAMED_FAULTS } from '../../../sim/src/faults/index.ts';
+import { FAULTS } from '../../../sim/src/faults/index.ts';
 import { COMMON_KEYS, STEPS } from '../../../sim/src/scenario/fault-line.ts';
 import { keysOf } from '../../../sim/src/scenario/schema-walk.ts';
 import { TOP } from '../../docs/run-page.ts';
@@ -229,7 +229,7 @@ test('a protocol gets nothing that it rules out', async () => {
 test('every key of a fault compiles, and a misspelt one does not', () => {
   const project = new Project();
   onTestFinished(() => project.remove());
-  const keys = [...NAMED_FAULTS, ...STEPS].flatMap(({ name, schema }) => [name, ...keysOf(schema)]);
+  const keys = [...FAULTS, ...STEPS].flatMap(({ name, schema }) => [name, ...keysOf(schema)]);
   const cwd = project.write('types', {
     'faults.mts': `import { simulate } from 'seedraft';
 import type { ScenarioInput } from 'seedraft/sim';

@@ -99,13 +99,6 @@ function countOf(definition: ProgramsConfig['programs'][string]): number {
   return definition.kind === 'program' ? definition.instances : 1;
 }
 
-/** The faults of databases that these machines cannot suffer. */
-export function impossibleFaults(machines: readonly Machine[]): readonly string[] {
-  if (!machines.some(({ server }) => server !== undefined))
-    return ['commit-cut', 'failover', 'traffic-cut:statement', 'traffic-cut:result'];
-  return machines.some(({ server }) => server?.definition.replica) ? [] : ['failover'];
-}
-
 export function clientMachines({ client }: ProgramsConfig, count: number): readonly Machine[] {
   if (client === undefined) return [];
   return Array.from({ length: count }, (_, index) => ({

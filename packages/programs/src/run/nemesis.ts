@@ -63,7 +63,7 @@ const NETWORK_GROUPS: ReadonlySet<string | undefined> = new Set([
   'clients',
 ]);
 
-export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld {
+export class ProgramNemesis extends Injector<Host> implements Omit<ProgramFaultWorld, 'amnesia'> {
   /** The restarts that are due once all other faults are healed, in order. */
   readonly finalRestarts: { readonly host: Host; readonly restart: () => void }[] = [];
   readonly #world: ProgramWorld;
@@ -282,7 +282,6 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
 
   // Other permanent damage is not injected here: it needs the simulator's fault atlas.
   readonly impaired: readonly MemberId[] = [];
-  amnesia(): void {}
   disk(id: MemberId, fault: DiskFault): boolean {
     const host = this.#world.member(id);
     // A real server's files are real. Only the time of its flushes is simulated.

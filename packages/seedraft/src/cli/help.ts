@@ -31,10 +31,10 @@ const TOPICS: ReadonlyMap<string, (program: CliCommand) => string | Promise<stri
   [
     'faults',
     async () => {
-      const { DRAWN_FAULTS } = await import('../../../../sim/src/index.ts');
-      return [...new Set(DRAWN_FAULTS.map(({ group }) => group))]
+      const { FAULTS } = await import('../../../../sim/src/index.ts');
+      return [...new Set(FAULTS.map(({ group }) => group))]
         .map((group) => {
-          const faults = DRAWN_FAULTS.filter((fault) => fault.group === group);
+          const faults = FAULTS.filter((fault) => fault.group === group);
           return table(
             `${group}:`,
             faults.map(({ name, summary }): Row => [name, summary]),

@@ -17,8 +17,8 @@ import {
   hardlyRan,
   knownNotes,
   loadScenario,
-  planOptions,
   runBundle,
+  subjectOfConfig,
   systemOf,
   withWatchdog,
 } from '../../../testbed/src/index.ts';
@@ -77,7 +77,7 @@ function search({ file, config }: Subject, variables: readonly string[]): FuzzRe
   let seeds = 0;
   const passed: RunResult[] = [];
   do {
-    const plan = searchPlan(scenario, String(passed.length + 1), planOptions(config));
+    const plan = searchPlan(scenario, String(passed.length + 1), subjectOfConfig(config));
     if (plan === null)
       throw new Error(`${file} has no definition with tables, which the search needs.`);
     (withoutClusterFor(plan, own) as RunsWithoutCluster).application.deadline = clock;

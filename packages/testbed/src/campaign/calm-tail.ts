@@ -4,8 +4,8 @@ import {
   faultNamed,
   formatDuration,
   type Plan,
-  type PlanOptions,
   type Scenario,
+  type Subject,
   scenarioToPlan,
 } from '../../../../sim/src/index.ts';
 
@@ -23,11 +23,11 @@ const DELAYS = ['restart', 'stall', 'spread', 'rejoin', 'settle', 'age', 'leave'
 const SERIES = ['rolling-restart', 'reboots', 'interrupt'];
 
 /** Returns no warning if the scenario sets its duration explicitly. */
-export function calmTailNote(file: string, scenario: Scenario, options: PlanOptions): string[] {
+export function calmTailNote(file: string, scenario: Scenario, subject: Subject): string[] {
   const { faults, swarm, workload, network, search, expect } = scenario;
   const isPlain = swarm.length === 0 && !network.drop && search !== 'steps' && expect === 'pass';
   if (faults.length === 0 || !isPlain || (workload.for ?? workload.calls) !== undefined) return [];
-  const plans = plansOf(scenario, options);
+  const plans = plansOf(scenario, subject);
   const last = Math.max(0, ...plans.flatMap((plan) => plan.faults.map(endOf)));
   const end = Math.ceil(last / SECOND) * SECOND;
   const duration = plans[0]?.duration ?? 0;
@@ -37,10 +37,10 @@ export function calmTailNote(file: string, scenario: Scenario, options: PlanOpti
   ];
 }
 
-function plansOf(scenario: Scenario, options: PlanOptions): Plan[] {
+function plansOf(scenario: Scenario, subject: Subject): Plan[] {
   try {
     return Array.from({ length: scenario.ranged ? SEEDS : 1 }, (_, index) =>
-      scenarioToPlan(scenario, `${index + 1}`, options),
+      scenarioToPlan(scenario, `${index + 1}`, subject),
     );
   } catch {
     // Ignore the error here, since the scenario's first run will report it.

@@ -3,7 +3,7 @@
  * not have to load the simulator.
  */
 import { hasSearch, scenarioToPlan, soloSeeds } from '../../../../sim/src/index.ts';
-import { planOptions } from '../config/define.ts';
+import { subjectOfConfig } from '../config/define.ts';
 import { runBundle } from '../config/load.ts';
 import { loadScenario } from '../scenarios.ts';
 import type { CampaignOptions } from './campaign.ts';
@@ -39,7 +39,7 @@ export async function outlineOf(
 ): Promise<Outline> {
   const { scenarios, root, config: bundle, seeds, forMilliseconds } = options;
   const config = bundle && (await runBundle(bundle));
-  const planned = planOptions(config);
+  const subject = subjectOfConfig(config);
   const parsed = scenarios.map(loadScenario);
   const work = {
     scenarios,
@@ -48,7 +48,7 @@ export async function outlineOf(
     known: config?.known,
     ...(bundle && { config: { file: bundle.file, module: bundle.module } }),
   };
-  const searches = parsed.some((one) => hasSearch(one, planned));
+  const searches = parsed.some((one) => hasSearch(one, subject));
 
   const { length } = scenarios;
   const workers = forMilliseconds === Infinity ? options.workers : 1;
@@ -57,17 +57,17 @@ export async function outlineOf(
   for (const unit of searches ? [] : sortedUnits(order, (seeds.last + 1) * length)) {
     const scenario = parsed[splitUnit(work, unit).scenario]!;
     try {
-      estimates.set(unit, estimateOf(scenarioToPlan(scenario, seedOf(work, unit), planned)));
+      estimates.set(unit, estimateOf(scenarioToPlan(scenario, seedOf(work, unit), subject)));
     } catch {
       // Ignore the error here. The worker that runs this scenario and seed will report it.
     }
   }
 
-  const hasPrograms = planned.programs !== undefined;
+  const hasPrograms = subject.kind === 'programs';
   const first = (options.firstSeed ?? seeds.first) * length;
   const solo = parsed.findIndex(({ swarm, expect }) => swarm[0] === 'machine' && expect === 'pass');
   // With tables, each seed has a search of its own.
-  const isSearched = config !== undefined && 'machine' in config && !planned.hasTables && solo >= 0;
+  const isSearched = subject.kind === 'machine' && !subject.hasTables && solo >= 0;
   const alone =
     isSearched && options.endsWithSearch ? ({ kind: 'alone', unit: first + solo } as const) : null;
   return {
@@ -76,7 +76,7 @@ export async function outlineOf(
     hasPrograms,
     preliminary: hasPrograms ? { kind: 'without faults', unit: first } : alone,
     soloSeeds: soloSeeds(seedOf(work, first)),
-    hasHandlers: planned.own === true || planned.protocol !== undefined,
+    hasHandlers: subject.kind === 'machine' || subject.kind === 'protocol',
     estimates,
   };
 }

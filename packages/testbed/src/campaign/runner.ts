@@ -10,16 +10,16 @@ import {
   NO_SUCCESS,
   notingSharedState,
   type Plan,
-  type PlanOptions,
   passingKnown,
   patientSeed,
-  planOptionsOf,
   type RunOptions,
   type RunResult,
   run,
   type Scenario,
+  type Subject,
   scenarioToPlan,
   searchPlan,
+  subjectOf,
   withCalls,
 } from '../../../../sim/src/index.ts';
 import type { CoverageMeter } from './coverage.ts';
@@ -43,22 +43,22 @@ type Steps<T> = Generator<Plan, T, RunResult>;
 export class UnitRunner {
   readonly #work: ParsedWork;
   readonly #execute: Execute;
-  readonly #options: PlanOptions;
+  readonly #subject: Subject;
   readonly #meter: CoverageMeter | null;
 
   /**
-   * `execute` is the simulator, bound to the user's system if there is one. `options` describe that
+   * `execute` is the simulator, bound to the user's system if there is one. `subject` is that
    * system to the planner.
    */
   constructor(
     work: ParsedWork,
     execute: Execute = run,
-    options: PlanOptions = {},
+    subject = subjectOf(),
     meter: CoverageMeter | null = null,
   ) {
     this.#work = work;
     this.#execute = execute;
-    this.#options = options;
+    this.#subject = subject;
     this.#meter = meter;
   }
 
@@ -96,7 +96,7 @@ export class UnitRunner {
   *#once(unit: number, seed: string, first?: UnitResult): Steps<MeasuredResult> {
     try {
       const scenario = this.#scenarioOf(unit);
-      const search = first ? null : searchPlan(scenario, seed, this.#options);
+      const search = first ? null : searchPlan(scenario, seed, this.#subject);
       const searched = search && (yield search);
       const isFound = searched !== null && endsSeed(searched, this.#work.known);
       const plan = isFound ? search! : withCalls(this.#planOf(unit, seed), first ?? {});
@@ -163,7 +163,7 @@ export class UnitRunner {
   }
 
   #planOf(unit: number, seed: string): Plan {
-    return scenarioToPlan(this.#scenarioOf(unit), seed, this.#options);
+    return scenarioToPlan(this.#scenarioOf(unit), seed, this.#subject);
   }
 
   #scenarioOf(unit: number): Scenario {
@@ -180,7 +180,7 @@ export function runnerOf(
   const passing = passingKnown(own, work.known);
   const execute: Execute = (plan, options) =>
     notingSharedState(passing, (own) => run(plan, { ...options, own }));
-  return new UnitRunner(work, execute, planOptionsOf(own), meter);
+  return new UnitRunner(work, execute, subjectOf(own), meter);
 }
 
 function differenceOf(first: UnitResult, second: UnitResult, found: Divergence | null): string {

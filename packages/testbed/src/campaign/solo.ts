@@ -9,11 +9,11 @@ import {
   Pace,
   type Plan,
   passingKnown,
-  planOptionsOf,
   Randomness,
   run,
   runCallbacks,
   scenarioToPlan,
+  subjectOf,
   type UserSystem,
   WorkloadDraw,
   withHandlerLogs,
@@ -31,10 +31,10 @@ export function trySoloSeed(
   user: UserSystem,
   { unit, seed }: CampaignTask,
 ): UnitResult | null {
-  const options = planOptionsOf(user);
-  const plan = scenarioToPlan(work.parsed[splitUnit(work, unit).scenario]!, seed, options);
+  const subject = subjectOf(user);
+  const plan = scenarioToPlan(work.parsed[splitUnit(work, unit).scenario]!, seed, subject);
   const own = passingKnown(user, work.known);
-  const runner = new UnitRunner(work, (one) => run(one, { own }), options);
+  const runner = new UnitRunner(work, (one) => run(one, { own }), subject);
   return withHandlerLogs(undefined, () => {
     const fails = withoutAmbient(() => failsAlone(user, plan), true);
     return runCallbacks().length > 0 || fails ? runner.run(unit, seed) : null;

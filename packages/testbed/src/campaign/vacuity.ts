@@ -5,14 +5,9 @@
 import {
   EVERYTHING,
   type Expected,
-  expectedOf,
-  expectedOfPrograms,
   type Gap,
-  isPrograms,
-  isProtocol,
   missingFaults,
   namedGaps,
-  type RunOptions,
   VACUITY_RUNS,
 } from '../../../../sim/src/index.ts';
 import type { CampaignTally } from './tally.ts';
@@ -29,20 +24,6 @@ export interface Vacuity {
 }
 
 /**
- * Only the built-in store has a reference model (S28), and only its state can be put on disk by a
- * seed. By default, no other machine gets `reboots` or `interrupt`. Only with tables does it get a
- * drill, which checks L8 and L9.
- */
-const EXPECTED_OF_USER_MACHINE = {
-  ...EVERYTHING,
-  faults: EVERYTHING.faults.filter(
-    (name) => !['state-on-disk', 'state-rot', 'reboots', 'interrupt'].includes(name),
-  ),
-  rules: EVERYTHING.rules.filter((id) => !['S28', 'L8', 'L9'].includes(id)),
-  sometimes: EVERYTHING.sometimes.filter((point) => !point.endsWith('with the default settings')),
-};
-
-/**
  * Number of runs from which a cluster's faults and rare situations are required. The rarest occurs
  * in one run of a hundred, so fewer runs often miss it by chance.
  */
@@ -52,13 +33,6 @@ export const RARE_RUNS = 1024;
  * rarest fault occurs in one of twenty timed runs, so a short campaign may miss it by chance.
  */
 const RARE_PROTOCOL_RUNS = 512;
-
-/** Everything that runs of this system must exercise. */
-export function expectedFrom(own: RunOptions['own']): Expected {
-  if (own === undefined) return EVERYTHING;
-  if (isPrograms(own)) return expectedOfPrograms(own);
-  return isProtocol(own) ? expectedOf(own) : EXPECTED_OF_USER_MACHINE;
-}
 
 /** Finds the gaps of a campaign. `randomScenarios` of its `scenarios` are fully random. */
 export function checkVacuity(

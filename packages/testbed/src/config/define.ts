@@ -6,15 +6,15 @@
 import {
   type FindingIdentity,
   type KnownFinding,
-  type PlanOptions,
   type Protocol,
-  planOptionsOf,
   type RunOptions,
   rosterOf,
   type ScenarioInput,
   type SimulatedPrograms,
+  type Subject,
   seeking,
   sizesOf,
+  subjectOf,
   type UserClient,
   type UserDraw,
   type UserOperation,
@@ -173,9 +173,8 @@ export function fixedMembers(config: Config | null): readonly string[] | undefin
   return isRange ? undefined : rosterOf(protocol, sizesOf(protocol).at(-1)!).members;
 }
 
-/** Returns what the planner needs to know about a config. */
-export function planOptions(config: Config | null | undefined): PlanOptions {
-  return planOptionsOf(systemOf(config));
+export function subjectOfConfig(config: Config | null | undefined): Subject {
+  return subjectOf(systemOf(config));
 }
 
 const PROTOCOL_KEYS: Record<keyof ProtocolConfig, true> = {

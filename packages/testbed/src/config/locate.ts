@@ -19,7 +19,7 @@ export interface BundledConfig {
 }
 
 /** The name of the tested system for the first line of output. */
-export const subjectOf = ({ bundle }: BundledConfig): string =>
+export const testedName = ({ bundle }: BundledConfig): string =>
   bundle?.file ?? 'the built-in key-value machine';
 
 /**

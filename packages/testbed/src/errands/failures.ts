@@ -3,10 +3,10 @@
 import { isMainThread } from 'node:worker_threads';
 import {
   type Plan,
-  planOptionsOf,
   type RunOptions,
   type RunResult,
   scenarioToPlan,
+  subjectOf,
   withCalls,
   withFound,
 } from '../../../../sim/src/index.ts';
@@ -56,7 +56,7 @@ async function untouchedSystem(bundle: BundledConfig['bundle']): Promise<RunOpti
 export async function save(failed: Failed, programs?: RemotePrograms): Promise<Saved> {
   const { unit, source, out, words } = failed;
   const own = programs ?? (await untouchedSystem(failed.bundle));
-  const drawn = scenarioToPlan(loadScenario(source), unit.seed, planOptionsOf(own));
+  const drawn = scenarioToPlan(loadScenario(source), unit.seed, subjectOf(own));
   const given = withCalls(drawn, unit);
   const { result, story } = await inOwnTask(() => runWithStory(given, own));
   const plan = withFound(given, result);

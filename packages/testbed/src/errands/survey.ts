@@ -6,9 +6,8 @@ import { isFullyRandom } from '../../../../sim/src/index.ts';
 import { calmTailNote } from '../campaign/calm-tail.ts';
 import { drawsFaults } from '../campaign/exercised.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
-import { expectedFrom } from '../campaign/vacuity.ts';
 import type { JudgedScenario } from '../campaign/waivers.ts';
-import { planOptions, systemOf } from '../config/define.ts';
+import { subjectOfConfig } from '../config/define.ts';
 import { activate, warningsOf } from '../config/load.ts';
 import type { BundledConfig } from '../config/locate.ts';
 import {
@@ -50,25 +49,25 @@ export async function survey({
   bundle?.attachments?.prepareServers();
   const scenarios = findScenarios(names, active);
   const parsed = scenarios.map(loadScenario);
-  const options = planOptions(config);
+  const subject = subjectOfConfig(config);
   return {
     bundle,
     words,
     scenarios,
     areRandom: parsed.map(isFullyRandom),
-    expected: expectedFrom(systemOf(config)),
+    expected: subject.expected(),
     known: config?.known ?? [],
     waive: config?.waive,
     judged: judgedScenarios(scenarios, config),
     warnings: warningsOf(config),
     calmTails: scenarios.flatMap(({ file }, index) =>
-      isShipped(file) ? [] : calmTailNote(file, parsed[index]!, options),
+      isShipped(file) ? [] : calmTailNote(file, parsed[index]!, subject),
     ),
     swarms: scenarios.map(({ file }, index) =>
       drawsFaults(parsed[index]!) && (scenarios.length === 1 || !isShipped(file)) ? file : null,
     ),
     hasOnlyBareCores: parsed.every(({ bare }) => bare),
-    hasProtocol: options.protocol !== undefined,
+    hasProtocol: subject.kind === 'protocol',
     suggestsMachine: names.length === 0 && prefersSwarm(config),
   };
 }

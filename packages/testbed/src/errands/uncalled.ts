@@ -3,7 +3,7 @@
  */
 import { run, scenarioToPlan, withConsole } from '../../../../sim/src/index.ts';
 import type { SampledRun } from '../campaign/sample.ts';
-import { planOptions, systemOf } from '../config/define.ts';
+import { subjectOfConfig, systemOf } from '../config/define.ts';
 import { loadScenario } from '../scenarios.ts';
 import type { Survey } from './survey.ts';
 
@@ -37,7 +37,7 @@ async function uncalledIn(
     const plan = scenarioToPlan(
       loadScenario(scenarios[unit % scenarios.length]!),
       seed,
-      planOptions(config),
+      subjectOfConfig(config),
     );
     const { verdict } = withConsole(
       () => true,

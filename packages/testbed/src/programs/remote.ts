@@ -14,7 +14,7 @@ import type {
   WorldView,
 } from '../../../../sim/src/index.ts';
 import type { ProgramsConfig } from '../../../programs/src/index.ts';
-import { impossibleFaults, machinesOf } from '../../../programs/src/index.ts';
+import { lacksOf, machinesOf } from '../../../programs/src/index.ts';
 import type { Attached, Attachments } from '../../../support/src/index.ts';
 import { EndlessProgram, UsageError } from '../../../support/src/index.ts';
 import { type OnProgress, ProgramsThread } from './programs-thread.ts';
@@ -25,9 +25,7 @@ import type { Answer, Request, RunAnswer, RunRequest, Work } from './work.ts';
 export class RemotePrograms implements RecordingPrograms, Attachments {
   readonly machines: readonly string[];
   readonly spared: readonly string[];
-  readonly without: readonly string[];
-  readonly hasClient: boolean;
-  readonly hasCores: boolean;
+  readonly lacks: RecordingPrograms['lacks'];
   readonly rare: RecordingPrograms['rare'];
   readonly rules: readonly string[];
   readonly sometimes: readonly string[];
@@ -48,9 +46,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
     const { always = {}, eventually = {}, sometimes = {} } = config;
     this.machines = machinesOf(config).map(({ name }) => name);
     this.spared = machinesOf(config).flatMap(({ name, isSpared }) => (isSpared ? [name] : []));
-    this.without = impossibleFaults(machinesOf(config));
-    this.hasClient = config.client !== undefined;
-    this.hasCores = Boolean(config.raft);
+    this.lacks = lacksOf(config);
     this.rare = config.rare;
     this.#needsPreparing = machinesOf(config).some(({ server }) => server !== undefined);
     this.rules = Object.keys({ ...always, ...eventually });

@@ -12,6 +12,7 @@ import {
   run,
   type Scenario,
   scenarioToPlan,
+  subjectOfPlan,
 } from '../../../../sim/src/index.ts';
 import { masked, safeName, withPlaceholders } from '../../../support/src/index.ts';
 import { recordFailure } from '../report/record-run.ts';
@@ -19,7 +20,7 @@ import { testFile as unitTestFile } from '../reporters/search.ts';
 import { SAVED_CONFIG_FILE } from '../run-folder/record.ts';
 import { parseScenario } from '../scenario-file.ts';
 import { regressionTest, searchTest } from './regression-test.ts';
-import { membersOf, planOptionsFor, scenarioOf } from './scenario.ts';
+import { membersOf, scenarioOf } from './scenario.ts';
 import type { SeedSample } from './seeds.ts';
 
 export interface Artifacts {
@@ -83,7 +84,7 @@ function withoutCredentials(text: string, comment: string): string {
 }
 
 function verify(scenario: Scenario, shrunk: Plan, result: RunResult, own: RunOptions['own']): void {
-  const plan = scenarioToPlan(scenario, shrunk.seed, planOptionsFor(shrunk, own));
+  const plan = scenarioToPlan(scenario, shrunk.seed, subjectOfPlan(shrunk, own));
   const again = run(plan, { own });
   if (again.rule === result.rule && again.hash === result.hash) return;
   // The user's code keeps something from run to run, which is the failure itself.

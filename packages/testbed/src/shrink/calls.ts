@@ -11,10 +11,10 @@ import {
   isFailure,
   type Plan,
   type PlannedCall,
-  planOptionsOf,
   run,
   type SameFailure,
   scenarioToPlan,
+  subjectOf,
   type UserSystem,
   type WrittenCall,
 } from '../../../../sim/src/index.ts';
@@ -71,7 +71,7 @@ export function withoutCluster(
     scenarioToPlan(
       defineScenario({ name: plan.scenario, calls: [...calls] }),
       plan.seed,
-      planOptionsOf(own),
+      subjectOf(own),
     );
   const failing = (calls: readonly PlannedCall[] | undefined): Plan | null =>
     calls !== undefined && isFailure(failure, run(planOf(calls), { own })) ? planOf(calls) : null;

@@ -12,12 +12,12 @@ import {
   exceptionOf,
   type Failure,
   type Plan,
-  planOptionsOf,
   Randomness,
   runUserCode,
   type ShrinkBudget,
   sameFailureAs,
   scenarioToPlan,
+  subjectOf,
   type UserOperation,
   type UserSystem,
   WorkloadDraw,
@@ -199,5 +199,5 @@ function planOf(
     faults,
     liveness: false,
   });
-  return scenarioToPlan(scenario, seed, planOptionsOf(own));
+  return scenarioToPlan(scenario, seed, subjectOf(own));
 }

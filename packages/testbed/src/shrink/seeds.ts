@@ -9,16 +9,17 @@ import {
   identityText,
   isFailure,
   type Plan,
-  type PlanOptions,
-  planOptionsOf,
   type RunOptions,
   readScenario,
   run,
   type ScenarioInput,
+  type Subject,
   scenarioToPlan,
   startOf,
+  subjectOf,
+  subjectOfPlan,
 } from '../../../../sim/src/index.ts';
-import { membersOf, planOptionsFor, scenarioOf } from './scenario.ts';
+import { membersOf, scenarioOf } from './scenario.ts';
 
 /** A scenario, and how many of its seeds from 1 to `tried` reproduced the failure. */
 export interface SeedSample {
@@ -75,7 +76,7 @@ export function* sampleSeeds(
   const candidates = plans.map((plan) => {
     const isOriginal = plan === original;
     const scenario = isOriginal ? whole.scenario : scenarioOf(plan, own);
-    return candidateOf(scenario, planOptionsFor(plan, own), own, isOriginal);
+    return candidateOf(scenario, subjectOfPlan(plan, own), own, isOriginal);
   });
   yield* sampleAll(candidates, { original: whole, seed: shrunk.seed }, failure);
 }
@@ -90,20 +91,20 @@ export function sampleSearches(
   own: RunOptions['own'],
 ): Generator<SeedSample> {
   const scenario = { name, swarm: 'all', search: 'steps' } as const;
-  const candidate = candidateOf(scenario, planOptionsOf(own), own, true);
+  const candidate = candidateOf(scenario, subjectOf(own), own, true);
   return sampleAll([candidate], { original: { scenario, seed }, seed }, failure);
 }
 
 function candidateOf(
   scenario: ScenarioInput,
-  options: PlanOptions,
+  subject: Subject,
   own: RunOptions['own'],
   isOriginal: boolean,
 ) {
   const read = readScenario(scenario, membersOf(own));
   if (!read.ok) throw new Error(`the generated scenario is invalid: ${read.problems[0]?.message}`);
   const play = (seed: string): ReturnType<typeof run> =>
-    run(scenarioToPlan(read.scenario, seed, options), { own });
+    run(scenarioToPlan(read.scenario, seed, subject), { own });
   const sample = { scenario, tried: 0, failed: 0, failsAsShrunk: false, isOriginal };
   return { play, sample, cost: 0 };
 }

@@ -1,6 +1,6 @@
 /** `fuzz --learn`: a learner for each scenario, and the file that they keep up to date. */
 import { existsSync, statSync } from 'node:fs';
-import type { PlanOptions } from '../../../../sim/src/index.ts';
+import type { Subject } from '../../../../sim/src/index.ts';
 import { UsageError, writeProblem } from '../../../support/src/index.ts';
 import type { Guide } from '../campaign/campaign.ts';
 import type { Coverage } from '../campaign/coverage.ts';
@@ -29,7 +29,7 @@ export class Learning implements Guide {
   problem: string | null = null;
 
   /** Reads the seeds file, if any. Throws UsageError if it is invalid or cannot be written. */
-  constructor(file: string, work: CampaignWork, options: PlanOptions) {
+  constructor(file: string, work: CampaignWork, subject: Subject) {
     const found = existsSync(file) ? statSync(file) : null;
     if (file === '-' || found?.isFile() === false) {
       throw new UsageError(`--learn ${file} is not a regular file. Name one, such as seeds.json.`);
@@ -46,7 +46,7 @@ export class Learning implements Guide {
       const seeds = this.#known.get(scenario.name) ?? [];
       this.#learners.set(
         scenario.name,
-        new Learner(seeds, capacity, newSeedsOf(scenario, options)),
+        new Learner(seeds, capacity, newSeedsOf(scenario, subject)),
       );
     }
 

@@ -4,8 +4,8 @@
  */
 
 import {
-  type PlanOptions,
   type Scenario,
+  type Subject,
   scenarioToPlan,
   variedSeed,
 } from '../../../../sim/src/index.ts';
@@ -17,9 +17,9 @@ const MAX_PARENTS = 64;
 /** Returns the seed to run instead of `plain`, the default for `number`. `best` is ranked. */
 export type NewSeed = (best: readonly string[], number: number, plain: string) => string;
 
-export function newSeedsOf(scenario: Scenario, options: PlanOptions): NewSeed {
+export function newSeedsOf(scenario: Scenario, subject: Subject): NewSeed {
   const faultsOf = (seed: string): string =>
-    JSON.stringify(scenarioToPlan(scenario, seed, options).faults);
+    JSON.stringify(scenarioToPlan(scenario, seed, subject).faults);
   return (best, number, plain) => {
     if (number % 2 === 1 && best.length > 0) {
       const { hi, lo } = hash64(plain);

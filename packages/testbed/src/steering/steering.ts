@@ -3,7 +3,7 @@
  * the file and the unit's number.
  */
 import { existsSync } from 'node:fs';
-import type { PlanOptions } from '../../../../sim/src/index.ts';
+import { subjectOf } from '../../../../sim/src/index.ts';
 import { UsageError } from '../../../support/src/index.ts';
 import type { Guide } from '../campaign/campaign.ts';
 import type { CampaignWork } from '../campaign/task.ts';
@@ -21,7 +21,7 @@ export class Steering implements Guide {
   readonly #newSeeds: readonly NewSeed[];
 
   /** Reads the learned seeds, and throws UsageError if their file is missing or invalid. */
-  constructor(file: string, work: CampaignWork, options: PlanOptions = {}) {
+  constructor(file: string, work: CampaignWork, subject = subjectOf()) {
     if (file !== '-' && !existsSync(file)) {
       throw new UsageError(`--steer ${file} does not exist. ${REMEDY}`);
     }
@@ -34,7 +34,7 @@ export class Steering implements Guide {
     }
 
     this.#work = work;
-    this.#newSeeds = scenarios.map((scenario) => newSeedsOf(scenario, options));
+    this.#newSeeds = scenarios.map((scenario) => newSeedsOf(scenario, subject));
   }
 
   seedOf(unit: number): string {

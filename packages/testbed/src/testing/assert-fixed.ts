@@ -19,7 +19,7 @@ import {
   configOf,
   hasDefinition,
   machineSystemOf,
-  planOptions,
+  subjectOfConfig,
 } from '../config/define.ts';
 import { withTestLimit } from '../endless/in-test.ts';
 import type { AnyDefinition } from '../machine/config.ts';
@@ -108,7 +108,7 @@ function searched(config: Config | undefined, finding: FindingIdentity): KeptRun
   if (config === undefined || !hasDefinition(config)) return undefined;
   const { withoutCluster } = machineSystemOf(config);
   if (withoutCluster === undefined) return undefined;
-  const plan = scenarioToPlan(defineScenario({ name: 'search' }), '1', planOptions(config));
+  const plan = scenarioToPlan(defineScenario({ name: 'search' }), '1', subjectOfConfig(config));
   const limit = { subject: config, lookAfter: LOOK_AFTER };
   const ended = withTestLimit(limit, () => withoutCluster.searchFor(plan, finding));
   if ('problem' in ended) throw new SimulationFailure(ended.problem);

@@ -8,7 +8,6 @@ import {
   isFullyRandom,
   knownEntryOf,
   passingKnown,
-  planOptionsOf,
   type RunOptions,
   type RunResult,
   run,
@@ -16,6 +15,7 @@ import {
   type ScenarioInput,
   scenarioToPlan,
   searchPlan,
+  subjectOf,
   withFound,
 } from '../../../../sim/src/index.ts';
 import { EXIT, masked, sanitizeLine, UsageError } from '../../../support/src/index.ts';
@@ -26,7 +26,7 @@ import { CampaignTally } from '../campaign/tally.ts';
 import { endsSeed, withKnown } from '../campaign/tolerated.ts';
 import { isFinding, type UnitResult } from '../campaign/unit.ts';
 import { withSearch } from '../campaign/untested.ts';
-import { checkVacuity, expectedFrom } from '../campaign/vacuity.ts';
+import { checkVacuity } from '../campaign/vacuity.ts';
 import { type CampaignVerdict, campaignVerdict } from '../campaign/verdict.ts';
 import { failing, type Standard, strictnessOf, unusedWaiverNotes } from '../campaign/waivers.ts';
 import { type Config, configOf, systemOf } from '../config/define.ts';
@@ -242,9 +242,10 @@ function runSeed(
   own: RunOptions['own'],
   known: Config['known'],
 ): Ran {
-  const options = planOptionsOf(own);
-  const debugging = options.own ? { onLog: (line: string) => console.log(masked(line)) } : {};
-  const search = searchPlan(scenario, seed, options);
+  const subject = subjectOf(own);
+  const debugging =
+    subject.kind === 'machine' ? { onLog: (line: string) => console.log(masked(line)) } : {};
+  const search = searchPlan(scenario, seed, subject);
   const searched = search && run(search, { own });
   if (searched !== null && endsSeed(searched, known)) {
     const plan = withFound(search!, searched);
@@ -254,7 +255,7 @@ function runSeed(
     const result = { ...searched, ...(choices && { choices }), ...(history && { history }) };
     return { plan, result, story: [], searched };
   }
-  const plan = scenarioToPlan(scenario, seed, options);
+  const plan = scenarioToPlan(scenario, seed, subject);
   const { result, story } = runWithStory(plan, own, {}, debugging);
   return { plan: withFound(plan, result), result, story, searched };
 }
@@ -272,7 +273,7 @@ function judged(
 ): Judged {
   const tally = new CampaignTally();
   for (const result of results) tally.take(result);
-  const expected = expectedFrom(systemOf(config));
+  const expected = subjectOf(systemOf(config)).expected();
   const vacuity = checkVacuity(Number(isFullyRandom(scenario)), 1, tally, expected);
   const verdict = campaignVerdict({ tally, interrupted: false }, tally.failures, vacuity, standard);
   const warnings = new Set(results.flatMap((result) => result.warnings ?? []));

@@ -13,7 +13,13 @@ import { withUntested } from '../campaign/exercised.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
 import type { JudgedResult } from '../campaign/untested.ts';
 import { failing } from '../campaign/waivers.ts';
-import { type Config, configOf, planOptions, systemOf, validateSystem } from '../config/define.ts';
+import {
+  type Config,
+  configOf,
+  subjectOfConfig,
+  systemOf,
+  validateSystem,
+} from '../config/define.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 import { recordFailure } from '../report/record-run.ts';
 import { runWithStory } from '../reporters/recent-events.ts';
@@ -50,7 +56,7 @@ export function simulate(
   const config = configOf(tested);
   const [source] = sourcesOf(scenario, config);
   const parsed = loadScenario(source!);
-  const plan = scenarioToPlan(parsed, String(seed), planOptions(config));
+  const plan = scenarioToPlan(parsed, String(seed), subjectOfConfig(config));
   const ended = run(plan, {
     own: systemOf(config),
     record: { history: true, choices: true },

@@ -15,13 +15,13 @@ const WITHIN = 2_000_000;
 export const commitCut = defineFault({
   name: 'commit-cut',
   group: 'network',
-  appliesTo: ['programs'],
+  needs: ['programs', 'databases'],
   summary: 'a connection to a database is reset just before or after a commit',
   schema: z.strictObject({
     target: target().default('random'),
     when: z.enum(MOMENTS).default('after'),
   }),
-  subject: 'when',
+  main: 'when',
   variants: MOMENTS,
   draw: (draw, variant = draw.pick('variant', MOMENTS)) => ({
     target: 'random',

@@ -20,7 +20,7 @@ const WITHIN = 1_000_000;
 export const connectionReset = memberFault({
   name: 'connection-reset',
   group: 'network',
-  appliesTo: ['programs'],
+  needs: ['programs'],
   summary: 'one connection of a program is reset, at both ends or at one',
   window: WINDOW,
   targets: ['random'],
@@ -33,7 +33,7 @@ export const connectionReset = memberFault({
 export const connectionDrop = memberFault({
   name: 'connection-drop',
   group: 'network',
-  appliesTo: ['programs'],
+  needs: ['programs'],
   summary: 'one connection of a program goes silent, as when a NAT forgets it',
   window: WINDOW,
   targets: ['random'],

@@ -18,7 +18,7 @@ const NAME = 'crash-again';
 export const crashAgain = defineFault({
   name: NAME,
   group: 'process',
-  appliesTo: ['programs'],
+  needs: ['programs'],
   summary: 'a program that has restarted crashes again, after it has recovered and written',
   schema: z.strictObject({
     /** Of several machines, the first to get there crashes. */
@@ -32,7 +32,7 @@ export const crashAgain = defineFault({
     within: duration().default(20_000_000),
     restart: duration().default(500_000),
   }),
-  subject: 'target',
+  main: 'target',
   draw: (draw) => ({
     target: 'all',
     after: draw.pick('after', [20_000, 100_000, 100_000, 400_000]),

@@ -17,8 +17,7 @@ const DISKS = ['kept', 'dropped', 'torn'] as const;
 export const crashInWrite = defineFault({
   name: 'crash-in-write',
   group: 'process',
-  appliesTo: ['programs'],
-  needs: 'files',
+  needs: ['programs', 'files'],
   summary: 'a program crashes between two changes to its files, or inside one',
   schema: z.strictObject({
     /** Of several machines, the first to get there crashes. */
@@ -31,7 +30,7 @@ export const crashInWrite = defineFault({
     within: duration().default(2_000_000),
     restart: duration().default(500_000),
   }),
-  subject: 'target',
+  main: 'target',
   variants: DISKS,
   draw: (draw, variant) => ({
     target: 'all',

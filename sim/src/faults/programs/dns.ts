@@ -15,10 +15,10 @@ const WINDOW = [500_000, 4_000_000] as const;
 export const dnsSlow = defineFault({
   name: 'dns-slow',
   group: 'network',
-  appliesTo: ['programs'],
+  needs: ['programs'],
   summary: "lookups of a program's name take longer",
   schema: z.strictObject({ target: target().default('all'), delay: duration().default(1_000_000) }),
-  subject: 'target',
+  main: 'target',
   window: WINDOW,
   draw: (draw) => ({
     target: draw.pick('target', TARGETS),
@@ -32,13 +32,13 @@ export const dnsSlow = defineFault({
 export const dnsFailure = defineFault({
   name: 'dns-failure',
   group: 'network',
-  appliesTo: ['programs'],
+  needs: ['programs'],
   summary: "lookups of a program's name fail",
   schema: z.strictObject({
     target: target().default('all'),
     code: z.enum(CODES).default('EAI_AGAIN'),
   }),
-  subject: 'target',
+  main: 'target',
   window: WINDOW,
   draw: (draw) => ({ target: draw.pick('target', TARGETS), code: draw.pick('code', CODES) }),
   inject: (world: ProgramFaultWorld, { target: word, code }, draw) =>

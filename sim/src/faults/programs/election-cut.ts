@@ -22,12 +22,11 @@ const RESTART = 1_000;
 export const electionCut = defineFault({
   name: NAME,
   group: 'process',
-  appliesTo: ['programs'],
-  needs: 'cores',
+  needs: ['programs', 'cores'],
   summary:
     'a disturbed election makes a member truncate its log, or vote in a term that it already has; the fault then crashes that member',
   schema: z.strictObject({ write: z.enum(WRITES).default('truncation') }),
-  subject: 'write',
+  main: 'write',
   variants: WRITES,
   draw: (_, variant) => ({ write: WRITES.find((one) => one === variant) ?? WRITES[0] }),
 

@@ -17,7 +17,7 @@ const WITHIN = 2_000_000;
 export const failover = defineFault({
   name: 'failover',
   group: 'process',
-  appliesTo: ['programs'],
+  needs: ['programs', 'replicas'],
   summary: "a database's primary loses its power, and a replica that lags takes over",
   schema: z.strictObject({
     target: target().default('random'),
@@ -25,7 +25,7 @@ export const failover = defineFault({
     lag: duration().default(200_000),
     restart: duration().default(500_000),
   }),
-  subject: 'target',
+  main: 'target',
   draw: (draw) => ({
     target: 'random',
     lag: draw.pick('lag', [0, 20_000, 200_000, 1_000_000]),

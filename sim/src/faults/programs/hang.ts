@@ -11,7 +11,7 @@ import type { ProgramFaultWorld } from './world.ts';
 export const hang = memberFault({
   name: 'hang',
   group: 'process',
-  appliesTo: ['programs'],
+  needs: ['programs'],
   summary: 'a program stops for a while, but its kernel still answers',
   window: [200_000, 5_000_000],
   targets: ['random'],

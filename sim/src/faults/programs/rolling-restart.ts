@@ -14,14 +14,13 @@ const NAME = 'rolling-restart';
 export const rollingRestart = defineFault({
   name: NAME,
   group: 'process',
-  appliesTo: ['programs'],
-  needs: 'cores',
+  needs: ['programs', 'cores'],
   summary: 'once all other faults are over, the members crash and restart one by one',
   schema: z.strictObject({
     target: target().default('all'),
     disk: z.enum(['kept', 'dropped', 'torn', 'drawn']).default('drawn'),
   }),
-  subject: 'target',
+  main: 'target',
   draw: () => ({ target: 'all', disk: 'drawn' as const }),
 
   inject(world: ProgramFaultWorld, { target: word, disk }, draw) {

@@ -33,10 +33,10 @@ function ordinalOf(nth: number): string {
 export const trafficCut = defineFault({
   name: 'traffic-cut',
   group: 'network',
-  appliesTo: ['programs'],
+  needs: ['programs'],
   summary: 'a connection breaks before, within or after the n-th request, statement or response',
   schema,
-  subject: 'message',
+  main: 'message',
   variants: MESSAGES,
   window: [1_000_000, 5_000_000],
   draw(draw, variant) {

@@ -2,8 +2,7 @@
  * The actions that only machines with programs have: a kernel, a wall clock, connections and DNS.
  */
 import type { MemberId } from '../../../../packages/core/src/index.ts';
-import type { Fault, FaultWorld } from '../../engine/fault.ts';
-import { UserMistake } from '../../engine/stop-reason.ts';
+import type { FaultWorld, SimulatedWorld } from '../../engine/fault.ts';
 import type { MemberView } from '../../plan/observer.ts';
 import type { Micros } from '../../time/clock.ts';
 import type { Draw } from '../../time/random.ts';
@@ -51,7 +50,7 @@ export interface Database {
   failOver(): void;
 }
 
-export interface ProgramFaultWorld extends FaultWorld {
+export interface ProgramFaultWorld extends SimulatedWorld {
   /** Runs nothing of the program, while its kernel goes on. */
   hang(id: MemberId): () => void;
   /**
@@ -112,16 +111,3 @@ export const resolveWithDown = (
   word: string,
   draw: Draw,
 ): readonly MemberView[] => (word === 'all' ? world.members : resolve(world, word, draw));
-
-/** Makes a fault refuse any system but programs. */
-export function onlyForPrograms(fault: Fault): Fault {
-  return {
-    ...fault,
-    inject(world, parameters, draw) {
-      if ('hang' in world) return fault.inject(world, parameters, draw);
-      throw new UserMistake(
-        `the fault ${fault.name} needs a config with programs; remove it from the scenario`,
-      );
-    },
-  };
-}

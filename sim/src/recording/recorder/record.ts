@@ -15,6 +15,7 @@ import { ProtocolWorld } from '../../protocol/world.ts';
 import type { World } from '../../raft/world.ts';
 import { withFound } from '../../run/found.ts';
 import { findingsOf, type RunOptions, run } from '../../run/run.ts';
+import { subjectOfPlan } from '../../run/subject.ts';
 import { ScheduleWorld } from '../../steps/world.ts';
 import { decodeChoices } from '../../time/choices.ts';
 import { showableJson } from '../../values/show.ts';
@@ -52,7 +53,7 @@ type AnyWorld = World | ScheduleWorld | ProtocolWorld;
 /** Records a run. The options are those of `run`, but no trace is made. */
 export function record(plan: Plan, options: Omit<RunOptions, 'earlyObservers'> = {}): Recorded {
   // Silence the handlers' logs, since the diagnosis runs the user's machine again.
-  if (plan.workload.kind !== 'own') return recorded(plan, options);
+  if (subjectOfPlan(plan, options.own).kind !== 'machine') return recorded(plan, options);
   return withHandlerLogs(undefined, () => recorded(plan, options));
 }
 
@@ -65,11 +66,12 @@ function recorded(given: Plan, options: Omit<RunOptions, 'earlyObservers'>): Rec
     ) as Recorded;
   const { observers: _observers, debugging: _debugging, ...plain } = options;
   // How closely a protocol's states are followed depends on the distance to the end.
-  const runsTwice = given.workload.kind === 'protocol' || given.series !== undefined;
+  const { kind } = subjectOfPlan(given, own);
+  const runsTwice = kind === 'protocol' || given.series !== undefined;
   const first = runsTwice ? run(given, { ...plain, record: {} }) : null;
   const plan = first === null ? given : withFound(given, first);
   const recorder = new RunRecorder(plan, new ProtocolLog(first?.events ?? 0));
-  if (plan.workload.kind === 'programs' && own !== undefined && 'record' in own) {
+  if (kind === 'programs' && 'record' in own!) {
     const ran = (own as RecordingPrograms).record(plan, { sought: soughtBy(own) });
     return asJson(diagnosed(ran, plan, options, recorder));
   }
@@ -119,15 +121,16 @@ function diagnosed(
 }
 
 function systemOf(
-  { workload: { kind } }: Plan,
+  plan: Plan,
   { own }: RunOptions,
   { entries }: MachineLog,
   directories: Directories,
 ): Pick<Evidence, 'system' | 'inspector' | 'create'> {
+  const { kind } = subjectOfPlan(plan, own);
   if (kind === 'protocol' || kind === 'programs') {
     return { system: 'protocol', inspector: PLAIN_INSPECTOR, create: null };
   }
-  if (kind !== 'own') {
+  if (kind !== 'machine') {
     const inspector = storeInspector(() => [...entries.values()]);
     return { system: 'store', inspector, create: null };
   }

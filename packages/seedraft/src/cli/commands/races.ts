@@ -27,7 +27,6 @@ import {
   findConfig,
   type JudgedResult,
   loadScenario,
-  planOptions,
   plural,
   RACES,
   raceText,
@@ -35,6 +34,7 @@ import {
   saveRaces,
   searchLines,
   statusLine,
+  subjectOfConfig,
   systemOf,
   untestedLines,
   verdictExit,
@@ -97,7 +97,7 @@ async function findRaces(flags: RacesFlags): Promise<number> {
   prepareJunit(flags);
 
   const scenario = loadScenario(RACES);
-  const whole = scenarioToPlan(scenario, flags.seed, planOptions(config));
+  const whole = scenarioToPlan(scenario, flags.seed, subjectOfConfig(config));
   const plan = flags.step === undefined ? whole : { ...whole, raceStep: flags.step };
   const searched = search(plan, flags, activeConfig);
   const result = withUntested(scenario, plan, searched, { ...flags, waive: config.waive });

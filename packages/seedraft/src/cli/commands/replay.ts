@@ -25,8 +25,8 @@ import {
   runJson,
   runText,
   SAVED_CONFIG_FILE,
-  subjectOf,
   systemOf,
+  testedName,
   verdictExit,
   wrap,
 } from '../../../../testbed/src/index.ts';
@@ -102,7 +102,7 @@ function replayWith(activeConfig: ActiveConfig, path: string, flags: ReplayFlags
 
   const folder = shownPath(path);
   const again = commandLine('replay', folder, ...words);
-  const subject = subjectOf(activeConfig);
+  const subject = testedName(activeConfig);
   const report = { plan: kept.plan, subject, result, story, folder, replay: again };
   if (flags.json) outObject({ ...runJson(report), agrees, agreement: message });
   else {

@@ -24,12 +24,12 @@ import {
   type KeptRun,
   knownNotes,
   loadScenario,
-  planOptions,
   recordFailure,
   runJson,
   runText,
-  subjectOf,
+  subjectOfConfig,
   systemOf,
+  testedName,
   verdictExit,
   warningsOf,
   withUntested,
@@ -100,7 +100,7 @@ export function planFor(
     throw new UsageError(`${name} names ${sources.length} scenarios; choose one of: ${files}`);
   }
   const source = sources[0]!;
-  const plan = scenarioToPlan(loadScenario(source), seed, planOptions(activeConfig.config));
+  const plan = scenarioToPlan(loadScenario(source), seed, subjectOfConfig(activeConfig.config));
   return { plan, source };
 }
 
@@ -150,7 +150,7 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
     const isDrawn = folder !== null && result.rule !== null && !isInDebugger(plan);
     const picture = isDrawn ? drawFailure(folder, runs, result.events, own, words) : null;
 
-    const subject = subjectOf(activeConfig);
+    const subject = testedName(activeConfig);
     const report = {
       plan,
       subject,

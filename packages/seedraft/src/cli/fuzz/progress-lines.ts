@@ -6,7 +6,7 @@ import {
   plural,
   runCommand,
   sourceOf,
-  subjectOf,
+  testedName,
 } from '../../../../testbed/src/index.ts';
 import type { Request } from './request.ts';
 
@@ -17,7 +17,7 @@ export function firstLine(request: Request): string {
   const time = limit === Infinity ? '' : `, for ${limit / 1000} s`;
   const first = time && length > 1 ? `, but at least the first seed (${length} runs)` : '';
   const least = minSeeds === undefined ? first : `, but at least ${minSeeds} seeds`;
-  const subject = request.hasOnlyBareCores ? 'bare cores' : subjectOf(request);
+  const subject = request.hasOnlyBareCores ? 'bare cores' : testedName(request);
   return `testing ${subject}: ${plural(length, 'scenario')}, ${count}${time}${least}`;
 }
 

@@ -1,7 +1,7 @@
 /** Opens the files of `--learn` and `--steer`. This module imports the simulator. */
-import type { PlanOptions } from '../../../../../sim/src/index.ts';
+import type { Subject } from '../../../../../sim/src/index.ts';
 import type { CampaignWork, FuzzRequest } from '../../../../testbed/src/index.ts';
-import { Learning, planOptions, reload, Steering } from '../../../../testbed/src/index.ts';
+import { Learning, reload, Steering, subjectOfConfig } from '../../../../testbed/src/index.ts';
 import { warn } from '../output.ts';
 import type { SteeringFlags } from './steering-flags.ts';
 
@@ -17,7 +17,7 @@ export async function openSeedFiles(
   flags: SteeringFlags,
 ): Promise<SeedFiles> {
   const active = await reload(request);
-  const guide = guideOf(flags, request, planOptions(active.config));
+  const guide = guideOf(flags, request, subjectOfConfig(active.config));
   if (guide instanceof Learning) return { guide, learning: guide };
   return guide ? { guide, learned: guide.learned } : {};
 }
@@ -29,11 +29,11 @@ export async function openSeedFiles(
 function guideOf(
   { learn, steer }: SteeringFlags,
   work: CampaignWork,
-  options: PlanOptions,
+  subject: Subject,
 ): Learning | Steering | null {
-  if (learn !== undefined) return new Learning(learn, work, options);
+  if (learn !== undefined) return new Learning(learn, work, subject);
   if (steer === undefined) return null;
-  const steering = new Steering(steer, work, options);
+  const steering = new Steering(steer, work, subject);
   const unknown = work.scenarios.filter((_, index) => steering.learned[index]!.length === 0);
   if (unknown.length > 0) {
     const more = unknown.length > 1 ? ` and ${unknown.length - 1} more` : '';
