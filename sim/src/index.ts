@@ -193,7 +193,13 @@ export {
   type ProtocolRule,
   violation,
 } from './protocol/protocol.ts';
-export { type Roster, roleOf, rosterOf, sizesOf } from './protocol/roster.ts';
+export {
+  type Roster,
+  refusingUnlessServing,
+  roleOf,
+  rosterOf,
+  sizesOf,
+} from './protocol/roster.ts';
 export { parseProtocolStep } from './protocol/schedule/step.ts';
 export { notingSharedState } from './protocol/shared-state.ts';
 export {

@@ -12,6 +12,7 @@ import {
   type ProtocolInput,
   type ProtocolMember,
   Randomness,
+  refusingUnlessServing,
   roleOf,
   StreamDraw,
 } from '../../../sim/src/index.ts';
@@ -48,10 +49,11 @@ export class Member {
   start(records: ReadonlyMap<string, unknown>): void {
     const { protocol, roster, name, log } = this.#settings;
     try {
-      this.#instance = protocol.member({
+      const role = roleOf(roster, name);
+      const member = protocol.member({
         ...roster,
         name,
-        role: roleOf(roster, name),
+        role,
         records,
         damaged: [],
         draw: new StreamDraw(new Randomness(expandSeed(randomUUID())).stream('protocol.draw')),
@@ -59,6 +61,7 @@ export class Member {
         reached: (moment) => log('debug', `reached: ${moment}`),
         log: (...values) => log('info', format(...values)),
       });
+      this.#instance = refusingUnlessServing(protocol, role, member);
     } catch (thrown) {
       this.#fail(thrown);
     }

@@ -14,6 +14,7 @@ const OPTIONS = Object.keys({
   members: 0,
   sizes: 0,
   roles: 0,
+  serving: 0,
   mayBeDown: 0,
   recovering: 0,
   clockDriftBound: 0,

@@ -31,7 +31,7 @@ import type {
   ProtocolRequest,
 } from './protocol.ts';
 import { RecordDisk } from './record-disk.ts';
-import { roleOf } from './roster.ts';
+import { refusingUnlessServing, roleOf } from './roster.ts';
 import type { ProtocolWorld } from './world.ts';
 
 /** A client's request; the answer refers to it. */
@@ -186,7 +186,8 @@ export class SimProtocolMember extends Process implements MemberView {
     world.earlyObserver?.onInput?.(this.name, start, 0);
     this.instance = this.#guarded(`member() of ${this.name}`, () => {
       const member = protocol.member(ports);
-      if (typeof member?.step === 'function' && typeof member.state === 'function') return member;
+      if (typeof member?.step === 'function' && typeof member.state === 'function')
+        return refusingUnlessServing(protocol, this.role, member);
       throw new BrokenContract('member(ports) must return an object with step(input) and state()');
     });
 

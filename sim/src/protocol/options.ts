@@ -24,6 +24,7 @@ export function validateProtocol(value: unknown): string | null {
     checkNumbers(protocol) ??
     checkMayBeDown(protocol) ??
     checkNamedRoles(protocol, 'mayLose') ??
+    checkNamedRoles(protocol, 'serving') ??
     checkRules(protocol)
   );
 }
@@ -48,7 +49,7 @@ function checkLists(protocol: Protocol): string | null {
   }
   if (typeof (protocol.sendsToSelf ?? false) !== 'boolean')
     return mustBe(protocol, 'sendsToSelf', 'true or false');
-  for (const key of ['moments', 'faults', 'without'] as const) {
+  for (const key of ['moments', 'faults', 'without', 'serving'] as const) {
     const list = protocol[key];
     if (list !== undefined && !isNames(list)) return mustBe(protocol, key, 'a list of names');
   }
@@ -133,9 +134,13 @@ function checkMayBeDown(protocol: Protocol): string | null {
   return checkNamedRoles(protocol, 'mayBeDown');
 }
 
-function checkNamedRoles(protocol: Protocol, key: 'mayBeDown' | 'mayLose'): string | null {
-  const { name, roles = {}, [key]: limits } = protocol;
-  const named = isFields(limits) ? Object.keys(limits) : [];
+function checkNamedRoles(
+  protocol: Protocol,
+  key: 'mayBeDown' | 'mayLose' | 'serving',
+): string | null {
+  const { name, roles = {}, [key]: given } = protocol;
+  if (Array.isArray(given) && given.length === 0) return mustBe(protocol, key, 'at least one role');
+  const named: string[] = Array.isArray(given) ? given : isFields(given) ? Object.keys(given) : [];
   const unknown = named.find((role) => !Object.hasOwn(roles, role));
   if (unknown === undefined) return null;
   return `the option ${key} of ${name} names the role ${unknown}, which the option roles does not list`;

@@ -263,6 +263,8 @@ export interface Protocol<M extends ProtocolMessage = ProtocolMessage, S = unkno
    * with `rest` gets those that `sizes` or `members` leaves. Members are named `participant-1`, ...
    */
   readonly roles?: Readonly<Record<string, number | 'rest'>>;
+  /** The roles that answer clients; by default all. Other members refuse each request unseen. */
+  readonly serving?: readonly string[];
   /**
    * How many members may be down or recovering at once, in all or by role. `minority` is fewer than
    * half of them. By default, and for a role that is left out, all may be.

@@ -1,6 +1,6 @@
 /** The sizes that a protocol supports, and the names and roles of its members at each size. */
 
-import type { MemberPorts, Protocol } from './protocol.ts';
+import type { MemberPorts, Protocol, ProtocolMember } from './protocol.ts';
 
 type Sized = Pick<Protocol, 'members' | 'sizes' | 'roles'>;
 
@@ -38,6 +38,23 @@ export function rosterOf({ roles }: Sized, size: number): Roster {
 
 export function roleOf({ roles }: Roster, name: string): string | null {
   return Object.keys(roles).find((role) => roles[role]!.includes(name)) ?? null;
+}
+
+/** If the member's role does not serve clients, it refuses them, so that they ask another. */
+export function refusingUnlessServing(
+  { serving }: Protocol,
+  role: string | null,
+  member: ProtocolMember,
+): ProtocolMember {
+  if (serving === undefined || serving.includes(role!)) return member;
+  const refused = `the role ${role} answers no clients`;
+  return {
+    state: () => member.state(),
+    step: (input) =>
+      input.type === 'Request'
+        ? { replies: [{ request: input.request.id, refused }] }
+        : member.step(input),
+  };
 }
 
 function numbered(prefix: string, length: number): readonly string[] {

@@ -73,6 +73,35 @@ describe('the reply `unknown`', () => {
   });
 });
 
+describe('serving', () => {
+  const roles = { controller: 1, broker: 2 };
+
+  test('makes the other roles refuse, so that clients ask a member that serves', () => {
+    const replies = new Set();
+    const own = pings({
+      roles,
+      serving: ['broker'],
+      workload: () => ({ next: () => ({ f: 'ask', to: 'controller-1' }) }),
+      ...watching((_, { member, effects }) => {
+        for (const { refused } of effects?.replies ?? []) replies.add(`${member}: ${refused}`);
+      }),
+    });
+    expect(play(own, { workload: { kind: 'protocol', for: '1s' } }).verdict).toBe('pass');
+    expect([...replies].sort()).toEqual([
+      'broker-1: undefined',
+      'broker-2: undefined',
+      'controller-1: the role controller answers no clients',
+    ]);
+  });
+
+  test.each([
+    [['client'], 'the role client'],
+    [[], 'at least one role'],
+  ])('refuses %j', (serving, reason) => {
+    expect(play(pings({ roles, serving }), SWARM).reason).toContain(reason);
+  });
+});
+
 describe('mayLose by role', () => {
   const roles = { head: 1, copy: 2, spare: 1 };
 
