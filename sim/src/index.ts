@@ -24,7 +24,7 @@ export { callbacks, runCallbacks } from './engine/late.ts';
 export type { Flight, Link } from './engine/link.ts';
 export { linkWaitText } from './engine/link-wait.ts';
 export { withConsole } from './engine/log-lines.ts';
-export { lacking, type Need, type Offer, refusalOf } from './engine/needs.ts';
+export { lacking, type Need, type Offer, refusalOf, unmet } from './engine/needs.ts';
 export { Network } from './engine/network.ts';
 export {
   isBrokenAfterLimit,
@@ -73,6 +73,7 @@ export {
   faultNamed,
   KNOB_CLASSES,
 } from './faults/index.ts';
+export { BARE_CORES, CLUSTER } from './faults/offers.ts';
 export type {
   Database,
   DnsFault,
@@ -280,7 +281,7 @@ export { defineScenario, readScenario, ScenarioError } from './scenario/scenario
 export type { Scenario, ScenarioInput } from './scenario/schema.ts';
 export { hasSearch, searchPlan } from './scenario/search.ts';
 export { variedSeed } from './scenario/variation.ts';
-export { drawSlowDisk, drawWriteFault } from './scenario/write-faults.ts';
+export { drawSlowDisk, drawWrittenFault } from './scenario/write-faults.ts';
 export { ALIASES, GLOBALS, MODULES, namesIn } from './seal/builtin-names.ts';
 export { sealedIn } from './seal/context.ts';
 export { ddmin } from './shrink/ddmin.ts';

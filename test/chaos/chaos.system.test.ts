@@ -14,7 +14,7 @@ import { type HistoryEvent, parseOperations } from 'seedraft/check';
 import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { CHAOS_APIS, STORES } from '../../packages/chaos/src/apis.ts';
 import { checkRun, type Evidence } from '../../packages/chaos/src/check.ts';
-import { CHAOS_CLASS_NAMES, drawSchedule } from '../../packages/chaos/src/classes.ts';
+import { DEFAULT_CLASSES, drawSchedule } from '../../packages/chaos/src/classes.ts';
 import { ChaosCluster } from '../../packages/chaos/src/cluster.ts';
 import { NOT_CONVERGED } from '../../packages/chaos/src/converge.ts';
 import { ChaosFolder } from '../../packages/chaos/src/folder.ts';
@@ -181,7 +181,7 @@ describe('a proxy', () => {
 
 describe('the schedule', () => {
   test('is determined by its seed, and has every fault class', () => {
-    const drawn = (seed: string) => drawSchedule(seed, CHAOS_CLASS_NAMES, 60_000_000, 2_000_000);
+    const drawn = (seed: string) => drawSchedule(seed, DEFAULT_CLASSES, 60_000_000, 2_000_000);
     expect(drawn('a')).toEqual(drawn('a'));
     expect(drawn('a')).not.toEqual(drawn('b'));
     expect(drawn('a').length).toBeGreaterThan(20);
@@ -209,12 +209,15 @@ describe('a scenario file', () => {
   });
 
   test.each([
-    [{ 'bit-rot': 'leader' }, /only the simulator has bit-rot/],
-    [{ 'clock-step': 'leader', by: '1s' }, /only the simulator has clock-step/],
-    [{ crash: 'leader', disk: 'torn' }, /only the simulator has crash: disk: torn/],
-    [{ crash: 'leader', when: 'candidate' }, /only the simulator has crash: when: candidate/],
-    [{ partition: { into: 'leader', types: ['AppendEntries'] } }, /partition: types/],
-    [{ network: { duplicate: '10%' } }, /network: duplicate/],
+    [{ 'bit-rot': 'leader' }, /the fault bit-rot needs/],
+    [{ 'clock-step': 'leader', by: '1s' }, /the fault clock-step needs/],
+    [{ crash: 'leader', disk: 'torn' }, /crash with disk: torn needs/],
+    [{ crash: 'leader', when: 'candidate' }, /crash with when: candidate needs/],
+    [
+      { partition: { into: 'leader', types: ['AppendEntries'] } },
+      /partition with types .* remove types/,
+    ],
+    [{ network: { duplicate: '10%' } }, /network with duplicate .* remove duplicate/],
   ])('with %j is refused by name', (fault, why) => {
     expect(refusals({ at: '2s', ...fault }).join()).toMatch(why);
   });
@@ -240,7 +243,7 @@ describe('a scenario file', () => {
     );
     const refused = await seedraft('chaos', 'rot.yaml', '--out', 'never');
     expect(refused.code).toBe(64);
-    expect(refused.stderr).toContain('rot.yaml: faults[0] (at 1s): only the simulator has bit-rot');
+    expect(refused.stderr).toContain('rot.yaml: faults[0] (at 1s): the fault bit-rot needs');
     expect(existsSync(path.join(place, 'never'))).toBe(false);
     const both = await seedraft('chaos', 'calm', '--for', '1s');
     expect(both.code).toBe(64);

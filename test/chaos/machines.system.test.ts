@@ -123,7 +123,7 @@ test('healthy members trip no guard while they are killed and restarted', async 
 
 test.each([
   ['STATE_DIVERGED', 'process.argv.includes("n3")', '--faults none --for 6s'],
-  ['REPLAY_DIFFERS', 'process.pid', '-n 1 --faults kill --every 2s --for 5s --seed 1'],
+  ['REPLAY_DIFFERS', 'process.pid', '-n 1 --faults crash --every 2s --for 5s --seed 1'],
 ])('a machine that depends on its process trips %s', async (guard, value, flags) => {
   const exported = `machine((s) => { s.host = ${value}; return ++s.n; })`;
   expect(await chaos(exported, flags)).toEqual([10, expect.stringContaining(guard)]);

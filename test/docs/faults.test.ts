@@ -1,12 +1,14 @@
 /**
- * The parameters and defaults in docs/fuzzing/faults.md are generated from the faults' schemas. A
- * new fault needs a section there, with an empty table. Then run this file with `-u`, and write the
- * meanings into the last column, which is kept.
+ * In docs/fuzzing/faults.md, the table of subjects is generated from the faults' needs, and the
+ * parameters and defaults from their schemas. A new fault needs a section there, with an empty
+ * table. Then run this file with `-u`, and write the meanings into the last column, which is kept.
  */
+
 import { expect, test } from 'vitest';
 import { FAULTS } from '../../sim/src/faults/index.ts';
 import { fieldOf, keysOf, metaOf } from '../../sim/src/scenario/schema-walk.ts';
 import { formatRatio } from '../../sim/src/time/units.ts';
+import { subjectRows } from './fault-table.ts';
 import { read } from './manual.ts';
 
 const PAGE = 'docs/fuzzing/faults.md';
@@ -17,11 +19,16 @@ const sectionOf = (name) =>
 /** Matches the rows of the first table in a section. */
 const ROWS = /(?<=^\| parameter \| default \| meaning \|\n.*\n)(?:\|.*\n)*/m;
 
-test('the tables of parameters are current', async () => {
-  const current = FAULTS.reduce((text, fault) => {
-    const section = sectionOf(fault.name);
-    return text.replace(section, () => section.replace(ROWS, (rows) => rowsFor(fault, rows)));
-  }, page);
+const SUBJECT_ROWS = /(?<=^\| fault \| other words \|.*\n.*\n)(?:\|.*\n)*/m;
+
+test('the tables are current', async () => {
+  const current = FAULTS.reduce(
+    (text, fault) => {
+      const section = sectionOf(fault.name);
+      return text.replace(section, () => section.replace(ROWS, (rows) => rowsFor(fault, rows)));
+    },
+    page.replace(SUBJECT_ROWS, subjectRows),
+  );
   await expect(current).toMatchFileSnapshot(`../../${PAGE}`);
 });
 

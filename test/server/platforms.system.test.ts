@@ -37,7 +37,7 @@ test('on Windows, chaos refuses to pause a member', async () => {
   claimWindows();
   for (const words of [['--faults', 'kill,stop'], ['p.yaml']]) {
     const { code, stderr } = await runInProcess({ cwd }, 'chaos', ...words);
-    expect([code, stderr]).toEqual([64, expect.stringMatching(/Windows has no\s+signal/)]);
+    expect([code, stderr]).toEqual([64, expect.stringMatching(/Windows\s+has\s+no\s+signal/)]);
   }
 });
 

@@ -1,15 +1,24 @@
 /**
- * The fault classes that `--faults` accepts, and the schedule that a seed draws from them. Faults
- * are drawn in the format of scenario files, so that a drawn plan reads like a written one. The
+ * The words that `--faults` accepts, and the schedule that a seed draws from them. Faults are
+ * drawn in the format of scenario files, so that a drawn plan reads like a written one. The
  * schedule is reproducible; its effect on a cluster in real time is not.
  */
+
 import {
   type Draw,
+  drawnFaults,
   expandSeed,
   type FaultPlan,
   faultNamed,
   Randomness,
+  refusalOf,
 } from '../../../sim/src/index.ts';
+import { offerHere, PROCESSES } from './offer.ts';
+
+export interface ChaosFault extends FaultPlan {
+  /** The word of `--faults` for which it was drawn. */
+  readonly class?: string;
+}
 
 interface Drawn {
   readonly fault: string;
@@ -21,6 +30,8 @@ interface Drawn {
 
 interface ChaosClass {
   readonly summary: string;
+  /** The faults that it draws. */
+  readonly faults: readonly string[];
   readonly draw: (draw: Draw) => Drawn;
 }
 
@@ -43,18 +54,29 @@ const drawPartition = (draw: Draw, direction: 'symmetric' | 'inbound' | 'outboun
   duration: draw.between('window', 400_000, 4_000_000),
 });
 
-const drawAsInSimulator = (fault: string, draw: Draw): Drawn => {
-  const { window: [shortest, longest] = [0, 0], draw: parametersOf } = faultNamed(fault)!;
-  return {
-    fault,
-    parameters: parametersOf(draw),
-    duration: draw.between('window', shortest, longest),
-  };
-};
+/** Draws again while the parameters need more than real processes offer. */
+function drawAsInSimulator(name: string, draw: Draw): Drawn {
+  const fault = faultNamed(name)!;
+  const [shortest, longest] = fault.window ?? [0, 0];
+  for (let left = 1000; left > 0; left -= 1) {
+    const parameters = fault.draw(draw);
+    if (refusalOf(PROCESSES, fault, parameters) === null)
+      return { fault: name, parameters, duration: draw.between('window', shortest, longest) };
+  }
+  throw new Error(`the fault ${name} draws nothing that fits real processes`);
+}
 
-export const CHAOS_CLASSES = {
-  kill: {
+const classOfFault = (name: string): ChaosClass => ({
+  summary: faultNamed(name)!.summary,
+  faults: [name],
+  draw: (draw) => drawAsInSimulator(name, draw),
+});
+
+/** These are drawn for the pace of real processes, or stand for several faults. */
+const TUNED: Readonly<Record<string, ChaosClass>> = {
+  crash: {
     summary: 'kill -9, and a restart some time later',
+    faults: ['crash'],
     draw: (draw) => ({
       fault: 'crash',
       parameters: {
@@ -65,25 +87,25 @@ export const CHAOS_CLASSES = {
       duration: 0,
     }),
   },
-  stop: { summary: 'SIGSTOP, and SIGCONT later', draw: (draw) => drawAsInSimulator('pause', draw) },
+  pause: { ...classOfFault('pause'), summary: 'SIGSTOP, and SIGCONT later' },
   restart: {
     summary: 'a graceful stop and a restart',
+    faults: [],
     draw: (draw) => ({
       fault: 'restart',
       parameters: { target: draw.pick('target', TARGETS) },
       duration: 0,
     }),
   },
-  wipe: {
-    summary: 'a data directory is deleted, and a new member replaces the old one',
-    draw: (draw) => drawAsInSimulator('wipe', draw),
-  },
+  wipe: classOfFault('wipe'),
   transfer: {
     summary: 'leadership is transferred on request',
+    faults: ['transfer'],
     draw: () => ({ fault: 'transfer', parameters: { to: 'follower' }, duration: 0 }),
   },
   churn: {
     summary: 'members join, leave and are replaced',
+    faults: ['add', 'remove', 'replace'],
     draw: (draw) =>
       draw.pick<Drawn>('change', [
         { fault: 'replace', parameters: { target: 'follower', with: 'new' }, duration: 0 },
@@ -95,14 +117,17 @@ export const CHAOS_CLASSES = {
   },
   partition: {
     summary: 'the network is partitioned, in one of eight shapes',
+    faults: ['partition'],
     draw: (draw) => drawPartition(draw, 'symmetric'),
   },
   'one-way': {
     summary: 'the network is partitioned in one direction only',
+    faults: ['partition'],
     draw: (draw) => drawPartition(draw, draw.pick('direction', ['inbound', 'outbound'])),
   },
   delay: {
     summary: 'messages between members are delayed',
+    faults: ['network'],
     draw: (draw) => {
       const mean = draw.pick('mean', [5_000, 20_000, 50_000, 100_000]);
       const latency = { distribution: 'uniform', minimum: mean, mean };
@@ -115,6 +140,7 @@ export const CHAOS_CLASSES = {
   },
   drop: {
     summary: 'connections break, and their data in flight is lost',
+    faults: ['network'],
     draw: (draw) => ({
       fault: 'network',
       parameters: { drop: draw.pick('drop', [5_000, 20_000, 100_000]) },
@@ -123,12 +149,34 @@ export const CHAOS_CLASSES = {
   },
   hold: {
     summary: 'messages are held back, then delivered all at once',
+    faults: ['hold', 'clog', 'swizzle'],
     draw: (draw) => drawAsInSimulator(draw.pick('which', ['hold', 'clog', 'swizzle']), draw),
   },
-} as const satisfies Readonly<Record<string, ChaosClass>>;
+};
 
-export type ChaosClassName = keyof typeof CHAOS_CLASSES;
-export const CHAOS_CLASS_NAMES = Object.keys(CHAOS_CLASSES) as ChaosClassName[];
+/** Every other fault that real processes offer is a class of its own. */
+export const CHAOS_CLASSES: Readonly<Record<string, ChaosClass>> = {
+  ...TUNED,
+  ...Object.fromEntries(
+    drawnFaults(PROCESSES, Object.keys(TUNED)).map(({ name }) => [name, classOfFault(name)]),
+  ),
+};
+
+/** These need `--faults`, as do those that a class above already draws. */
+const ON_REQUEST = [
+  ...['late-messages', 'crash-all', 'promote', 'demote', 'snapshot', 'backup', 'client-storm'],
+  ...Object.values(TUNED).flatMap(({ faults }) => faults),
+];
+
+export const DEFAULT_CLASSES: readonly string[] = Object.keys(CHAOS_CLASSES).filter(
+  (name) => name in TUNED || !ON_REQUEST.includes(name),
+);
+
+/** Returns why a word of `--faults` names a fault that cannot strike here, or null. */
+export function refusalOfClass(word: string): string | null {
+  const fault = faultNamed(word);
+  return fault && refusalOf(offerHere(), fault);
+}
 
 /**
  * Periods without faults, in microseconds: at the beginning so that the cluster can start, and at
@@ -143,13 +191,13 @@ const QUIET_END = 500_000;
  */
 export function drawSchedule(
   seed: string,
-  classes: readonly ChaosClassName[],
+  classes: readonly string[],
   duration: number,
   every: number,
-): FaultPlan[] {
+): ChaosFault[] {
   if (classes.length === 0) return [];
   const randomness = new Randomness(expandSeed(seed));
-  const faults: FaultPlan[] = [];
+  const faults: ChaosFault[] = [];
   let at = Math.min(QUIET_BEGINNING, duration);
   for (let id = 0; ; id += 1) {
     const draw = randomness.draw('chaos', id);
@@ -157,8 +205,12 @@ export function drawSchedule(
     if (at > duration - QUIET_END) return faults;
     // Each class occurs once before the choice is random, so that a short run includes all
     // requested ones.
-    const name = id < classes.length ? classes[id]! : draw.pick('class', classes);
-    const { fault, parameters, duration: span } = CHAOS_CLASSES[name].draw(draw);
-    faults.push({ id, at, duration: span, fault, parameters });
+    const word = id < classes.length ? classes[id]! : draw.pick('class', classes);
+    const {
+      fault,
+      parameters,
+      duration: span,
+    } = CHAOS_CLASSES[faultNamed(word)?.name ?? word]!.draw(draw);
+    faults.push({ id, at, duration: span, fault, parameters, class: word });
   }
 }

@@ -3,6 +3,7 @@
  * faults are the simulator's. OVERRIDES has those that work differently with real processes: a
  * joining member gets its id from the cluster, so the operator makes all membership changes.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type Draw,
@@ -13,6 +14,7 @@ import {
   resolveTarget,
 } from '../../../sim/src/index.ts';
 import { timerDelay } from '../../basics/src/index.ts';
+import type { ChaosFault } from './classes.ts';
 import type { ChaosCluster } from './cluster.ts';
 import type { ChaosMember } from './member.ts';
 import type { ChaosWorld } from './world.ts';
@@ -96,29 +98,8 @@ const OPERATOR_FAULTS: readonly string[] = [
 /** How long they wait, in microseconds. */
 const OPERATOR_WAIT = 10_000_000;
 
-/** The classes whose names differ from those of their faults in scenario files. */
-const CLASSES: Readonly<Record<string, string>> = {
-  crash: 'kill',
-  'crash-all': 'kill',
-  pause: 'stop',
-  clog: 'hold',
-  swizzle: 'hold',
-  add: 'churn',
-  remove: 'churn',
-  replace: 'churn',
-  promote: 'churn',
-  demote: 'churn',
-};
-
-/**
- * The class by which a planned fault is counted: a name of `--faults`, or for others the name in
- * scenario files.
- */
-export function classOf({ fault, parameters }: FaultPlan): string {
-  if (fault === 'partition') return parameters.direction === 'symmetric' ? fault : 'one-way';
-  if (fault === 'network') return parameters.drop === undefined ? 'delay' : 'drop';
-  return CLASSES[fault] ?? fault;
-}
+/** A drawn fault counts for the word of `--faults` that asked for it, a written one for its name. */
+const classOf = (planned: ChaosFault): string => planned.class ?? planned.fault;
 
 export class Nemesis {
   /** Number of injected faults by class. */
@@ -134,9 +115,7 @@ export class Nemesis {
     this.#world = world;
     this.#log = log;
     this.#randomness = new Randomness(world.plan.root);
-    for (const { fault, parameters } of world.plan.faults) {
-      this.counts.set(classOf({ fault, parameters } as FaultPlan), 0);
-    }
+    for (const planned of world.plan.faults) this.counts.set(classOf(planned), 0);
   }
 
   /**
@@ -199,11 +178,9 @@ export class Nemesis {
     this.#log(injected.sentence);
 
     const { heal } = injected;
-    if (heal === undefined || duration === 0) {
-      if (heal !== undefined) this.#heals.add(heal);
-      return;
-    }
+    if (heal === undefined) return;
     this.#heals.add(heal);
+    if (duration === 0) return;
     world.after(duration, () => {
       if (!this.#heals.delete(heal)) return;
       heal();

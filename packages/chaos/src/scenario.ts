@@ -1,9 +1,9 @@
 /**
  * Determines which scenario files can run on real processes. Everything in a file either has the
  * same meaning as in the simulator, or is refused by name, since a scenario that is only partly
- * executed would be mistaken for one that passed. Real time, disks and clocks cannot be controlled,
- * so those faults only exist in the simulator.
+ * executed would be mistaken for one that passed.
  */
+
 import {
   defineScenario,
   faultNamed,
@@ -11,64 +11,11 @@ import {
   isBuiltInSystem,
   isUsersSystem,
   type Plan,
+  refusalOf,
   type Scenario,
   scenarioToPlan,
 } from '../../../sim/src/index.ts';
-
-/** Returns why a fault cannot be injected with these parameters, or null if it can. */
-type Support = (parameters: Readonly<Record<string, unknown>>) => string | null;
-
-const always: Support = () => null;
-
-const killed: Support = ({ disk, when }) => {
-  if (when !== undefined)
-    return `when: ${String(when)}: chaos cannot see that state of a real member; remove when`;
-  if (disk === 'kept' || disk === 'drawn') return null;
-  return `disk: ${String(disk)}: the operating system keeps what a killed process wrote; remove disk`;
-};
-
-const partition: Support = ({ shape, types, clients }) => {
-  if (types !== undefined)
-    return 'types: the proxy between real members cannot tell the types of messages apart; remove types';
-  const isAboutClients = shape === 'clients-cut-off' || clients === true;
-  return isAboutClients
-    ? 'clients: there is no proxy between clients and members, so chaos cannot cut clients off'
-    : null;
-};
-
-const NOT_OF_TCP = ['duplicate', 'reorder', 'reorderWindow', 'corrupt', 'truncate', 'capacity'];
-
-const network: Support = (parameters) => {
-  const given = NOT_OF_TCP.find((name) => parameters[name] !== undefined);
-  return given === undefined
-    ? null
-    : `${given}: TCP does not duplicate, reorder or corrupt data; remove ${given}`;
-};
-
-export const whyNoPause = (): string | null =>
-  process.platform === 'win32' ? 'Windows has no signal that pauses a process' : null;
-
-/** The supported faults, by their names in the simulator. */
-const SUPPORTED: Readonly<Record<string, Support>> = {
-  network,
-  clog: always,
-  swizzle: always,
-  hold: always,
-  partition,
-  crash: killed,
-  'crash-all': killed,
-  pause: whyNoPause,
-  wipe: always,
-  add: always,
-  remove: always,
-  replace: always,
-  promote: always,
-  demote: always,
-  transfer: always,
-  snapshot: always,
-  backup: always,
-  'client-storm': always,
-};
+import { offerHere } from './offer.ts';
 
 /** Default election timeouts: processes on a busy machine are delayed more than simulated ones. */
 export const ELECTION_TIMEOUT = [300, 600] as const;
@@ -204,10 +151,8 @@ const UNSUPPORTED_OPERATIONS = [
 
 function faultRefusals({ faults }: Scenario): string[] {
   return faults.flatMap(({ fault, at, parameters }, index) => {
-    const support = SUPPORTED[fault];
-    const why = support === undefined ? (faultNamed(fault)?.summary ?? fault) : support(parameters);
-    if (why === null) return [];
-    return [`faults[${index}] (at ${formatDuration(at)}): only the simulator has ${fault}: ${why}`];
+    const why = refusalOf(offerHere(), faultNamed(fault)!, parameters);
+    return why === null ? [] : [`faults[${index}] (at ${formatDuration(at)}): ${why}`];
   });
 }
 
@@ -229,11 +174,11 @@ function raftRefusals({ raft = {} }: Scenario['cluster']): string[] {
 
 function networkRefusals({ network: knobs }: Scenario): string[] {
   const why =
-    network(knobs) ??
+    refusalOf(offerHere(), faultNamed('network')!, knobs) ??
     (knobs.asymmetry === undefined
       ? null
-      : 'asymmetry: all links between real members have the same latency; remove asymmetry');
-  return why === null ? [] : [`network: only the simulator has ${why}`];
+      : 'all links between real members have the same latency; remove asymmetry');
+  return why === null ? [] : [`network: ${why}`];
 }
 
 /** Creates the plan of a scenario for real processes. Only for a scenario without refusals. */

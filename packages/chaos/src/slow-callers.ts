@@ -8,7 +8,8 @@ import { tryConnect } from './clients/native.ts';
 import { SLOW_HANDLERS } from './slow-handlers.ts';
 
 /** The name for `--faults`. It has no schedule: the callers run as long as the workload does. */
-export const SLOW_CLASS = 'slow';
+export const SLOW_CLASS = 'slow-handlers';
+export const SLOW_WORDS: readonly string[] = [SLOW_CLASS, 'slow'];
 export const SLOW_SUMMARY = 'with tables: calls that run for long, or never return';
 
 const BURST = 4;

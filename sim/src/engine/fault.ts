@@ -210,7 +210,7 @@ export function described(text: Text): Pick<Injected, 'sentence' | 'members'> {
 
 export interface Fault<Given = Record<string, unknown>, W extends FaultWorld = FaultWorld>
   extends Needy {
-  /** Equals the file name, and the key in scenario files. */
+  /** Its key in scenario files, and its one word in the manual. */
   readonly name: string;
   readonly group: FaultGroup;
   /** Other words for it in a scenario and in `chaos --faults`. */

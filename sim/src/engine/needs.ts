@@ -11,7 +11,7 @@ export const NEEDS = {
   pauses: 'a process that can be paused',
   clients: 'clients',
   types: 'messages with types',
-  files: 'writes that can fail',
+  files: 'a simulated disk with files',
   loss: 'members that may lose stored data',
   signals: 'members that take signals or declare faults',
   dates: 'a wall clock',

@@ -8,32 +8,26 @@
  * other votes, so no other member could refuse it. That is a known limit, not a safe case.
  */
 
-import { z } from 'zod';
 import type { SimulatedWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import { msg } from '../violations/text.ts';
-import { defineFault } from './define.ts';
-import { resolve, target } from './target.ts';
+import { membersFault } from './define.ts';
 
-export const amnesia = defineFault({
+export const amnesia = membersFault({
   name: 'amnesia',
   group: 'process',
   needs: ['loss', 'peers'],
   steps: ['wipe'],
   summary: 'a member restarts under its old id with an empty disk (it must be refused)',
-  schema: z.strictObject({ target: target().default('random') }),
-  main: 'target',
-  draw(draw) {
-    return { target: draw.pick('target', ['leader', 'follower', 'random']) };
-  },
-  inject(world: SimulatedWorld, parameters, draw) {
+  targets: ['leader', 'follower', 'random'],
+  hit(world: SimulatedWorld, members) {
     const initialVoters = world.plan.members.filter(({ learner }) => !learner);
-    const victim = resolve(world, parameters.target, draw).find(
+    const victim = members.find(
       ({ id, name }) =>
         world.permits(id) && !(initialVoters.length === 1 && initialVoters[0]?.name === name),
     );
     if (victim === undefined) return null;
     world.amnesia(victim.id);
-    return { ...described(msg`${victim} restarts under its old id with an empty disk`) };
+    return described(msg`${victim} restarts under its old id with an empty disk`);
   },
 });

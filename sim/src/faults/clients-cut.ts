@@ -7,45 +7,32 @@
 import { z } from 'zod';
 import { CLIENTS, described } from '../engine/fault.ts';
 import { msg } from '../violations/text.ts';
-import { defineFault, together } from './define.ts';
-import { names, resolve, target } from './target.ts';
+import { membersFault, together } from './define.ts';
+import { DIRECTIONS } from './partition.ts';
+import { names } from './target.ts';
 
-export const clientsCut = defineFault({
+const EFFECTS = {
+  symmetric: 'clients are cut off from',
+  inbound: 'requests of clients do not reach',
+  outbound: 'clients do not receive the answers of',
+};
+
+export const clientsCut = membersFault({
   name: 'clients-cut',
   group: 'clients',
   needs: ['simulation', 'clients'],
   summary: 'clients cannot reach some members, or do not receive their answers',
-  schema: z.strictObject({
-    target: target().default('all'),
-    direction: z.enum(['symmetric', 'inbound', 'outbound']).default('symmetric'),
-  }),
-  main: 'target',
   window: [200_000, 3_000_000],
-  draw(draw) {
-    return {
-      target: draw.pick('target', ['all', 'leader', 'leader', 'majority', 'random']),
-      direction: draw.pick('direction', ['symmetric', 'inbound', 'outbound', 'outbound'] as const),
-    };
-  },
-  inject(world, parameters, draw) {
-    const members = resolve(world, parameters.target, draw);
-    if (members.length === 0) return null;
-
+  defaultTarget: 'all',
+  targets: ['all', 'leader', 'leader', 'majority', 'random'],
+  parameters: { direction: z.enum(DIRECTIONS).default('symmetric') },
+  draw: (draw) => ({ direction: draw.pick('direction', [...DIRECTIONS, 'outbound'] as const) }),
+  hit(world, members, { direction }) {
     const heals: (() => void)[] = [];
     for (const member of members) {
-      if (parameters.direction !== 'outbound') heals.push(world.block(CLIENTS, member.id));
-      if (parameters.direction !== 'inbound') heals.push(world.block(member.id, CLIENTS));
+      if (direction !== 'outbound') heals.push(world.block(CLIENTS, member.id));
+      if (direction !== 'inbound') heals.push(world.block(member.id, CLIENTS));
     }
-
-    const what =
-      parameters.direction === 'inbound'
-        ? 'requests of clients do not reach'
-        : parameters.direction === 'outbound'
-          ? 'clients do not receive the answers of'
-          : 'clients are cut off from';
-    return {
-      ...described(msg`${what} ${names(members)}`),
-      heal: together(heals),
-    };
+    return { ...described(msg`${EFFECTS[direction]} ${names(members)}`), heal: together(heals) };
   },
 });

@@ -8,7 +8,9 @@
 import { z } from 'zod';
 import type { FaultWorld, SimulatedWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
+import type { CrashFate } from '../plan/observer.ts';
 import { type MemberView, ROW_STEPS } from '../plan/observer.ts';
+import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
 import { duration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
@@ -74,7 +76,9 @@ export const crash = defineFault({
 });
 
 function crashNow(world: FaultWorld, parameters: FaultParameters, targets: readonly MemberView[]) {
-  const victims = crashEach(world, targets, (victim) => crashAndRestart(world, victim, parameters));
+  const victims = crashEach(world, targets, (victim) =>
+    crashFor(world, victim, parameters.disk, parameters.restart),
+  );
   if (victims.length === 0) return null;
   return {
     heal: () => {
@@ -109,7 +113,7 @@ function crashAtSite(world: SimulatedWorld, parameters: FaultParameters, site: S
 
   world.when(atSite, parameters.within, () => {
     if (victim === null) return;
-    crashAndRestart(world, victim, parameters);
+    crashFor(world, victim, parameters.disk, parameters.restart);
     const message = msg`${victim} crashes while ${SITE_MESSAGES[site]}${describeRecovery(parameters)}`;
     world.report('crash', message, [...classesOf(parameters), `crash:${site}`]);
   });
@@ -139,11 +143,15 @@ const TARGET_LABELS: Readonly<Record<string, string>> = {
   random: 'one member',
 };
 
-function crashAndRestart(world: FaultWorld, victim: MemberView, parameters: FaultParameters): void {
-  world.crash(victim.id, parameters.disk);
-  if (parameters.restart !== undefined) {
-    world.after(parameters.restart, () => restartIfDown(world, victim));
-  }
+/** Crashes the member, and restarts it after `downtime`, if that is given. */
+export function crashFor(
+  world: FaultWorld,
+  victim: MemberView,
+  disk: CrashFate,
+  downtime?: Micros,
+): void {
+  world.crash(victim.id, disk);
+  if (downtime !== undefined) world.after(downtime, () => restartIfDown(world, victim));
 }
 
 /** Crashes as many of the running members as the system allows, and returns those. */

@@ -6,14 +6,14 @@
 
 import { z } from 'zod';
 import { type DISK_FAULT_MESSAGES, describeDiskFault } from '../disk/disk.ts';
-import type { Fault, Injected, SimulatedWorld } from '../engine/fault.ts';
+import type { Injected, SimulatedWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import type { DiskFault, MemberView } from '../plan/observer.ts';
 import type { Draw } from '../time/random.ts';
 import { duration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
-import { isRunning, restartIfDown } from './crash.ts';
-import { defineFault } from './define.ts';
+import { crashFor, isRunning, restartIfDown } from './crash.ts';
+import { type Defined, defineFault } from './define.ts';
 import { resolve, target } from './target.ts';
 
 /** Parameters of damage to stored bytes. */
@@ -29,11 +29,11 @@ const damageSchema = z.strictObject({
 });
 
 /** Defines a fault that damages stored bytes; it may take up to `settle` to occur. */
-export function damageFault(
-  name: keyof typeof DISK_FAULT_MESSAGES,
+export function damageFault<Name extends keyof typeof DISK_FAULT_MESSAGES>(
+  name: Name,
   summary: string,
   settle = 0,
-): Fault {
+): Defined<Name, keyof z.input<typeof damageSchema>, 'target'> {
   return defineFault({
     name,
     group: 'disk',
@@ -68,8 +68,7 @@ export function injectDamage(
   if (restart === undefined) return { ...described(damage) };
 
   const crash = (): void => {
-    if (isRunning(victim)) world.crash(victim.id, 'kept');
-    world.after(restart, () => restartIfDown(world, victim));
+    if (isRunning(victim)) crashFor(world, victim, 'kept', restart);
   };
   if (settle === 0) crash();
   else world.after(settle, crash);

@@ -7,39 +7,32 @@
 import { z } from 'zod';
 import { described } from '../engine/fault.ts';
 import { msg } from '../violations/text.ts';
-import { defineFault, together } from './define.ts';
-import { names, resolve, target } from './target.ts';
+import { membersFault, together } from './define.ts';
+import { DIRECTIONS } from './partition.ts';
+import { names } from './target.ts';
 
-export const hold = defineFault({
+export const hold = membersFault({
   name: 'hold',
   group: 'network',
   needs: ['peers'],
   summary: 'all messages of some members wait, then are flushed in order',
-  schema: z.strictObject({
-    target: target().default('all'),
-    direction: z.enum(['symmetric', 'inbound', 'outbound']).default('symmetric'),
-  }),
-  main: 'target',
   window: [200_000, 3_000_000],
-  draw(draw) {
-    return {
-      target: draw.pick('target', ['all', 'leader', 'majority', 'minority', 'random']),
-      direction: draw.pick('direction', ['symmetric', 'symmetric', 'inbound', 'outbound'] as const),
-    };
-  },
-  inject(world, parameters, draw) {
-    const held = resolve(world, parameters.target, draw);
+  defaultTarget: 'all',
+  targets: ['all', 'leader', 'majority', 'minority', 'random'],
+  parameters: { direction: z.enum(DIRECTIONS).default('symmetric') },
+  draw: (draw) => ({ direction: draw.pick('direction', ['symmetric', ...DIRECTIONS] as const) }),
+  hit(world, held, { direction }) {
     const releases: (() => void)[] = [];
     for (const member of held) {
       for (const other of world.current) {
         if (other === member) continue;
-        if (parameters.direction !== 'inbound') releases.push(world.clog(member.id, other.id));
-        if (parameters.direction !== 'outbound') releases.push(world.clog(other.id, member.id));
+        if (direction !== 'inbound') releases.push(world.clog(member.id, other.id));
+        if (direction !== 'outbound') releases.push(world.clog(other.id, member.id));
       }
     }
     if (releases.length === 0) return null;
 
-    const which = parameters.direction === 'symmetric' ? 'all' : parameters.direction;
+    const which = direction === 'symmetric' ? 'all' : direction;
     return {
       ...described(msg`${which} messages of ${names(held)} are held`),
       heal: together(releases),

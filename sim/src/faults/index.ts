@@ -9,7 +9,6 @@ import { acceptState } from './accept-state.ts';
 import { add } from './add.ts';
 import { amnesia } from './amnesia.ts';
 import { backup } from './backup.ts';
-import { bitRot, memoryRot, recordRot, stateRot } from './bit-rot.ts';
 import { campaign } from './campaign.ts';
 import { clientStorm } from './client-storm.ts';
 import { clientsCut } from './clients-cut.ts';
@@ -21,6 +20,15 @@ import { clog } from './clog.ts';
 import { concurrentChanges } from './concurrent-changes.ts';
 import { crash } from './crash.ts';
 import { crashAll } from './crash-all.ts';
+import {
+  bitRot,
+  memoryRot,
+  misdirectedWrite,
+  recordRot,
+  shortRead,
+  staleRead,
+  stateRot,
+} from './damage.ts';
 import { demote } from './demote.ts';
 import { diskError } from './disk-error.ts';
 import { diskFull } from './disk-full.ts';
@@ -32,7 +40,6 @@ import { interrupt } from './interrupt.ts';
 import { interruptJoint } from './interrupt-joint.ts';
 import { jointChange } from './joint-change.ts';
 import { lateMessages } from './late-messages.ts';
-import { misdirectedWrite } from './misdirected-write.ts';
 import { mistakenRequest } from './mistaken-request.ts';
 import { network } from './network.ts';
 import { CLUSTER } from './offers.ts';
@@ -58,12 +65,10 @@ import { reboots } from './reboots.ts';
 import { reconfigure } from './reconfigure.ts';
 import { remove } from './remove.ts';
 import { replace } from './replace.ts';
-import { shortRead } from './short-read.ts';
 import { slow } from './slow.ts';
 import { slowAnswers } from './slow-answers.ts';
 import { slowHandlers } from './slow-handlers.ts';
 import { snapshot } from './snapshot.ts';
-import { staleRead } from './stale-read.ts';
 import { stateLimit } from './state-limit.ts';
 import { stranded } from './stranded.ts';
 import { switches } from './switches.ts';
@@ -75,7 +80,7 @@ import { wipe } from './wipe.ts';
 import { wrongState } from './wrong-state.ts';
 
 /** Plans list their classes in this order, so a new fault goes at the end. */
-export const FAULTS: readonly Fault[] = [
+const DEFINED = [
   network,
   clog,
   swizzle,
@@ -149,7 +154,12 @@ export const FAULTS: readonly Fault[] = [
   wrongState,
   acceptState,
   own,
-];
+] as const;
+
+export const FAULTS: readonly Fault[] = DEFINED;
+
+/** The words of each fault in a scenario. */
+export type FaultKeys = NonNullable<(typeof DEFINED)[number]['keys']>;
 
 const byWords = (wordsOf: (fault: Fault) => readonly string[]): ReadonlyMap<string, Fault> =>
   new Map(FAULTS.flatMap((fault) => wordsOf(fault).map((word) => [word, fault])));

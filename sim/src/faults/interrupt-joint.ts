@@ -11,21 +11,16 @@ import { described } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import { duration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
-import { restartIfDown } from './crash.ts';
+import { crashFor } from './crash.ts';
 import { defineFault } from './define.ts';
-import { drawJointChange, planJointChange } from './joint-change.ts';
-import { newcomer, target } from './target.ts';
+import { beginJointChange, drawJointChange, jointSchema } from './joint-change.ts';
 
 export const interruptJoint = defineFault({
   name: 'interrupt-joint',
   group: 'membership',
   needs: ['simulation', 'members'],
   summary: 'the leader crashes in the middle of a joint change',
-  schema: z.strictObject({
-    add: z.array(newcomer()).default([]),
-    remove: z.array(target()).default([]),
-    demote: z.array(target()).default([]),
-    leave: duration().optional(),
+  schema: jointSchema.extend({
     /**
      * `committed` crashes the leader after the joint configuration is committed, and before the
      * entry that leaves it is. By default it crashes as soon as it has the joint configuration.
@@ -42,12 +37,8 @@ export const interruptJoint = defineFault({
     };
   },
   inject(world: RaftFaultWorld, parameters, draw) {
-    const planned = planJointChange(world, parameters, draw);
-    if (planned === null) return null;
-    world.changeMembership(planned.changes, parameters.leave === undefined ? 'joint' : 'explicit');
-    if (parameters.leave !== undefined) {
-      world.after(parameters.leave, () => world.changeMembership([], 'explicit'));
-    }
+    const change = beginJointChange(world, parameters, draw);
+    if (change === null) return null;
 
     const moment =
       parameters.when === undefined
@@ -69,13 +60,12 @@ export const interruptJoint = defineFault({
     world.when(isDue, 5_000_000, () => {
       if (victim === null) return;
       const crashed = victim;
-      world.crash(crashed.id, 'drawn');
-      world.after(parameters.restart, () => restartIfDown(world, crashed));
+      crashFor(world, crashed, 'drawn', parameters.restart);
       world.report('interrupt-joint', msg`${crashed} crashes ${moment}`, ['interrupt-joint']);
     });
 
     return {
-      ...described(msg`joint change: ${planned.description}; its leader will crash`),
+      ...described(msg`joint change: ${change}; its leader will crash`),
       classes: [],
       isPending: true,
     };

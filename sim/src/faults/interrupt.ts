@@ -10,7 +10,7 @@ import { described, type RaftFaultWorld } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import type { Draw } from '../time/random.ts';
 import { msg, type Text } from '../violations/text.ts';
-import { isRunning, restartIfDown } from './crash.ts';
+import { crashFor, isRunning, restartIfDown } from './crash.ts';
 import { defineFault } from './define.ts';
 import { beginCatchUp, beginChange, beginTransfer, drawChange } from './half-done.ts';
 import { establishedLeader, keepsQuorum, MIN_VOTERS } from './operator.ts';
@@ -134,8 +134,7 @@ function overwrite(scene: Scene): Text {
   const end = (): void => {
     if (meanwhile === 'change') change(scene);
     if (meanwhile === 'restart' && isRunning(leader)) {
-      world.crash(leader.id, 'kept');
-      world.after(1_000, () => restartIfDown(world, leader));
+      crashFor(world, leader, 'kept', 1_000);
     }
     world.after(draw.pick('return', [0, timeout >> 3]), heal);
     followUp(scene);

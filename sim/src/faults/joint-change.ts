@@ -16,34 +16,44 @@ import { defineFault } from './define.ts';
 import { keepsQuorum, memberOf, newMember } from './operator.ts';
 import { names, newcomer, resolve, target } from './target.ts';
 
-const schema = z.strictObject({
+export const jointSchema = z.strictObject({
   add: z.array(newcomer()).default([]),
   remove: z.array(target()).default([]),
   demote: z.array(target()).default([]),
   /** Asks to leave the joint configuration after this time. By default it is left automatically. */
   leave: duration().optional(),
 });
-type FaultParameters = z.output<typeof schema>;
+type FaultParameters = z.output<typeof jointSchema>;
 
 export const jointChange = defineFault({
   name: 'joint-change',
   group: 'membership',
   needs: ['simulation', 'raft'],
   summary: 'several members change at once through a joint configuration',
-  schema,
+  schema: jointSchema,
   draw: drawJointChange,
   inject(world: RaftFaultWorld, parameters, draw) {
-    const planned = planJointChange(world, parameters, draw);
-    if (planned === null) return null;
-    world.changeMembership(planned.changes, parameters.leave === undefined ? 'joint' : 'explicit');
-    if (parameters.leave !== undefined) {
-      world.after(parameters.leave, () => world.changeMembership([], 'explicit'));
-    }
+    const change = beginJointChange(world, parameters, draw);
+    if (change === null) return null;
     const end =
       parameters.leave === undefined ? '' : `, to be left ${parameters.leave / 1000} ms later`;
-    return { ...described(msg`joint change: ${planned.description}${end}`) };
+    return { ...described(msg`joint change: ${change}${end}`) };
   },
 });
+
+/** Asks for the change, and returns its description. Returns null if it cannot be made now. */
+export function beginJointChange(
+  world: RaftFaultWorld,
+  parameters: FaultParameters,
+  draw: Draw,
+): Text | null {
+  const planned = planJointChange(world, parameters, draw);
+  if (planned === null) return null;
+  const { leave } = parameters;
+  world.changeMembership(planned.changes, leave === undefined ? 'joint' : 'explicit');
+  if (leave !== undefined) world.after(leave, () => world.changeMembership([], 'explicit'));
+  return planned.description;
+}
 
 /** Adds as many members as it removes, so that fault tolerance does not change. */
 export function drawJointChange(draw: Draw): FaultParameters {

@@ -10,8 +10,8 @@ import { described } from '../engine/fault.ts';
 import type { HeldCopy } from '../engine/network.ts';
 import { ratio } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
-import { defineFault, together } from './define.ts';
-import { names, resolve, target } from './target.ts';
+import { membersFault, together } from './define.ts';
+import { names } from './target.ts';
 
 /** The number of copies that are kept for each link and type. */
 const KEPT = 4;
@@ -20,27 +20,21 @@ const MAX_COPIES = 150;
 /** After this many messages, one copy of any link and type is delivered. */
 const OUT_OF_TURN = [3, 10, 50, 500];
 
-export const oldMessages = defineFault({
+export const oldMessages = membersFault({
   name: 'old-messages',
   group: 'network',
   needs: ['protocol', 'types', 'peers'],
   summary: "a protocol's earlier messages arrive again, just ahead of new ones of their type",
-  schema: z.strictObject({
-    target: target().default('all'),
+  window: [2_000_000, 10_000_000],
+  defaultTarget: 'all',
+  targets: ['all', 'all', 'random'],
+  parameters: {
     /** The share of the messages that an old one precedes. */
     share: ratio().default(500_000),
     types: z.array(z.string()).min(1).optional(),
-  }),
-  main: 'target',
-  window: [2_000_000, 10_000_000],
-  draw: (draw) => ({
-    target: draw.pick('target', ['all', 'all', 'random']),
-    share: draw.pick('share', [100_000, 500_000, 900_000]),
-  }),
-  inject(world: SimulatedWorld, { target: word, share, types }, draw) {
-    const receivers = resolve(world, word, draw);
-    if (receivers.length === 0) return null;
-
+  },
+  draw: (draw) => ({ share: draw.pick('share', [100_000, 500_000, 900_000]) }),
+  hit(world: SimulatedWorld, receivers, { share, types }, draw) {
     const kept = new Map<string, HeldCopy[]>();
     const takeOne = (copies: HeldCopy[]): HeldCopy | undefined =>
       copies.splice(draw.between('copy', 0, copies.length - 1), 1)[0];

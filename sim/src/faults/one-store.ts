@@ -11,7 +11,7 @@ import { type MemberView, STORE_PARTS } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';
 import { duration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
-import { isRunning, restartIfDown } from './crash.ts';
+import { crashFor, isRunning } from './crash.ts';
 import { memberFault } from './define.ts';
 
 /** Snapshots and the files of LevelDB are never changed in place, so they have no older version. */
@@ -57,7 +57,7 @@ export const oldStore = memberFault({
       world.after(age, () => whenPossible(() => setBack(left - 1)));
     };
     const setBack = (left: number): void => {
-      interrupt(world, member, restart);
+      crashFor(world, member, 'kept', restart);
       if (left > 0) whenPossible(() => copy(left));
       if (!world.disk(member.id, { kind: 'old-store', store })) return;
       const message = msg`${member} restarts with an older copy of its ${store}`;
@@ -89,7 +89,7 @@ export const lostStore = memberFault({
   draw: (draw) => ({ restart: draw.between('restart', 10_000, 1_000_000) }),
   hit(world: SimulatedWorld, member, { store: named, restart }, draw) {
     if (!canDamage(world, member)) return null;
-    interrupt(world, member, restart);
+    crashFor(world, member, 'kept', restart);
     const store = (named === undefined ? draw.shuffle('store', STORE_PARTS) : [named]).find(
       (part) => world.disk(member.id, { kind: 'lost-store', store: part }),
     );
@@ -101,10 +101,4 @@ export const lostStore = memberFault({
 
 function canDamage(world: SimulatedWorld, member: MemberView): boolean {
   return isRunning(member) && world.permits(member.id);
-}
-
-/** Stops the member for a while, so that its disk can be changed. */
-function interrupt(world: SimulatedWorld, member: MemberView, restart: Micros): void {
-  world.crash(member.id, 'kept');
-  world.after(restart, () => restartIfDown(world, member));
 }

@@ -28,7 +28,7 @@ export const SHAPES = [
   'random-pair',
   'clients-cut-off',
 ] as const;
-const DIRECTIONS = ['symmetric', 'inbound', 'outbound'] as const;
+export const DIRECTIONS = ['symmetric', 'inbound', 'outbound'] as const;
 
 const schema = z
   .strictObject({

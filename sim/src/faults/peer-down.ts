@@ -10,7 +10,7 @@ import type { RaftFaultWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
-import { isRunning, restartIfDown } from './crash.ts';
+import { crashFor, isRunning, restartIfDown } from './crash.ts';
 import { defineFault } from './define.ts';
 import { names, resolve, target } from './target.ts';
 
@@ -50,8 +50,7 @@ export const peerDown = defineFault({
     if (notified.length === 0) return null;
 
     if (alarm === 'right') {
-      world.crash(subject.id, 'drawn');
-      world.after(restart, () => restartIfDown(world, subject));
+      crashFor(world, subject, 'drawn', restart);
     }
     for (const one of notified) {
       const late = draw.between(`late.${one.id}`, 0, within);

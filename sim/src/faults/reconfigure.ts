@@ -16,7 +16,7 @@ import type { MemberView } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
 import { msg } from '../violations/text.ts';
-import { isRunning, restartIfDown } from './crash.ts';
+import { crashFor, isRunning } from './crash.ts';
 import { memberFault } from './define.ts';
 import { keepsQuorum, MIN_VOTERS } from './operator.ts';
 import { currentVoters } from './target.ts';
@@ -94,8 +94,7 @@ function interlude(world: RaftFaultWorld, member: MemberView, draw: Draw): void 
   } else if (kind === 'transfer' && leader !== null) {
     world.ask(leader.id, { type: 'TransferLeadership', target: 0 });
   } else if (kind === 'restart' && isRunning(member)) {
-    world.crash(member.id, 'kept');
-    world.after(RESTART, () => restartIfDown(world, member));
+    crashFor(world, member, 'kept', RESTART);
     world.report('reconfigure', msg`the operator restarts ${member}`, []);
   }
 }

@@ -23,10 +23,10 @@ export type Site = (typeof SITES)[number];
 /** Describes each situation, for the report of a crash. */
 /** What it takes to see that a member is at a site. */
 export const SITE_NEEDS: Readonly<Record<string, readonly Need[]>> = {
-  ...Object.fromEntries(SITES.map((site) => [site, ['cores']])),
-  ...Object.fromEntries(
-    ['snapshot-loading', ...ROW_STEPS].map((site) => [site, ['cores', 'raft']]),
-  ),
+  ...Object.fromEntries(DRAWN_SITES.map((site) => [site, ['cores']])),
+  ...Object.fromEntries(STORE_STEPS.map((site) => [site, ['cores', 'files']])),
+  ...Object.fromEntries(ROW_STEPS.map((site) => [site, ['simulation', 'members']])),
+  'snapshot-loading': ['simulation', 'members'],
   'persist-pending': ['simulation'],
   candidate: ['simulation', 'elections'],
   uncommitted: ['simulation', 'elections'],

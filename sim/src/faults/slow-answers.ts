@@ -4,28 +4,23 @@
  * Must stay recoverable: nothing is lost, and no operation is executed twice.
  */
 
-import { z } from 'zod';
 import { CLIENTS, described } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
-import { defineFault, together } from './define.ts';
-import { names, resolve, target } from './target.ts';
+import { membersFault, together } from './define.ts';
+import { names } from './target.ts';
 
-export const slowAnswers = defineFault({
+export const slowAnswers = membersFault({
   name: 'slow-answers',
   group: 'clients',
   needs: ['simulation', 'members'],
   summary: 'the answers of some members reach the clients late',
-  schema: z.strictObject({ target: target().default('all'), delay: duration().default(500_000) }),
-  main: 'target',
   window: [500_000, 3_000_000],
-  draw: (draw) => ({
-    target: draw.pick('target', ['all', 'leader', 'leader', 'random']),
-    delay: draw.pick('delay', [100_000, 300_000, 700_000, 1_500_000]),
-  }),
-  inject(world, { target: word, delay }, draw) {
-    const members = resolve(world, word, draw);
-    if (members.length === 0) return null;
+  defaultTarget: 'all',
+  targets: ['all', 'leader', 'leader', 'random'],
+  parameters: { delay: duration().default(500_000) },
+  draw: (draw) => ({ delay: draw.pick('delay', [100_000, 300_000, 700_000, 1_500_000]) }),
+  hit(world, members, { delay }) {
     const latency = { distribution: 'uniform', minimum: delay, mean: delay } as const;
     return {
       ...described(msg`the answers of ${names(members)} take ${delay / 1000} ms`),

@@ -4,11 +4,12 @@
  * its time fails, no row is lost, and the leader stays. Or some rows of a timer are always slow, or
  * end the process of their leader, and the other rows and the commands must go on.
  */
+
 import { z } from 'zod';
 import { described, type RaftFaultWorld } from '../engine/fault.ts';
 import { ratio } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
-import { crashEach, restartIfDown } from './crash.ts';
+import { crashEach, crashFor } from './crash.ts';
 import { defineFault, together } from './define.ts';
 import { names, resolve, target } from './target.ts';
 
@@ -61,8 +62,7 @@ export const slowHandlers = defineFault({
       world.after(0, () => {
         const victims = members.filter((member) => member.name === name);
         crashEach(world, victims, (victim) => {
-          world.crash(victim.id, 'kept');
-          world.after(RESTART_AFTER, () => restartIfDown(world, victim));
+          crashFor(world, victim, 'kept', RESTART_AFTER);
         });
       });
     const fault = { kind, share, onStruck, endProcess };

@@ -7,38 +7,26 @@ import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import { msg } from '../violations/text.ts';
-import { defineFault } from './define.ts';
-import { names, resolve, target } from './target.ts';
+import { membersFault } from './define.ts';
+import { names } from './target.ts';
 
-export const snapshot = defineFault({
+export const snapshot = membersFault({
   name: 'snapshot',
   group: 'membership',
   needs: ['raft'],
   summary: 'a member takes a snapshot now',
-  schema: z.strictObject({
-    target: target().default('random'),
+  targets: ['leader', 'follower', 'all', 'lagging follower'],
+  parameters: {
     /** The number of requests that arrive together. */
     times: z.int().min(1).max(100).optional(),
-  }),
-  main: 'target',
-  draw(draw) {
-    return {
-      target: draw.pick('target', ['leader', 'follower', 'all', 'lagging follower']),
-      ...(draw.chance('again', 500_000) && { times: 3 }),
-    };
   },
-  inject(world: RaftFaultWorld, parameters, draw) {
-    const members = resolve(world, parameters.target, draw).filter(
-      (member) => member.status === 'up',
-    );
-    if (members.length === 0) return null;
-    for (let left = parameters.times ?? 1; left > 0; left -= 1) {
-      for (const member of members) world.ask(member.id, { type: 'Snapshot' });
+  draw: (draw) => (draw.chance('again', 500_000) ? { times: 3 } : {}),
+  hit(world: RaftFaultWorld, members, { times = 1 }) {
+    const up = members.filter(({ status }) => status === 'up');
+    if (up.length === 0) return null;
+    for (let left = times; left > 0; left -= 1) {
+      for (const { id } of up) world.ask(id, { type: 'Snapshot' });
     }
-    return {
-      ...described(
-        msg`${names(members)} ${members.length > 1 ? 'are' : 'is'} told to take a snapshot`,
-      ),
-    };
+    return described(msg`${names(up)} ${up.length > 1 ? 'are' : 'is'} told to take a snapshot`);
   },
 });

@@ -6,37 +6,27 @@
  * again. No seed draws it for programs, where it strikes only members of a `cluster()`.
  */
 
-import { z } from 'zod';
 import type { FaultWorld, RaftFaultWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
-import { defineFault } from './define.ts';
-import { resolve, target } from './target.ts';
+import { membersFault } from './define.ts';
 
-export const wipe = defineFault({
+export const wipe = membersFault({
   name: 'wipe',
   group: 'process',
   needs: ['replacements'],
   summary: 'a disk is lost for good, and a new member replaces the old one',
-  schema: z.strictObject({
-    target: target().default('random'),
+  targets: ['leader', 'follower', 'random'],
+  parameters: {
     /** Time until the new member asks to join. */
     rejoin: duration().default(500_000),
-  }),
-  main: 'target',
-  draw(draw) {
-    return {
-      target: draw.pick('target', ['leader', 'follower', 'random']),
-      rejoin: draw.between('rejoin', 50_000, 1_500_000),
-    };
   },
-  inject(world: FaultWorld & Pick<RaftFaultWorld, 'wipe'>, parameters, draw) {
-    const victim = resolve(world, parameters.target, draw).find((member) =>
-      world.permits(member.id),
-    );
+  draw: (draw) => ({ rejoin: draw.between('rejoin', 50_000, 1_500_000) }),
+  hit(world: FaultWorld & Pick<RaftFaultWorld, 'wipe'>, members, { rejoin }) {
+    const victim = members.find(({ id }) => world.permits(id));
     if (victim === undefined) return null;
-    world.wipe(victim.id, parameters.rejoin);
-    return { ...described(msg`${victim} loses its disk; a new member will take its place`) };
+    world.wipe(victim.id, rejoin);
+    return described(msg`${victim} loses its disk; a new member will take its place`);
   },
 });

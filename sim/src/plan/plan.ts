@@ -188,10 +188,10 @@ export interface FaultPlan {
   readonly id: number;
   readonly at: number;
   readonly duration: number;
-  /** The name of a file in faults/. */
+  /** The name of a fault in faults/. */
   readonly fault: string;
   /**
-   * In the form of that file's schema. A target may be a word such as `leader`, which is resolved
+   * In the form of that fault's schema. A target may be a word such as `leader`, which is resolved
    * when the fault begins.
    */
   readonly parameters: Readonly<Record<string, unknown>>;

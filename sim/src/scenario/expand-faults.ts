@@ -227,7 +227,8 @@ function endFaults(step: Expanded, faults: readonly Expanded[]): boolean {
     const lasts = Math.min(duration || Infinity, Number(parameters.restart ?? Infinity));
     if (trigger || !takesDuration(fault) || at >= step.at || at + lasts <= step.at) return false;
     if (step.fault === 'restart' && !isCrash(fault)) return false;
-    const names = ['all', fault, faultNamed(fault)!.group, targetOf(fault, parameters)];
+    const { group, aliases = [] } = faultNamed(fault)!;
+    const names = ['all', fault, ...aliases, group, targetOf(fault, parameters)];
     return names.includes(named) || (named === 'network' && fault === 'partition');
   });
   for (const fault of ended) fault.duration = step.at - fault.at;

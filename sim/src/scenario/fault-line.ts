@@ -211,10 +211,10 @@ export function keysOfFaults(line: Record<string, unknown>): string[] {
   );
 }
 
-/** Maps names that users may know from other tools, such as `kill`, to ours, such as `crash`. */
+/** Maps names that users may know from other tools, such as `down`, to ours, such as `crash`. */
 const OTHER_NAMES: ReadonlyMap<string, string> = new Map(
   Object.entries({
-    crash: ['kill', 'stop', 'down'],
+    crash: ['down'],
     restart: ['start', 'reboot', 'recover'],
     heal: ['resume', 'reconnect'],
     pause: ['freeze', 'suspend'],

@@ -21,6 +21,7 @@ type Json = Record<string, unknown>;
 export function scenarioJsonSchema(): Json {
   const lines = [
     ...[...FAULTS, ...STEPS].map((kind) => lineSchemaOf(kind)),
+    ...FAULTS.flatMap((fault) => fault.aliases?.map((alias) => lineSchemaOf(fault, alias)) ?? []),
     lineSchemaOf({ ...faultNamed('partition')!, main: 'target' }, ISOLATE),
   ];
   const schema = z.toJSONSchema(scenarioSchema, {

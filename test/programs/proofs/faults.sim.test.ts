@@ -1,14 +1,22 @@
 /**
  * Proves that every fault strikes programs, clusters and servers, or is refused there. A client
- * sees its effect, and does not see it in the same run without the fault. A new fault needs a proof
- * here.
+ * sees its effect, and does not see it in the same run without the fault. A fault without
+ * such a proof must at least strike.
  */
 
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { FAULTS } from '../../../sim/src/faults/index.ts';
-import { defineScenario, run, scenarioToPlan, subjectOf } from '../../../sim/src/index.ts';
+import {
+  defineScenario,
+  Randomness,
+  run,
+  scenarioToPlan,
+  subjectOf,
+  unmet,
+} from '../../../sim/src/index.ts';
+import { printWith } from '../../../sim/src/scenario/print.ts';
 import { simulate } from '../../tools/struck.ts';
 import { TempProject } from '../../tools/temp-project.ts';
 import { configOf, isSkipped, KINDS } from './kinds.ts';
@@ -134,6 +142,16 @@ describe.each(Object.keys(KINDS))('in a run of %s', (kind) => {
     expect(calm).not.toSatisfy(isSeen);
   });
 
+  test('every other fault that programs offer strikes', () => {
+    const { offer } = subjectOf(config.system);
+    const draw = new Randomness([1, 2, 3, 4]).draw('proof', 0);
+    const unproven = FAULTS.filter(({ name }) => !(name in PROOFS) && name !== 'crash-again');
+    for (const fault of unproven.filter((one) => !unmet(offer, one))) {
+      const parameters = printWith(fault.schema, fault.draw(draw));
+      expect(play(faultsOf(fault, parameters)).strikes).toHaveProperty([fault.name]);
+    }
+  });
+
   test('a low bandwidth makes pings slower', () => {
     const network = FAULTS.find(({ name }) => name === 'network');
     const { ping } = watch(faultsOf(network, { bandwidth: '1kbit/s' }));
@@ -158,11 +176,11 @@ describe.each(Object.keys(KINDS))('in a run of %s', (kind) => {
       const { verdict, reason } = run({ ...planOf([]), faults }, { own: config.system });
       return `${verdict}: ${reason}`;
     };
+    const { offer } = subjectOf(config.system);
     const refused = [
-      ...FAULTS.filter((one) => !isProven(one) && one.name !== 'crash-again').map(({ name }) => [
-        name,
-        { target: 'n1' },
-      ]),
+      ...FAULTS.filter((one) => unmet(offer, one) || REFUSED[kind].includes(one.name)).map(
+        ({ name }) => [name, { target: 'n1' }],
+      ),
       ['crash', { when: 'elected' }],
       ['disk-error', { operation: 'read' }],
       ['partition', { types: ['AppendEntries'] }],

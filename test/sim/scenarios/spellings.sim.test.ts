@@ -176,7 +176,7 @@ describe('a scenario error shows a valid example', () => {
     ['{ crash: [n1, n9] }', /no member n9/],
     ['{ crash: "n1, n2" }', /expected a member/],
     ['{ crash: 2 }', /crash: leader/],
-    ['{ kill: leader }', /no fault kill.*crash: leader/],
+    ['{ down: leader }', /no fault down.*crash: leader/],
     ['{ client-storm: heavy }', /client-storm: 300%/],
     ['{ drop: 10% }', /network: true, drop: 20%/],
     ['{ partition: [leader, follower] }', /expected a member.*\[\[n1\], \[n2, n3\]\]/],

@@ -229,7 +229,11 @@ test('a protocol gets nothing that it rules out', async () => {
 test('every key of a fault compiles, and a misspelt one does not', () => {
   const project = new Project();
   onTestFinished(() => project.remove());
-  const keys = [...FAULTS, ...STEPS].flatMap(({ name, schema }) => [name, ...keysOf(schema)]);
+  const keys = [...FAULTS, ...STEPS].flatMap(({ name, aliases = [], schema }) => [
+    name,
+    ...aliases,
+    ...keysOf(schema),
+  ]);
   const cwd = project.write('types', {
     'faults.mts': `import { simulate } from 'seedraft';
 import type { ScenarioInput } from 'seedraft/sim';

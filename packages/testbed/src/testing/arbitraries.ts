@@ -4,17 +4,23 @@
  */
 import * as fc from 'fast-check';
 import {
+  BARE_CORES,
   classesFor,
+  drawnFaults,
   drawSlowDisk,
-  drawWriteFault,
+  drawWrittenFault,
+  faultNamed,
+  lacking,
   maxDriftOf,
-  type Protocol,
+  type Offer,
   type ScenarioInput,
+  type Subject,
   sizesOf,
+  unmet,
   validateProtocol,
 } from '../../../../sim/src/index.ts';
 import { UsageError } from '../../../support/src/index.ts';
-import { type Config, configOf } from '../config/define.ts';
+import { type Config, configOf, subjectOfConfig } from '../config/define.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 
 export interface ScenarioConstraints {
@@ -81,9 +87,11 @@ export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<S
     throw new RangeError(
       'The option bare tests only the Raft core, so it cannot be combined with the option config. Remove one of them.',
     );
-  const isProtocol = !!config && 'protocol' in config;
-  const tested = isProtocol ? ofProtocol(config.protocol, maxVoters) : ofCluster(bare, maxVoters);
-  const hasMachine = !!config && 'machine' in configOf(config);
+  const subject = subjectOfConfig(config && configOf(config));
+  const tested =
+    subject.kind === 'protocol'
+      ? ofProtocol(subject, maxVoters)
+      : ofCluster(bare ? BARE_CORES : subject.offer, maxVoters);
   const kinds = faultKinds(tested, seconds * 1000, skew);
 
   return fc
@@ -93,7 +101,7 @@ export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<S
       disk: tested.allows('disk-latency')
         ? fc.option(swarmSeed.map(drawSlowDisk), { nil: undefined, freq: 2 })
         : fc.constant(undefined),
-      clients: fc.integer(isProtocol ? PROTOCOL_CLIENTS : { min: 1, max: 6 }),
+      clients: fc.integer(subject.kind === 'protocol' ? PROTOCOL_CLIENTS : { min: 1, max: 6 }),
       rate: fc.constantFrom(20, 60, 120),
       keys: fc.integer({ min: 1, max: 5 }),
       faults:
@@ -101,7 +109,9 @@ export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<S
           ? fc.constant([])
           : fc.array(fc.oneof(...kinds), { maxLength: maxFaults }),
       clocks: skew ? fc.array(skewedClock(tested), { maxLength: MAX_VOTERS }) : fc.constant([]),
-      ...(hasMachine && { snapshot: fc.option(frequentSnapshots, { nil: undefined }) }),
+      ...(subject.kind === 'machine' && {
+        snapshot: fc.option(frequentSnapshots, { nil: undefined }),
+      }),
     })
     .map(({ voters, network, disk, clients, rate, keys, faults, clocks, snapshot }) => {
       const skewed = clocks
@@ -124,6 +134,7 @@ export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<S
 
 /** The cluster sizes and faults that a system supports. */
 interface Tested {
+  readonly offer: Offer;
   readonly voters: fc.Arbitrary<number>;
   readonly targets: readonly string[];
   readonly hasClients: boolean;
@@ -137,18 +148,24 @@ const MAX_VOTERS = 5;
 const MAX_DRIFT = 10_000;
 const TARGETS = ['leader', 'follower', 'random'];
 
-const ofCluster = (isBare: boolean, maxVoters = MAX_VOTERS): Tested => ({
+const ofCluster = (offer: Offer, maxVoters = MAX_VOTERS): Tested => ({
+  offer,
   voters: fc.integer({ min: 1, max: maxVoters }),
   targets: TARGETS,
   hasClients: true,
   maxDrift: MAX_DRIFT,
-  // Leave out the clock fault that would cause no skew. In a full cluster, `clock-step` moves the
-  // dates of all members equally. The Raft core alone (`bare`) has no wall clock that
-  // `wall-clock-step` could move.
-  allows: (name) => name !== (isBare ? 'wall-clock-step' : 'clock-step'),
+  allows(name) {
+    // Where members have dates, `clock-step` moves those of all equally, and causes no skew.
+    if (name === 'clock-step' && offer.has.includes('dates')) return false;
+    const fault = faultNamed(name);
+    return fault === null || unmet(offer, fault) === undefined;
+  },
 });
 
-function ofProtocol(protocol: Protocol, maxVoters?: number): Tested {
+function ofProtocol(
+  { protocol, offer }: Subject & { kind: 'protocol' },
+  maxVoters?: number,
+): Tested {
   const problem = validateProtocol(protocol);
   if (problem !== null) throw new UsageError(problem);
   const all = sizesOf(protocol);
@@ -157,6 +174,7 @@ function ofProtocol(protocol: Protocol, maxVoters?: number): Tested {
     throw new RangeError(`maxVoters: ${maxVoters}: give at least ${all[0]} for ${protocol.name}.`);
   const classes = [...classesFor(protocol)];
   return {
+    offer,
     voters: fc.nat(sizes.length - 1).map((at) => sizes[at]!),
     targets: protocol.leads ? TARGETS : ['random'],
     hasClients: protocol.workload !== undefined,
@@ -195,9 +213,18 @@ const ISOLATIONS: Readonly<Record<string, string>> = {
   outbound: 'from',
 };
 
+/** Faults that lose data or stop members take longer to repair than these runs last. */
+const FOR_LONG_RUNS = ['members', 'files', 'loss', 'replacements', 'clients'] as const;
+/** These faults have an arbitrary of their own below, which shrinks well, or are like one that has. */
+const HAND_WRITTEN = [
+  ...['partition', 'swizzle', 'network', 'clog', 'hold', 'late-messages', 'old-messages'],
+  ...['crash', 'crash-all', 'peer-down', 'old-copy', 'pause', 'slow', 'campaign'],
+  ...['disk-slow', 'disk-stall', 'clock-freeze', 'clock-drift', 'clock-step', 'wall-clock-step'],
+];
+
 /** The faults, each of which begins and ends within `length` ms. */
 function faultKinds(
-  { targets, allows }: Tested,
+  { offer, targets, allows }: Tested,
   length: number,
   hasSkew: boolean,
 ): fc.Arbitrary<Fault>[] {
@@ -232,16 +259,23 @@ function faultKinds(
 
   /** The parameters that the swarm draws for a fault, with those of `own` in their place. */
   const ofSwarm = (
-    name: Parameters<typeof drawWriteFault>[0],
+    name: string,
     own: Record<string, fc.Arbitrary<string>> = {},
   ): fc.Arbitrary<object> =>
     fc
       .tuple(swarmSeed, fc.record({ target: who, ...own }))
-      .map(([seed, given]) => ({ ...drawWriteFault(name, seed, LONGEST_WRITE_FAULT), ...given }));
+      .map(([seed, given]) => ({ ...drawWrittenFault(name, seed, LONGEST_WRITE_FAULT), ...given }));
   const fates = variants('crash', ['kept', 'dropped', 'torn']);
   const crashInWrite = (allows('crash:persist-pending') ? fates : []).flatMap((disk) =>
     instant('crash', ofSwarm('crash', { disk, restart: quickRestart })),
   );
+
+  const others = drawnFaults(lacking(offer, FOR_LONG_RUNS), HAND_WRITTEN)
+    .filter(({ group }) => group !== 'membership' && (hasSkew || group !== 'clock'))
+    .map(({ name, main, window }) => {
+      const untargeted = swarmSeed.map((seed) => drawWrittenFault(name, seed, LONGEST_WRITE_FAULT));
+      return (window ? windowed : instant)(name, main === 'target' ? ofSwarm(name) : untargeted);
+    });
 
   return [
     fates.flatMap((disk) => instant('crash', who, { disk, restart: milliseconds(20, 800) })),
@@ -271,5 +305,6 @@ function faultKinds(
     clockStep('wall-clock-step', '-'),
     clockStep('wall-clock-step', ''),
     clockStep('clock-step', ''),
+    ...others,
   ].flat();
 }

@@ -3,12 +3,13 @@
  * may seem to work, and still leave a file in which later writes are lost, such as a log that goes
  * on behind a torn record.
  */
+
 import { z } from 'zod';
 import { described } from '../../engine/fault.ts';
 import type { MemberView } from '../../plan/observer.ts';
 import { duration } from '../../time/units.ts';
 import { msg } from '../../violations/text.ts';
-import { restartIfDown } from '../crash.ts';
+import { crashFor } from '../crash.ts';
 import { defineFault } from '../define.ts';
 import { names, target } from '../target.ts';
 import { type ProgramFaultWorld, resolveWithDown } from './world.ts';
@@ -54,8 +55,7 @@ export const crashAgain = defineFault({
     const crash = (member: MemberView): void => {
       // Another fault may have crashed this program in the meantime.
       if (!watches[chosen.indexOf(member)]!()) return;
-      world.crash(member.id, disk);
-      world.after(restart, () => restartIfDown(world, member));
+      crashFor(world, member, disk, restart);
       const message = msg`${member} crashes again after its recovery, and restarts after ${restart / 1000} ms`;
       world.report(NAME, message, [NAME]);
     };

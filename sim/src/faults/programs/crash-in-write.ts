@@ -2,12 +2,13 @@
  * A program is killed, or its machine loses power, in the middle of its work on files: between two
  * calls, also synchronous ones, or inside a large write. `crash` only strikes between callbacks.
  */
+
 import { z } from 'zod';
 import { described } from '../../engine/fault.ts';
 import type { MemberView } from '../../plan/observer.ts';
 import { duration } from '../../time/units.ts';
 import { msg } from '../../violations/text.ts';
-import { restartIfDown } from '../crash.ts';
+import { crashFor } from '../crash.ts';
 import { defineFault, together } from '../define.ts';
 import { names, resolve, target } from '../target.ts';
 import type { ProgramFaultWorld } from './world.ts';
@@ -46,8 +47,7 @@ export const crashInWrite = defineFault({
 
     const crash = world.postponed((victim: MemberView): void => {
       cancel();
-      world.crash(victim.id, disk);
-      world.after(restart, () => restartIfDown(world, victim));
+      crashFor(world, victim, disk, restart);
       const data = disk === 'drawn' ? '' : `, unsynced data ${disk}`;
       const moment = tear ? 'inside an append, which is torn' : 'while it changes its files';
       const message = msg`${victim} crashes ${moment}${data}, and restarts after ${restart / 1000} ms`;

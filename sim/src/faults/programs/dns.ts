@@ -1,61 +1,42 @@
 /** Lookups of a machine's name are slow, or fail. Addresses and open connections keep working. */
 import { z } from 'zod';
-import { described, type Injected } from '../../engine/fault.ts';
-import type { Draw } from '../../time/random.ts';
+import { described } from '../../engine/fault.ts';
 import { duration } from '../../time/units.ts';
 import { msg } from '../../violations/text.ts';
-import { defineFault, together } from '../define.ts';
-import { names, resolve, target } from '../target.ts';
-import type { DnsFault, ProgramFaultWorld } from './world.ts';
+import { membersFault, together } from '../define.ts';
+import { names } from '../target.ts';
+import type { ProgramFaultWorld } from './world.ts';
 
 const CODES = ['EAI_AGAIN', 'ENOTFOUND'] as const;
-const TARGETS = ['all', 'random'];
-const WINDOW = [500_000, 4_000_000] as const;
+const OF_LOOKUPS = {
+  group: 'network',
+  needs: ['programs'],
+  window: [500_000, 4_000_000],
+  defaultTarget: 'all',
+  targets: ['all', 'random'],
+} as const;
 
-export const dnsSlow = defineFault({
+export const dnsSlow = membersFault({
   name: 'dns-slow',
-  group: 'network',
-  needs: ['programs'],
+  ...OF_LOOKUPS,
   summary: "lookups of a program's name take longer",
-  schema: z.strictObject({ target: target().default('all'), delay: duration().default(1_000_000) }),
-  main: 'target',
-  window: WINDOW,
-  draw: (draw) => ({
-    target: draw.pick('target', TARGETS),
-    // A resolver repeats a lost query after 5 s.
-    delay: draw.pick('delay', [50_000, 500_000, 2_000_000, 5_000_000]),
+  parameters: { delay: duration().default(1_000_000) },
+  // A resolver repeats a lost query after 5 s.
+  draw: (draw) => ({ delay: draw.pick('delay', [50_000, 500_000, 2_000_000, 5_000_000]) }),
+  hit: (world: ProgramFaultWorld, struck, { delay }) => ({
+    ...described(msg`DNS lookups of ${names(struck)} take ${delay / 1000} ms`),
+    heal: together(struck.map(({ id }) => world.disturbDns(id, { delay }))),
   }),
-  inject: (world: ProgramFaultWorld, { target: word, delay }, draw) =>
-    disturb(world, word, draw, { delay }, `take ${delay / 1000} ms`),
 });
 
-export const dnsFailure = defineFault({
+export const dnsFailure = membersFault({
   name: 'dns-failure',
-  group: 'network',
-  needs: ['programs'],
+  ...OF_LOOKUPS,
   summary: "lookups of a program's name fail",
-  schema: z.strictObject({
-    target: target().default('all'),
-    code: z.enum(CODES).default('EAI_AGAIN'),
+  parameters: { code: z.enum(CODES).default('EAI_AGAIN') },
+  draw: (draw) => ({ code: draw.pick('code', CODES) }),
+  hit: (world: ProgramFaultWorld, struck, { code }) => ({
+    ...described(msg`DNS lookups of ${names(struck)} fail with ${code}`),
+    heal: together(struck.map(({ id }) => world.disturbDns(id, { code }))),
   }),
-  main: 'target',
-  window: WINDOW,
-  draw: (draw) => ({ target: draw.pick('target', TARGETS), code: draw.pick('code', CODES) }),
-  inject: (world: ProgramFaultWorld, { target: word, code }, draw) =>
-    disturb(world, word, draw, { code }, `fail with ${code}`),
 });
-
-function disturb(
-  world: ProgramFaultWorld,
-  word: string,
-  draw: Draw,
-  fault: DnsFault,
-  effect: string,
-): Injected | null {
-  const struck = resolve(world, word, draw);
-  if (struck.length === 0) return null;
-  return {
-    ...described(msg`DNS lookups of ${names(struck)} ${effect}`),
-    heal: together(struck.map(({ id }) => world.disturbDns(id, fault))),
-  };
-}

@@ -2,11 +2,12 @@
  * Brings about the two rarest writes of a driver of the core, and crashes the member before a later
  * write hides what it has stored. The leader restarts, and messages of the next candidate are held.
  */
+
 import { z } from 'zod';
 import { described } from '../../engine/fault.ts';
 import type { MemberView } from '../../plan/observer.ts';
 import { msg } from '../../violations/text.ts';
-import { restartIfDown } from '../crash.ts';
+import { crashFor } from '../crash.ts';
 import { defineFault, together } from '../define.ts';
 import { names } from '../target.ts';
 import type { ProgramFaultWorld } from './world.ts';
@@ -90,6 +91,5 @@ function crashAfter(world: ProgramFaultWorld, members: readonly MemberView[], wr
 }
 
 function reboot(world: ProgramFaultWorld, member: MemberView): void {
-  world.crash(member.id, 'drawn');
-  world.after(RESTART, () => restartIfDown(world, member));
+  crashFor(world, member, 'drawn', RESTART);
 }

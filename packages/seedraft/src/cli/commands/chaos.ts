@@ -7,14 +7,12 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import type { NetworkKnobs, Plan, Scenario } from '../../../../../sim/src/index.ts';
-import { UserMistake } from '../../../../../sim/src/index.ts';
+import { faultNamed, UserMistake } from '../../../../../sim/src/index.ts';
 import { didYouMean } from '../../../../basics/src/index.ts';
 import {
   CHAOS_APIS,
-  CHAOS_CLASS_NAMES,
   CHAOS_CLASSES,
   type ChaosApi,
-  type ChaosClassName,
   ChaosFolder,
   type ChaosMachine,
   type ChaosReport,
@@ -24,13 +22,15 @@ import {
   chaosPlan,
   chaosProgress,
   chaosText,
+  DEFAULT_CLASSES,
   drawSchedule,
   flagScenario,
+  refusalOfClass,
   refusalsOf,
   runChaos,
   SLOW_CLASS,
   SLOW_SUMMARY,
-  whyNoPause,
+  SLOW_WORDS,
 } from '../../../../chaos/src/index.ts';
 import type { LoadedMachine } from '../../../../server/src/index.ts';
 import {
@@ -83,9 +83,10 @@ const MAX_RATE = 10_000;
 
 export function addChaos(program: CliCommand): void {
   const classes = columns([
-    ...CHAOS_CLASS_NAMES.map((name) => [name, CHAOS_CLASSES[name].summary] as const),
+    ...DEFAULT_CLASSES.map((name) => [name, CHAOS_CLASSES[name]!.summary] as const),
     [SLOW_CLASS, SLOW_SUMMARY],
   ]);
+  const others = Object.keys(CHAOS_CLASSES).filter((name) => !DEFAULT_CLASSES.includes(name));
   program
     .command('chaos')
     .description(
@@ -102,7 +103,7 @@ export function addChaos(program: CliCommand): void {
     .option('--for <time>', `how long faults are injected (default: ${DEFAULTS.for})`)
     .option('-n, --members <n>', `number of members at the start (default: ${DEFAULTS.members})`)
     .option('--seed <text>', 'seed of the fault schedule (default: random)')
-    .option('--faults <class,...>', 'fault classes to inject, or "none" (default: all)')
+    .option('--faults <class,...>', 'faults to inject, or "none" (default: the common ones)')
     .option('--every <time>', `mean time between faults (default: ${DEFAULTS.every})`)
     .option('--clients <n>', `number of clients (default: ${DEFAULTS.clients})`)
     .option(
@@ -115,11 +116,20 @@ export function addChaos(program: CliCommand): void {
     .option('--data <dir>', 'keep the data in this directory (default: the run folder)')
     .option('--save', 'also keep logs and data of a run that passes')
     .option('--json', 'print one JSON object on stdout')
-    .addHelpText('after', () => ['', 'Classes of faults:', ...classes].join('\n'))
+    .addHelpText('after', () =>
+      [
+        '',
+        'Common faults:',
+        ...classes,
+        '',
+        'Further faults:',
+        ...others.map((name) => `  ${name}`),
+      ].join('\n'),
+    )
     .examples(
-      ['chaos --for 60s --json', 'one minute with all faults, as JSON'],
-      ['chaos -n 5 --faults kill --every 500ms', 'one kill -9 after another'],
-      ['chaos --api redis,uring --faults kill', 'through the Redis and uring protocols'],
+      ['chaos --for 60s --json', 'one minute with the default faults, as JSON'],
+      ['chaos -n 5 --faults crash --every 500ms', 'one kill -9 after another'],
+      ['chaos --api redis,uring --faults crash', 'through the Redis and uring protocols'],
       ['chaos --machine seats.ts', 'your state machine, with the workload of fuzz'],
       ['chaos elections/mute-leader', 'a simulator scenario, with real processes'],
     )
@@ -225,12 +235,12 @@ function randomRun(seed: string, flags: ChaosFlags, hasTables: boolean): ChaosIn
   });
   const plan = chaosPlan(scenario, seed);
   const classes = parseClasses(flags.faults, hasTables);
-  const scheduled = classes.filter((name) => name !== SLOW_CLASS);
+  const scheduled = classes.filter((word) => !SLOW_WORDS.includes(word));
   const faults = drawSchedule(seed, scheduled, plan.duration, every * 1000);
   return {
     plan: { ...plan, faults },
     network: {},
-    hasSlowCallers: classes.includes(SLOW_CLASS),
+    hasSlowCallers: scheduled.length < classes.length,
     needsFaults: classes.length > 0,
   };
 }
@@ -267,24 +277,28 @@ function assertFits(
   }
 }
 
-function parseClasses(
-  text: string | undefined,
-  hasTables: boolean,
-): readonly (ChaosClassName | typeof SLOW_CLASS)[] {
-  const all = [...CHAOS_CLASS_NAMES, SLOW_CLASS] as const;
-  const noPause = whyNoPause();
-  if (text === undefined) {
-    if (noPause !== null) note(`${noPause}, so the fault stop is left out.`);
-    return all.filter((name) => (name === SLOW_CLASS ? hasTables : name !== 'stop' || !noPause));
-  }
+function parseClasses(text: string | undefined, hasTables: boolean): readonly string[] {
   if (text === 'none') return [];
-  const classes = parseNames('--faults', 'class', text, all);
-  if (noPause !== null && classes.includes('stop'))
-    throw new UsageError(`--faults: ${noPause}; leave stop out, or run this in WSL.`);
-  if (hasTables || !classes.includes(SLOW_CLASS)) return classes;
-  throw new UsageError(
-    '--faults: slow needs a definition with tables; give one with --machine, or leave slow out.',
-  );
+  if (text === undefined) {
+    const unfit = DEFAULT_CLASSES.filter((name) => refusalOfClass(name) !== null);
+    for (const name of unfit) note(`The fault ${name} is left out, since this platform lacks it.`);
+    const fitting = DEFAULT_CLASSES.filter((name) => !unfit.includes(name));
+    return hasTables ? [...fitting, SLOW_CLASS] : fitting;
+  }
+  return text.split(',').map((written) => {
+    const word = written.trim();
+    if (SLOW_WORDS.includes(word)) {
+      if (hasTables) return word;
+      throw new UsageError(
+        `--faults: ${word} needs a definition with tables; give one with --machine, or leave ${word} out.`,
+      );
+    }
+    const refusal = refusalOfClass(word);
+    if (refusal !== null) throw new UsageError(`--faults: ${refusal}.`);
+    const known = [...Object.keys(CHAOS_CLASSES), SLOW_CLASS];
+    parseNames('--faults', 'class', faultNamed(word)?.name ?? word, known);
+    return word;
+  });
 }
 
 /** Parses a comma-separated list of names. Throws UsageError for an unknown name. */
