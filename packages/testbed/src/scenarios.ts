@@ -2,14 +2,19 @@
  * Finds scenario files: shipped ones, and those that a user names (a file, a folder, or the name of
  * a shipped one such as `paper/figure-8`).
  */
+
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import type { OwnOperations } from '../../../sim/src/index.ts';
 import {
   hasSearch,
   isUsersSystem,
+  rosterOf,
   type Scenario,
   type ScenarioInput,
+  type Subject,
+  sizesOf,
+  validateProtocol,
 } from '../../../sim/src/index.ts';
 import { nearest } from '../../basics/src/index.ts';
 import {
@@ -23,7 +28,8 @@ import {
 } from '../../support/src/index.ts';
 import type { ScenarioSource } from './campaign/task.ts';
 import type { JudgedScenario } from './campaign/waivers.ts';
-import { type Config, fixedMembers, hasDefinition, subjectOfConfig } from './config/define.ts';
+import type { MachineConfig } from './config/define.ts';
+import { type Config, hasDefinition, subjectOfConfig } from './config/define.ts';
 import { type ActiveConfig, NO_CONFIG } from './config/load.ts';
 import { operationNames } from './machine/workload.ts';
 import { parseScenario, type ScenarioFile } from './scenario-file.ts';
@@ -99,13 +105,16 @@ function resolveName(name: string): string[] {
 export function findScenarios(
   names: readonly string[],
   { config, bundle }: ActiveConfig = NO_CONFIG,
+  listed = config?.scenarios,
 ): ScenarioSource[] {
-  const inline = config === null ? [] : inlineScenarios(config, bundle?.file ?? 'the config');
+  const subject = subjectOfConfig(config);
+  const programs = subject.kind === 'programs' ? subject.programs : undefined;
+  const written = [...(listed ?? []), ...(programs?.rare?.scenarios ?? [])];
+  const inline = inlineScenarios(written, bundle?.file ?? 'the config');
   const asked = names.length > 0 ? names : defaultNames(config, bundle);
-  const members = fixedMembers(config);
-  const known = config && operationsOf(config);
-  const operations = known ? { operations: known } : {};
-  const builtIn = config !== null && 'programs' in config ? [RACES] : [];
+  const members = fixedMembers(subject);
+  const operations = config === null ? {} : { operations: operationsOf(subject, config) };
+  const builtIn = programs ? [RACES] : [];
   const found = asked.flatMap((name): ScenarioSource[] => {
     const own = [...inline, ...builtIn].find(({ file }) => file === name);
     // A shipped scenario's `mix` always means the built-in store's operations, even if the user's
@@ -121,24 +130,31 @@ export function findScenarios(
   for (const source of found) {
     if (sources.has(source.file)) continue;
     sources.set(source.file, source);
-    problems.push(...problemsOf(source, config !== null));
+    problems.push(...problemsOf(source, config !== null || listed !== undefined));
   }
   if (problems.length > 0) throw new UsageError(problems.join('\n'));
   return [...sources.values()];
 }
 
-/**
- * The config's operation names. For a class or a protocol, only a `defineModel` model lists them.
- */
-function operationsOf(config: Config): OwnOperations | undefined {
-  if ('programs' in config)
+/** Returns the names of the members, or undefined if the scenarios decide their number. */
+function fixedMembers(subject: Subject): readonly string[] | undefined {
+  if (subject.kind === 'programs') return subject.programs.machines;
+  if (subject.kind !== 'protocol' || validateProtocol(subject.protocol) !== null) return undefined;
+  const { protocol } = subject;
+  const isRange = typeof protocol.members !== 'number' && !protocol.sizes && !protocol.roles;
+  return isRange ? undefined : rosterOf(protocol, sizesOf(protocol).at(-1)!).members;
+}
+
+/** For a class or a protocol, only a `defineModel` model lists the operations. */
+function operationsOf(subject: Subject, config: Config): OwnOperations {
+  if (subject.kind === 'programs')
     return { names: [], whyNone: 'with programs, the client program chooses its own operations' };
   if (hasDefinition(config)) return { names: operationNames(config.machine.spec) };
-  if ('protocol' in config && config.protocol?.workload === undefined)
-    return { names: [], whyNone: 'this protocol has no workload' };
-  const names = ('protocol' in config ? config.protocol : config).model?.operations;
-  // A placeholder config, which only carries an inline scenario, has no operations.
-  return 'protocol' in config || 'machine' in config ? { names } : undefined;
+  if (subject.kind !== 'protocol') return { names: (config as MachineConfig).model?.operations };
+  const { workload, model } = subject.protocol;
+  return workload
+    ? { names: model?.operations }
+    : { names: [], whyNone: 'this protocol has no workload' };
 }
 
 /** It is no shipped file, since all of those run on the built-in store. */
@@ -150,9 +166,11 @@ const sourceAt = (file: string): ScenarioSource => ({
 });
 
 /** Returns the scenarios that are defined inline in the config. */
-function inlineScenarios(config: Config, origin: string): ScenarioSource[] {
-  const rare = 'programs' in config ? config.rare?.scenarios : undefined;
-  return [...(config.scenarios ?? []), ...(rare ?? [])].flatMap((one, location) => {
+function inlineScenarios(
+  written: readonly (string | { readonly name?: unknown })[],
+  origin: string,
+): ScenarioSource[] {
+  return written.flatMap((one, location) => {
     if (typeof one === 'string') return [];
     const file = typeof one?.name === 'string' ? one.name : `scenarios[${location}]`;
     const text = JSON.stringify(one) ?? '';
@@ -166,7 +184,7 @@ function scenariosOf(config: Config): NonNullable<Config['scenarios']> {
 
 /** Whether a config tests a state machine under `swarm`, and not under `machine`. */
 export function prefersSwarm(config: Config | null): boolean {
-  if (config === null || !('machine' in config)) return false;
+  if (config === null || subjectOfConfig(config).kind !== 'machine') return false;
   const names = scenariosOf(config).map((one) => (typeof one === 'string' ? one : one?.swarm));
   return names.includes('swarm') && !names.includes('machine');
 }
@@ -269,10 +287,8 @@ export function sourcesOf(scenario: string | ScenarioInput, config?: Config): Sc
     throw new UsageError(
       "A scenario needs a name, as in { name: 'calm', workload: { for: '2s' } }.",
     );
-  const scenarios = isNamed ? (config?.scenarios ?? []) : [scenario];
-  // `findScenarios` looks for scenario objects in a config. If the test gave no config, put its
-  // scenario in a stub config.
-  const holder = { ...(config ?? ({} as Config)), scenarios };
-  const activeConfig = { config: config || !isNamed ? holder : null, bundle: null, words: [] };
-  return findScenarios([isNamed ? scenario : scenario.name], activeConfig);
+  const active = { ...NO_CONFIG, config: config ?? null };
+  return isNamed
+    ? findScenarios([scenario], active)
+    : findScenarios([scenario.name], active, [scenario]);
 }

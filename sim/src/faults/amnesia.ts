@@ -16,7 +16,7 @@ import { membersFault } from './define.ts';
 export const amnesia = membersFault({
   name: 'amnesia',
   group: 'process',
-  needs: ['loss', 'peers'],
+  needs: ['simulation', 'loss', 'peers'],
   steps: ['wipe'],
   summary: 'a member restarts under its old id with an empty disk (it must be refused)',
   targets: ['leader', 'follower', 'random'],

@@ -37,7 +37,7 @@ export function damageFault<Name extends keyof typeof DISK_FAULT_MESSAGES>(
   return defineFault({
     name,
     group: 'disk',
-    needs: name === 'bit-rot' ? ['loss'] : ['simulation', 'members'],
+    needs: ['simulation', name === 'bit-rot' ? 'loss' : 'members'],
     steps: [name],
     summary,
     schema: damageSchema,

@@ -4,6 +4,7 @@ import { clientsFrozen } from '../faults/clients-frozen.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Randomness } from '../time/random.ts';
+import { nextId } from './planned-faults.ts';
 
 /** The share of the seeds with faults in which clients are also frozen, in parts per million. */
 const SHARE = 30_000;
@@ -18,7 +19,7 @@ export function withFrozenClients(plan: Plan, randomness: Randomness): Plan {
   const latest = plan.duration - duration - MARGIN;
   if (latest < MARGIN) return plan;
   const fault = {
-    id: plan.faults.reduce((next, { id }) => Math.max(next, id + 1), 0),
+    id: nextId(plan.faults),
     at: draw.between('start', MARGIN, latest),
     duration,
     fault: clientsFrozen.name,

@@ -3,20 +3,19 @@
  * round loses answers in one way, and changes what the retries meet before they arrive. Whatever
  * refuses a retry, the write must not take effect twice, nor be reported as not applied.
  */
+
 import {
   type ClientRefusalCode,
   HIGHEST_LEVEL,
   HISTORY_LEVEL,
 } from '../../../packages/replica/src/index.ts';
-import type { FaultPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
+import type { Plan, WorkloadPlan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
 import { CALM_DISK, CALM_NETWORK, CALM_RAFT } from './defaults.ts';
 import { drawOldLevel } from './knobs.ts';
-import { crash, fault, withFaults } from './planned-faults.ts';
+import { crash, crashAll, type Fault, fault, withFaults } from './planned-faults.ts';
 import { touchesDisk } from './swarm.ts';
-
-type Fault = Omit<FaultPlan, 'id'>;
 
 /** The seeds must bring about a retry for each of these refusals. A test holds them to that. */
 export const REFUSALS_IN_DOUBT: readonly ClientRefusalCode[] = [
@@ -94,7 +93,7 @@ const OTHER_CHANGES: readonly Change[] = [
   // The results of the sessions must come back from a snapshot.
   (at) => [
     fault(at - 60 * MILLISECOND, 'snapshot', { target: 'all' }),
-    fault(shortly(at), 'crash-all', { disk: 'drawn', restart: MILLISECOND, spread: 0 }),
+    crashAll(shortly(at), MILLISECOND),
   ],
   (at) => [
     fault(shortly(at), 'hold', { target: 'leader', direction: 'outbound' }, AFTERMATH),

@@ -5,16 +5,22 @@
  */
 
 import { stateLimit } from '../faults/state-limit.ts';
-import type { FaultPlan } from '../plan/plan.ts';
 import { soloNumberOf } from '../plan/solo-seeds.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
 import { type Draw, expandSeed, Randomness } from '../time/random.ts';
 import { CALM_RAFT, DEFAULTS } from './defaults.ts';
-import { crash, gracefulStop } from './planned-faults.ts';
+import {
+  crash,
+  crashAll,
+  type Fault,
+  fault,
+  gracefulStop,
+  isolated,
+  numbered,
+} from './planned-faults.ts';
 import type { Scenario } from './schema.ts';
 import { type FaultDrawer, lineageOf, variedFaults } from './variation.ts';
 
-type Fault = Omit<FaultPlan, 'id'>;
 type Drawn = Pick<Scenario, 'cluster' | 'network' | 'workload'>;
 
 const MILLISECOND = 1_000;
@@ -80,9 +86,6 @@ function under<T extends object>(given: T | undefined, drawn: T | undefined): T 
   return { ...drawn, ...Object.fromEntries(fixed) } as T;
 }
 
-const numbered = (faults: readonly Fault[], firstId: number): FaultPlan[] =>
-  faults.map((fault, position) => ({ id: firstId + position, ...fault }));
-
 function drawSettings(draw: Draw, given: Scenario, unit: number, duration: number): Drawn {
   const clients = given.workload.clients ?? draw.pick('clients', [8, 16, 24, 32, 32]);
   const rate = given.workload.rate ?? Math.ceil((clients * 1_000_000) / (ROUND * unit));
@@ -130,18 +133,8 @@ const drawKeys = (draw: Draw): Scenario['workload'] => ({
   skew: draw.pick('skew', [0, 0, 300_000, 800_000]),
 });
 
-const fault = (at: number, name: string, parameters: Fault['parameters'], duration = 0): Fault => ({
-  at,
-  duration,
-  fault: name,
-  parameters,
-});
-
 /** Spares the cluster the wait for an election timeout. */
 const election = (at: number, target = 'random'): Fault => fault(at, 'campaign', { target });
-
-const powerFailure = (at: number, restart: number): Fault =>
-  fault(at, 'crash-all', { disk: 'drawn', restart, spread: 0 });
 
 /** Draws a length of time, between two numbers of units. */
 type Units = (fewest: number, most: number) => number;
@@ -149,23 +142,15 @@ type Units = (fewest: number, most: number) => number;
 /** What can happen in an episode that begins at `at`. */
 const EPISODES: readonly ((at: number, units: Units, draw: Draw) => Fault[])[] = [
   // A member restores its own snapshot, and replays its log.
-  (at, units) => [
-    fault(at, 'crash', { target: 'follower', disk: 'drawn', within: 0, restart: units(1, 50) }),
-  ],
+  (at, units) => [crash(at, 'follower', units(1, 50))],
 
   // A snapshot replaces the state of a running member, which then answers the clients. The leader
   // keeps the entries that a follower lacks until it has been silent for an election timeout.
   (at, units) => {
-    const isolated = {
-      shape: 'isolate',
-      target: 'follower',
-      direction: 'symmetric',
-      clients: false,
-    };
     const silence = units(310, 330);
     const length = silence + units(30, 40);
     return [
-      fault(at, 'partition', isolated, length),
+      fault(at, 'partition', isolated('follower'), length),
       fault(at + silence, 'snapshot', { target: 'leader' }),
       fault(at + length + units(90, 120), 'transfer', { to: 'follower' }),
     ];
@@ -179,7 +164,7 @@ const EPISODES: readonly ((at: number, units: Units, draw: Draw) => Fault[])[] =
   // Only what snapshots and logs hold survives.
   (at, units) => {
     const restart = units(1, 5);
-    return [powerFailure(at, restart), election(at + restart + 1)];
+    return [crashAll(at, restart), election(at + restart + 1)];
   },
 
   // A graceful stop ends with a snapshot, and sometimes finds the next leader gone.
@@ -261,7 +246,7 @@ function drawSoloScenario(given: Scenario, seed: string, number: number): Scenar
   );
   for (const at of number > 2 ? restarts : []) {
     const snapshot = fault(at, 'snapshot', { target: 'all' });
-    faults.push(snapshot, powerFailure(at + 2_000, 100), election(at + 2_200, 'n1'));
+    faults.push(snapshot, crashAll(at + 2_000, 100), election(at + 2_200, 'n1'));
   }
 
   const { keys, skew } = under(given.workload, drawKeys(draw));

@@ -15,6 +15,7 @@ import {
   planFaults,
   planWorkload,
 } from './plan-common.ts';
+import { nextId } from './planned-faults.ts';
 import type { Scenario } from './schema.ts';
 import {
   drawElectionCuts,
@@ -69,18 +70,10 @@ export function planPeers(
       : adaptToProtocol(planned, replacements, protocol, randomness),
   );
   if (scenario.swarm.length > 0) {
-    const firstFree = (): number => faults.reduce((most, { id }) => Math.max(most, id + 1), 0);
-    faults.push(
-      ...drawUserFaults(
-        randomness,
-        intensity,
-        (protocol.faults ?? []).filter((name) => classes.has(`own:${name}`)),
-        duration,
-        firstFree(),
-      ),
-    );
-    faults.push(...drawTrafficCuts(randomness, switches, duration, firstFree()));
-    faults.push(...drawElectionCuts(randomness, switches, duration, firstFree()));
+    const declared = (protocol.faults ?? []).filter((name) => classes.has(`own:${name}`));
+    faults.push(...drawUserFaults(randomness, intensity, declared, duration, nextId(faults)));
+    faults.push(...drawTrafficCuts(randomness, switches, duration, nextId(faults)));
+    faults.push(...drawElectionCuts(randomness, switches, duration, nextId(faults)));
     const mayRestartAll =
       classes.has('rolling-restart') &&
       scenario.swarm.includes('process') &&
@@ -93,7 +86,7 @@ export function planPeers(
         { switches, mayRestartAll },
         drawnFaults,
         duration,
-        firstFree(),
+        nextId(faults),
       ),
     );
   }

@@ -10,17 +10,9 @@ import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
 import { CALM_DISK, CALM_NETWORK, CALM_SNAPSHOT, CALM_WORKLOAD } from './defaults.ts';
 import { TIMEOUT, withLongFault } from './long-fault.ts';
+import { type Fault, fault, isolated } from './planned-faults.ts';
 import { CAUSES, type Load } from './state-causes.ts';
-import {
-  around,
-  BACK,
-  during,
-  type Fault,
-  isolated,
-  LENGTH,
-  lasting,
-  SLOW_MEAN,
-} from './steady-faults.ts';
+import { around, BACK, LENGTH, lasting, SLOW_MEAN } from './steady-faults.ts';
 import { touchesDisk } from './swarm.ts';
 
 /** These are drawn twice as often, since runs for other states hardly ever hold them. */
@@ -102,7 +94,7 @@ function briefLoss(draw: Draw): Fault[] {
   if (!draw.chance('brief loss', 400_000)) return [];
   const at = BACK + draw.between('loss at', 0, TIMEOUT / 2);
   const direction = draw.pick('lost', ['inbound', 'outbound']);
-  return [during(at, TIMEOUT / 4, 'partition', isolated('follower', direction))];
+  return [fault(at, 'partition', isolated('follower', direction), TIMEOUT / 4)];
 }
 
 function slowLinks(members: Plan['members'], to: string): Fault[] {

@@ -8,19 +8,18 @@ import { interrupt } from '../faults/interrupt.ts';
 import { reboots } from '../faults/reboots.ts';
 import { stateLimit } from '../faults/state-limit.ts';
 import { ROW_STEPS, STORE_STEPS } from '../plan/observer.ts';
-import type { FaultPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
+import type { Plan, WorkloadPlan } from '../plan/plan.ts';
 import { longestTimeout } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
 import type { Draw, Randomness } from '../time/random.ts';
 import { CALM_DISK, CALM_RAFT } from './defaults.ts';
 import { withLongFault } from './long-fault.ts';
-import { crash, fault, withFaults } from './planned-faults.ts';
+import { crash, crashAll, type Fault, fault, isolated, withFaults } from './planned-faults.ts';
 import { atADistance, withSlowLinks } from './slow-links.ts';
 import { withUnfinishedWork } from './stops.ts';
 import { withDispute, withWrongStates } from './wrong-states.ts';
 
-type Fault = Omit<FaultPlan, 'id'>;
 type Situation = (plan: Plan, draw: Draw) => Plan;
 
 /** The share of the seeds with faults that have a given situation, in ppm. */
@@ -181,16 +180,10 @@ function busySnapshots(given: Plan, draw: Draw): Plan {
 }
 
 function absences(at: Micros, length: Micros): Fault[] {
-  const isolated = (target: string): Fault =>
-    fault(
-      at,
-      'partition',
-      { shape: 'isolate', target, direction: 'symmetric', clients: false },
-      length,
-    );
+  const cutOff = fault(at, 'partition', isolated('follower'), length);
   return [
-    isolated('follower'),
-    isolated('follower'),
+    cutOff,
+    cutOff,
     crash(at, 'follower', length),
     fault(at, 'stranded', { with: 'entries', count: 20, stall: 0 }, length),
     fault(at + length, 'add', { with: 'new', role: 'learner' }),
@@ -345,14 +338,14 @@ function quiet(given: Plan, draw: Draw): Plan {
 }
 
 function elections(at: Micros, timeout: Micros): Fault[] {
-  const isolated = { shape: 'isolate-leader', direction: 'symmetric', clients: false };
+  const ofLeader = { shape: 'isolate-leader', direction: 'symmetric', clients: false };
   const notice = { target: 'leader', alarm: 'right', to: 'all', within: 0, restart: timeout };
   return [
     fault(at, 'transfer', { to: 'follower' }),
     fault(at, 'transfer', { to: 'follower' }),
     fault(at, 'peer-down', notice),
-    fault(at, 'partition', isolated, 2 * timeout),
-    fault(at, 'crash-all', { disk: 'drawn', restart: 10 * MILLISECOND, spread: 0 }),
+    fault(at, 'partition', ofLeader, 2 * timeout),
+    crashAll(at, 10 * MILLISECOND),
     fault(at, 'snapshot', { target: 'all' }),
     crash(at, 'follower', 10 * MILLISECOND),
   ];

@@ -9,6 +9,7 @@ import type { FaultPlan, Plan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
 import { CALM_DISK, CALM_NETWORK, CALM_SNAPSHOT, CALM_WORKLOAD } from './defaults.ts';
+import { nextId } from './planned-faults.ts';
 
 const SECOND: Micros = 1_000_000;
 const MBIT = 1_000_000;
@@ -76,7 +77,7 @@ export function withSlowLinks(given: Plan, draw: Draw): Plan {
     { from: 'follower', to: 'leader' },
   ]);
   const fault: FaultPlan = {
-    id: plan.faults.reduce((next, { id }) => Math.max(next, id + 1), 0),
+    id: nextId(plan.faults),
     at,
     duration: Math.min(draw.between('length', SECOND, 5 * SECOND), plan.duration - at),
     fault: 'network',

@@ -6,18 +6,8 @@ import { FUTURE_LEVEL } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
 import { START, TIMEOUT } from './long-fault.ts';
-import {
-  around,
-  BACK,
-  during,
-  type Fault,
-  isolated,
-  LENGTH,
-  lasting,
-  once,
-  restart,
-  SLOW_MEAN,
-} from './steady-faults.ts';
+import { crash, type Fault, fault, isolated } from './planned-faults.ts';
+import { around, BACK, LENGTH, lasting, SLOW_MEAN } from './steady-faults.ts';
 
 export type Load = NonNullable<Plan['steady']>;
 
@@ -52,20 +42,20 @@ const needingSnapshot = (faults: (draw: Draw, plan: Plan) => Fault[]): Cause => 
   }),
 });
 
-const leaderN1 = (): Fault[] => [once(START - TIMEOUT, 'transfer', { to: 'n1' })];
+const leaderN1 = (): Fault[] => [fault(START - TIMEOUT, 'transfer', { to: 'n1' })];
 
 /** A follower misses entries and returns, or a new one joins. */
 function absence(draw: Draw): Fault[] {
   const length = BACK - START;
   const absent = draw.pick('absence', [
-    restart(START, 'follower', length),
-    during(START, length, 'partition', isolated('follower')),
-    once(BACK, 'add', { with: 'new', role: 'learner' }),
+    crash(START, 'follower', length),
+    fault(START, 'partition', isolated('follower'), length),
+    fault(BACK, 'add', { with: 'new', role: 'learner' }),
   ]);
   const isCompacted = draw.chance('compacted', 600_000);
   return [
     absent,
-    ...(isCompacted ? [once(BACK - TIMEOUT / 2, 'snapshot', { target: 'all' })] : []),
+    ...(isCompacted ? [fault(BACK - TIMEOUT / 2, 'snapshot', { target: 'all' })] : []),
   ];
 }
 
@@ -73,7 +63,7 @@ function absence(draw: Draw): Fault[] {
 function stuckFollower(draw: Draw, { members }: Plan): Fault[] {
   const target = members.at(-1)!.name;
   const down = (at: Micros): Fault => lasting(at, 'crash', { target, disk: 'drawn', within: 0 });
-  const away = restart(START, target, BACK - START);
+  const away = crash(START, target, BACK - START);
   return [
     ...leaderN1(),
     ...draw.pick('stuck', [
@@ -92,11 +82,11 @@ function interruptedTransfer(draw: Draw, { members }: Plan): Fault[] {
   const halfway = { when: 'snapshot-partial', within: 2 * TIMEOUT, restart: TIMEOUT / 10 };
   return [
     ...leaderN1(),
-    restart(START, target, BACK - START),
-    once(BACK - TIMEOUT / 2, 'snapshot', { target: 'all' }),
+    crash(START, target, BACK - START),
+    fault(BACK - TIMEOUT / 2, 'snapshot', { target: 'all' }),
     draw.pick('interruption', [
-      during(BACK + 1, draw.between('full', 1, 3) * TIMEOUT, 'disk-full', { target }),
-      once(BACK + 1, 'crash', { target, disk: 'drawn', ...halfway }),
+      fault(BACK + 1, 'disk-full', { target }, draw.between('full', 1, 3) * TIMEOUT),
+      fault(BACK + 1, 'crash', { target, disk: 'drawn', ...halfway }),
     ]),
   ];
 }
@@ -104,9 +94,9 @@ function interruptedTransfer(draw: Draw, { members }: Plan): Fault[] {
 /** A learner is added, and may be cut off before it has caught up. */
 function newLearner(draw: Draw, { members }: Plan): Fault[] {
   const name = `n${members.length + 1}`;
-  const cut = during(BACK + 1, 2 * TIMEOUT, 'partition', isolated(name));
+  const cut = fault(BACK + 1, 'partition', isolated(name), 2 * TIMEOUT);
   return [
-    once(BACK, 'add', { with: name, role: 'learner' }),
+    fault(BACK, 'add', { with: name, role: 'learner' }),
     ...(draw.chance('cut off', 500_000) ? [cut] : []),
   ];
 }
@@ -120,9 +110,9 @@ function jointChange(draw: Draw): Fault[] {
   };
   return [
     draw.pick('interruption', [
-      once(BACK, 'joint-change', change),
-      once(BACK, 'interrupt-joint', { ...change, restart: TIMEOUT }),
-      once(BACK, 'interrupt-joint', { ...change, restart: TIMEOUT, when: 'committed' }),
+      fault(BACK, 'joint-change', change),
+      fault(BACK, 'interrupt-joint', { ...change, restart: TIMEOUT }),
+      fault(BACK, 'interrupt-joint', { ...change, restart: TIMEOUT, when: 'committed' }),
     ]),
   ];
 }
@@ -130,26 +120,31 @@ function jointChange(draw: Draw): Fault[] {
 /** The target of a transfer is up to date, or lags, or has just gone down for good. */
 function leadershipTransfer(draw: Draw, { members }: Plan): Fault[] {
   const target = members.at(-1)!.name;
-  const toLagging = once(BACK + 1, 'transfer', { to: 'lagging follower' });
+  const toLagging = fault(BACK + 1, 'transfer', { to: 'lagging follower' });
   return draw.pick('target', [
     [toLagging],
     [...absence(draw), toLagging],
     [
       ...leaderN1(),
       lasting(BACK - TIMEOUT / 3, 'crash', { target, disk: 'drawn', within: 0 }),
-      once(BACK, 'transfer', { to: target }),
+      fault(BACK, 'transfer', { to: target }),
     ],
   ]);
 }
 
 /** All members take a snapshot, and one may have no space for it. */
 function ownSnapshot(draw: Draw, { members }: Plan): Fault[] {
-  const full = during(BACK - 1, TIMEOUT / 4, 'disk-full', {
-    target: draw.pick('full', members).name,
-  });
+  const full = fault(
+    BACK - 1,
+    'disk-full',
+    {
+      target: draw.pick('full', members).name,
+    },
+    TIMEOUT / 4,
+  );
   return [
     ...(draw.chance('no space', 500_000) ? [full] : []),
-    once(BACK, 'snapshot', { target: 'all' }),
+    fault(BACK, 'snapshot', { target: 'all' }),
   ];
 }
 
@@ -161,7 +156,7 @@ function oldCopy(draw: Draw, { members, disk }: Plan): Fault[] {
     ...leaderN1(),
     ...(draw.chance('slower', 800_000) ? [lasting(START, 'disk-slow', slower)] : []),
     // The copy must lack entries, also if clients fall silent.
-    once(START, 'old-copy', { target, age: draw.between('age', 1, 2) * TIMEOUT }),
+    fault(START, 'old-copy', { target, age: draw.between('age', 1, 2) * TIMEOUT }),
   ];
 }
 
@@ -203,7 +198,7 @@ function preferredLeader(plan: Plan, draw: Draw): ReturnType<Cause['plan']> {
             direction: 'symmetric',
             clients: false,
           })
-        : restart(START, last, BACK - START),
+        : crash(START, last, BACK - START),
     ],
   };
 }
@@ -213,17 +208,17 @@ function lateInitialMember({ members }: Plan, draw: Draw): ReturnType<Cause['pla
   const target = draw.pick('late', members).name;
   const at = draw.between('at', 0, 2 * SLOW_MEAN);
   const direction = draw.pick('direction', ['symmetric', 'inbound', 'outbound']);
-  const fault = draw.pick('obstacle', [
-    restart(at, target, BACK - at),
-    during(0, BACK, 'partition', isolated(target, direction)),
-    during(0, BACK, 'disk-full', { target }),
+  const obstacle = draw.pick('obstacle', [
+    crash(at, target, BACK - at),
+    fault(0, 'partition', isolated(target, direction), BACK),
+    fault(0, 'disk-full', { target }, BACK),
   ]);
-  return { unbound: true, faults: [fault] };
+  return { unbound: true, faults: [obstacle] };
 }
 
 const oneFaultyMember = by((_, { faults }) => [...faults]);
 const backup = (draw: Draw): Fault[] => [
-  once(BACK, 'backup', { target: draw.pick('backed up', ['leader', 'follower']), pause: 1_000 }),
+  fault(BACK, 'backup', { target: draw.pick('backed up', ['leader', 'follower']), pause: 1_000 }),
 ];
 const UNDER_SCANS: Partial<Cause> = { loads: ['scans', 'scans', 'writes'], state: 'disk' };
 const UNDER_WRITES: Partial<Cause> = { loads: ['writes'] };
@@ -248,10 +243,10 @@ export const CAUSES: Readonly<Record<TemporaryStateName, Cause>> = {
   'unapplied entries': by(absence, UNDER_SCANS),
   'unsaved rows': by(() => [], UNDER_SCANS),
   join: by((draw) => [
-    ...(draw.chance('compacted', 500_000) ? [once(START, 'snapshot', { target: 'all' })] : []),
-    once(BACK, 'add', { with: 'new', role: 'learner' }),
+    ...(draw.chance('compacted', 500_000) ? [fault(START, 'snapshot', { target: 'all' })] : []),
+    fault(BACK, 'add', { with: 'new', role: 'learner' }),
     ...(draw.chance('new leader', 500_000)
-      ? [restart(BACK + draw.between('after', 1, TIMEOUT / 4), 'leader', TIMEOUT)]
+      ? [crash(BACK + draw.between('after', 1, TIMEOUT / 4), 'leader', TIMEOUT)]
       : []),
   ]),
   promotion: {
@@ -277,11 +272,11 @@ export const CAUSES: Readonly<Record<TemporaryStateName, Cause>> = {
     loads: STEADY_LOADS,
     plan: (_, draw) => ({
       archive: { ...SOUND_ARCHIVE },
-      faults: [draw.pick('change', [restart(START, 'leader', TIMEOUT), ...backup(draw)])],
+      faults: [draw.pick('change', [crash(START, 'leader', TIMEOUT), ...backup(draw)])],
     }),
   },
   // A run ends soon after its last fault. This late one keeps it going until the rollout is done.
-  migration: by(() => [once(AFTER_ROLLOUT, 'snapshot', { target: 'leader' })]),
+  migration: by(() => [fault(AFTER_ROLLOUT, 'snapshot', { target: 'leader' })]),
   'raising the level': {
     loads: STEADY_LOADS,
     // A boot takes the settings at its member's id plus its number, so only the last one is old.
@@ -289,13 +284,11 @@ export const CAUSES: Readonly<Record<TemporaryStateName, Cause>> = {
       mixed: [...members.map(() => FUTURE_LEVEL), HIGHEST_LEVEL, FUTURE_LEVEL].map((level) => ({
         level,
       })),
-      faults: [restart(BACK, members.at(-1)!.name, TIMEOUT)],
+      faults: [crash(BACK, members.at(-1)!.name, TIMEOUT)],
     }),
   },
   'cluster time': by(
-    (draw) => [
-      restart(BACK + 8 * TIMEOUT, draw.pick('restarted', ['leader', 'follower']), TIMEOUT),
-    ],
+    (draw) => [crash(BACK + 8 * TIMEOUT, draw.pick('restarted', ['leader', 'follower']), TIMEOUT)],
     { loads: ['none'] },
   ),
 };

@@ -7,7 +7,7 @@
  * commits nothing, and so tests nothing.
  */
 
-import type { Fault, FaultGroup } from '../engine/fault.ts';
+import type { Fault } from '../engine/fault.ts';
 import {
   CLUSTER_FAULTS,
   classesOf,
@@ -77,8 +77,7 @@ const OUTSIDE_EPISODES: ReadonlySet<string> = new Set(
 
 interface FaultClass {
   readonly fault: Fault;
-  readonly variant: string | undefined;
-  readonly order: number;
+  readonly variant?: string | undefined;
 }
 
 /**
@@ -86,7 +85,7 @@ interface FaultClass {
  * exist.
  */
 function shuffledClasses(draw: Draw, switches: ReadonlySet<string>): FaultClass[] {
-  const classes: FaultClass[] = [];
+  const classes: (FaultClass & { readonly order: number })[] = [];
   for (const fault of FAULTS) {
     if (OUTSIDE_EPISODES.has(fault.name)) continue;
     for (const variant of fault.variants ?? [undefined]) {
@@ -122,7 +121,7 @@ export function drawFaults(
       const faultClass = classes[faults.length % classes.length]!;
       const id = firstId + faults.length;
       const start = at + draw.between('start', 0, Math.floor(length / 2));
-      faults.push(planFault(randomness, faultClass, id, start, { end: at + length, duration }));
+      faults.push(planFault(randomness, faultClass, id, start, duration, at + length));
     }
     at += length + draw.between('healthy', 400_000, 1_600_000);
   }
@@ -131,7 +130,7 @@ export function drawFaults(
   if (last !== null) {
     const start = duration - draw.between('before the end', 1_000, 200_000);
     const id = firstId + faults.length;
-    faults.push(planFault(randomness, last, id, start, { end: duration, duration }));
+    faults.push(planFault(randomness, last, id, start, duration));
   }
   return faults;
 }
@@ -147,7 +146,6 @@ export function drawUserFaults(
   firstId: number,
 ): FaultPlan[] {
   const draw = randomness.draw('plan.own', 0);
-  const faultClass: FaultClass = { fault: own, variant: undefined, order: 0 };
   const faults: FaultPlan[] = [];
   for (const name of names) {
     if (intensity === 'calm' || (intensity === 'swarm' && !draw.chance(`class.${name}`, HALF)))
@@ -155,7 +153,7 @@ export function drawUserFaults(
     for (let left = draw.between(`times.${name}`, 1, 4); left > 0; left -= 1) {
       const id = firstId + faults.length;
       const start = draw.between(`start.${name}`, WARM_UP, Math.max(WARM_UP, duration - 1));
-      const planned = planFault(randomness, faultClass, id, start, { end: duration, duration });
+      const planned = planFault(randomness, { fault: own }, id, start, duration);
       faults.push({ ...planned, parameters: { ...planned.parameters, name } });
     }
   }
@@ -176,15 +174,10 @@ export function drawTrafficCuts(
   const faults: FaultPlan[] = [];
   for (const variant of trafficCut.variants!) {
     if (!switches.has(`${trafficCut.name}:${variant}`)) continue;
-    const faultClass: FaultClass = { fault: trafficCut, variant, order: 0 };
     for (let left = draw.between(`times.${variant}`, 1, 3); left > 0; left -= 1) {
       const start = draw.between(`start.${variant}`, 0, duration - 1);
-      faults.push(
-        planFault(randomness, faultClass, firstId + faults.length, start, {
-          end: duration,
-          duration,
-        }),
-      );
+      const id = firstId + faults.length;
+      faults.push(planFault(randomness, { fault: trafficCut, variant }, id, start, duration));
     }
   }
   return faults;
@@ -206,12 +199,9 @@ export function drawElectionCuts(
   if (variants.length === 0) return [];
   const draw = randomness.draw('plan.elections', 0);
   return [0, Math.floor(duration / 2)].map((from, position) => {
-    const faultClass = { fault: electionCut, variant: draw.pick('write', variants), order: 0 };
+    const faultClass = { fault: electionCut, variant: draw.pick('write', variants) };
     const start = from + draw.between('start', 0, WARM_UP);
-    return planFault(randomness, faultClass, firstId + position, start, {
-      end: duration,
-      duration,
-    });
+    return planFault(randomness, faultClass, firstId + position, start, duration);
   });
 }
 
@@ -231,9 +221,7 @@ export function drawSecondRecoveries(
 ): FaultPlan[] {
   const faults: FaultPlan[] = [];
   const add = (fault: Fault, at: number, given: FaultPlan['parameters'] = {}): void => {
-    const faultClass = { fault, variant: undefined, order: 0 };
-    const until = { end: duration, duration };
-    const planned = planFault(randomness, faultClass, firstId + faults.length, at, until);
+    const planned = planFault(randomness, { fault }, firstId + faults.length, at, duration);
     faults.push({ ...planned, parameters: { ...planned.parameters, ...given } });
   };
   const crashes = drawn.filter(({ fault }) => CRASHES.has(fault) && switches.has(crashAgain.name));
@@ -258,17 +246,17 @@ function drawFinalFault(draw: Draw, classes: readonly FaultClass[]): FaultClass 
 
 function planFault(
   randomness: Randomness,
-  faultClass: FaultClass,
+  { fault, variant }: FaultClass,
   id: number,
   start: number,
-  until: { readonly end: number; readonly duration: number },
+  duration: number,
+  endOfEpisode = duration,
 ): FaultPlan {
   const draw = randomness.draw('plan.fault', id);
-  const at = Math.min(start, until.duration - 1);
-  const { fault, variant } = faultClass;
+  const at = Math.min(start, duration - 1);
   // One in four lasts longer than its episode, so that faults of different episodes overlap, and
   // some last longer than the timeouts of clients.
-  const end = draw.chance('long', 250_000) ? until.duration : Math.min(until.end, until.duration);
+  const end = draw.chance('long', 250_000) ? duration : Math.min(endOfEpisode, duration);
   const window = fault.window;
   const drawn = window === undefined ? 0 : draw.between('window', window[0], window[1]);
   return {
@@ -285,10 +273,11 @@ export function hasMembershipFault(faults: readonly Pick<FaultPlan, 'fault'>[]):
   return faults.some(({ fault }) => faultNamed(fault)?.group === 'membership');
 }
 
+const OF_DISKS = new Set(
+  CLUSTER_FAULTS.flatMap(({ name, group }) => (group === 'disk' ? name : [])),
+);
+
 /** Whether a fault damages stored data or stops a disk; such runs use real bytes. */
 export function touchesDisk(faults: readonly Pick<FaultPlan, 'fault'>[]): boolean {
-  const groups = new Map<string, FaultGroup>(
-    CLUSTER_FAULTS.map((fault) => [fault.name, fault.group]),
-  );
-  return faults.some((planned) => groups.get(planned.fault) === 'disk');
+  return faults.some(({ fault }) => OF_DISKS.has(fault));
 }

@@ -9,6 +9,7 @@ import { TABLE_LIMITS, type TableLimits } from '../plan/table-limits.ts';
 import { type Draw, Randomness } from '../time/random.ts';
 import { withoutFaults } from './expand-faults.ts';
 import { given } from './plan-common.ts';
+import { nextId } from './planned-faults.ts';
 import { keepsProduction } from './production.ts';
 import type { Scenario } from './schema.ts';
 
@@ -98,9 +99,6 @@ export function forSearch(scenario: Scenario, { workload, duration }: Plan): Sce
     workload: { clients, rate, keys, skew, operations, for: duration },
   };
 }
-
-const nextId = (faults: Plan['faults']): number =>
-  faults.reduce((most, { id }) => Math.max(most, id + 1), 0);
 
 /** Timers go on, since a user's rules may rely on timers that are on time. */
 function drawPause({ faults, duration }: Plan, draw: Draw): FaultPlan {

@@ -3,12 +3,14 @@
  * The faults then outlast timeouts and leases of up to half a minute. The choices made here use
  * their own random streams, so they do not affect the other runs.
  */
+
 import type { SimulatedPrograms } from '../engine/programs.ts';
 import { faultNamed } from '../faults/index.ts';
 import type { FaultPlan, Plan } from '../plan/plan.ts';
 import { type Draw, Randomness } from '../time/random.ts';
 import { takesDuration } from './expand-faults.ts';
 import { derived } from './plan-common.ts';
+import { nextId, numbered } from './planned-faults.ts';
 import type { Scenario } from './schema.ts';
 
 /** Large scales are rare, because the cost of simulating heartbeats grows with a run's length. */
@@ -52,7 +54,6 @@ export function withTimeScale(
   const duration = length ?? plan.duration * scale;
   if (scenario.swarm.length === 0) return derived({ ...plan, duration });
 
-  const firstId = Math.max(-1, ...plan.faults.map(({ id }) => id)) + 1;
   const outages = dice.chance('in turn', OUTAGES_IN_TURN)
     ? drawOutages(dice, scenario, programs, duration)
     : [];
@@ -61,7 +62,7 @@ export function withTimeScale(
     // If there are long outages, keep the other faults short, or nothing would work in the whole
     // run.
     ...drawn.map((fault) => stretched(fault, scale, outages.length > 0 ? 1 : scale, duration)),
-    ...outages.map((outage, position) => ({ id: firstId + position, ...outage })),
+    ...numbered(outages, nextId(plan.faults)),
   ];
   const workload = {
     timeScale: scale,

@@ -8,12 +8,10 @@ import {
   type KnownFinding,
   type Protocol,
   type RunOptions,
-  rosterOf,
   type ScenarioInput,
   type SimulatedPrograms,
   type Subject,
   seeking,
-  sizesOf,
   subjectOf,
   type UserClient,
   type UserDraw,
@@ -161,16 +159,6 @@ function plainSystemOf(config: Config): NonNullable<RunOptions['own']> {
   }
   if ('protocol' in config) hookLoadedIdLibraries(Object(config.protocol));
   return 'protocol' in config ? config.protocol : machineSystemOf(config);
-}
-
-/** Returns the names of the members, or undefined if the scenarios decide their number. */
-export function fixedMembers(config: Config | null): readonly string[] | undefined {
-  if (config === null) return undefined;
-  if ('programs' in config) return config.system.machines;
-  if (!('protocol' in config) || validateProtocol(config.protocol) !== null) return undefined;
-  const { protocol } = config;
-  const isRange = typeof protocol.members !== 'number' && !protocol.sizes && !protocol.roles;
-  return isRange ? undefined : rosterOf(protocol, sizesOf(protocol).at(-1)!).members;
 }
 
 export function subjectOfConfig(config: Config | null | undefined): Subject {

@@ -29,7 +29,7 @@ import { withSearch } from '../campaign/untested.ts';
 import { checkVacuity } from '../campaign/vacuity.ts';
 import { type CampaignVerdict, campaignVerdict } from '../campaign/verdict.ts';
 import { failing, type Standard, strictnessOf, unusedWaiverNotes } from '../campaign/waivers.ts';
-import { type Config, configOf, systemOf } from '../config/define.ts';
+import { type Config, configOf, subjectOfConfig, systemOf } from '../config/define.ts';
 import { warningsOf } from '../config/load.ts';
 import { type Limited, withTestLimit } from '../endless/in-test.ts';
 import type { AnyDefinition } from '../machine/config.ts';
@@ -227,7 +227,8 @@ function limited<T>(
   timeout: number | undefined,
   action: () => T,
 ): Limited<T> {
-  if (config === undefined || 'programs' in config) return { value: action() };
+  if (config === undefined || subjectOfConfig(config).kind === 'programs')
+    return { value: action() };
   return withTestLimit({ subject: config, timeout, lookAfter: LOOK_AFTER }, action);
 }
 
@@ -273,7 +274,7 @@ function judged(
 ): Judged {
   const tally = new CampaignTally();
   for (const result of results) tally.take(result);
-  const expected = subjectOf(systemOf(config)).expected();
+  const expected = subjectOfConfig(config).expected();
   const vacuity = checkVacuity(Number(isFullyRandom(scenario)), 1, tally, expected);
   const verdict = campaignVerdict({ tally, interrupted: false }, tally.failures, vacuity, standard);
   const warnings = new Set(results.flatMap((result) => result.warnings ?? []));

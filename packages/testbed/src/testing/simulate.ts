@@ -89,7 +89,8 @@ export function simulate(
  */
 function withConfigProblem(result: RunResult, config: Config | undefined): RunResult {
   const isBroken = result.verdict === 'error' || result.verdict === 'mistake';
-  const problem = isBroken && config && !('programs' in config) && validateSystem(config);
+  const problem =
+    isBroken && config && subjectOfConfig(config).kind !== 'programs' && validateSystem(config);
   if (!problem) return result;
   const reason = `${problem}. The run ended with: ${result.sentence ?? result.reason}`;
   return { ...result, verdict: 'mistake', sentence: null, reason };

@@ -88,7 +88,8 @@ async function findRaces(flags: RacesFlags): Promise<number> {
   if (flags.seed === '') throw new UsageError('--seed: give some text, such as --seed 1.');
   const activeConfig = await findConfig(flags.config);
   const { config } = activeConfig;
-  if (config === null || !('programs' in config)) {
+  const subject = subjectOfConfig(config);
+  if (config === null || subject.kind !== 'programs') {
     throw new UsageError(
       `races needs a ${CONFIG_FILE} with your service, its database and a client: defineConfig({ programs: { db: postgres(), app: program('./app.js') }, client: './client.js' }), from 'seedraft/programs'.`,
     );
@@ -97,7 +98,7 @@ async function findRaces(flags: RacesFlags): Promise<number> {
   prepareJunit(flags);
 
   const scenario = loadScenario(RACES);
-  const whole = scenarioToPlan(scenario, flags.seed, subjectOfConfig(config));
+  const whole = scenarioToPlan(scenario, flags.seed, subject);
   const plan = flags.step === undefined ? whole : { ...whole, raceStep: flags.step };
   const searched = search(plan, flags, activeConfig);
   const result = withUntested(scenario, plan, searched, { ...flags, waive: config.waive });

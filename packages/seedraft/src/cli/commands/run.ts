@@ -117,7 +117,7 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
   assertWritable(flags.out);
   const own = systemOf(config);
   const execute = () => followRun(drawn, own, flags);
-  const isMachine = config !== null && 'machine' in config;
+  const isMachine = subjectOfConfig(config).kind === 'machine';
   const { result: ran, story } = isMachine ? await withWatchdog(execute) : await inOwnTask(execute);
   const plan = withFound(drawn, ran);
   const warnings = [
