@@ -55,7 +55,7 @@ function rowsOf(fault: Fault): string[] {
   further.delete(cellsOf(fault));
   const words = otherWords(fault);
   return [
-    `| [\`${name}\`](#${name}${name === 'network' ? '-1' : ''}) | ${words && `${words} `}| ${cellsOf(fault)} |\n`,
+    `| [\`${name}\`](#${name}) | ${words && `${words} `}| ${cellsOf(fault)} |\n`,
     ...Array.from(
       further,
       ([cells, some]) => `| … with ${quoted(some).join(', ')} | | ${cells} |\n`,

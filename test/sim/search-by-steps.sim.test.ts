@@ -14,7 +14,8 @@ import { withSomeSeed } from '../tools/seeds.ts';
 import { counters } from './user-machines.ts';
 
 const STEPS = { name: 'steps', swarm: 'all', search: 'steps' } as const;
-const planOf = (seed, options = {}) => scenarioToPlan(defineScenario(STEPS), seed, options);
+const planOf = (seed, subject = subjectOf()) =>
+  scenarioToPlan(defineScenario(STEPS), seed, subject);
 
 describe('with a planted bug', () => {
   const BUGS = MUTANTS.filter(({ id }) => ['M11', 'M20', 'ROUND-OF-OLD-TERM'].includes(id));
