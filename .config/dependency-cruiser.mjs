@@ -57,7 +57,7 @@ const LAYERS = {
   'packages/programs/src': 'define.ts kernel loader servers shims run',
   'packages/api/src/resp': 'codec kv optimistic plan.ts scripts session.ts commands',
   'sim/src': `seal time values violations plan disk properties engine machine faults workloads clients
-    search raft bare steps protocol scenario explore run shrink recording`,
+    schedule search raft bare steps protocol scenario explore run shrink recording`,
   'sim/src/recording': 'format subject diagnosis explanation recorder',
 };
 /**

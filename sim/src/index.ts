@@ -201,7 +201,6 @@ export {
   rosterOf,
   sizesOf,
 } from './protocol/roster.ts';
-export { parseProtocolStep } from './protocol/schedule/step.ts';
 export { notingSharedState } from './protocol/shared-state.ts';
 export {
   LIVENESS_RULES,
@@ -282,6 +281,8 @@ export type { Scenario, ScenarioInput } from './scenario/schema.ts';
 export { hasSearch, searchPlan } from './scenario/search.ts';
 export { variedSeed } from './scenario/variation.ts';
 export { drawSlowDisk, drawWrittenFault } from './scenario/write-faults.ts';
+export { parseStep } from './schedule/parse.ts';
+export { formatStep, type ScheduleStep } from './schedule/step.ts';
 export { ALIASES, GLOBALS, MODULES, namesIn } from './seal/builtin-names.ts';
 export { sealedIn } from './seal/context.ts';
 export { ddmin } from './shrink/ddmin.ts';
@@ -302,7 +303,6 @@ export {
 export { shrinkProtocol } from './shrink/shrink-protocol.ts';
 export { shrinkSchedule } from './shrink/shrink-raft.ts';
 export type { ScheduleShrink } from './shrink/shrink-steps.ts';
-export { formatStep, type ScheduleStep } from './steps/step.ts';
 export {
   AmbientAccess,
   failingIfRefused,

@@ -6,7 +6,6 @@
 import * as fc from 'fast-check';
 import type { Message } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';
-import { DISK_STEPS } from '../../sim/src/engine/scheduled-faults.ts';
 import {
   formatStep,
   readScenario,
@@ -15,10 +14,12 @@ import {
   scenarioToPlan,
 } from '../../sim/src/index.ts';
 import type { MemberView } from '../../sim/src/plan/observer.ts';
-import { onlySteps, sendsOf } from '../../sim/src/shrink/sends.ts';
-import { recordSchedule } from '../../sim/src/shrink/steps-of-run.ts';
+import { Run } from '../../sim/src/run/run.ts';
+import { parseSchedule, parseStep } from '../../sim/src/schedule/parse.ts';
+import { DISK_STEPS } from '../../sim/src/schedule/step.ts';
+import { raftStepsOf } from '../../sim/src/shrink/raft-recorder.ts';
 import { ClockReadings } from '../../sim/src/steps/clocks.ts';
-import { parseStep } from '../../sim/src/steps/parse.ts';
+import { StepsSystem } from '../../sim/src/steps/system.ts';
 import { property } from '../tools/property.ts';
 
 const member = fc.integer({ min: 1, max: 15 }).map((n) => `n${n}`);
@@ -27,7 +28,7 @@ const step: fc.Arbitrary<ScheduleStep> = fc.oneof(
   fc.record({
     step: fc.constantFrom('deliver', 'drop', 'duplicate'),
     from: member,
-    to: member,
+    member,
     type: fc.constantFrom('AppendEntries', 'RequestVoteReply', 'InstallSnapshot'),
     ordinal: count,
   }),
@@ -64,7 +65,7 @@ const step: fc.Arbitrary<ScheduleStep> = fc.oneof(
     timeout: fc.constantFrom(300, 60_000),
   }),
   fc.record({
-    step: fc.constant('expire' as const),
+    step: fc.constant('put' as const),
     member,
     client: count,
     operation: count,
@@ -82,12 +83,21 @@ const step: fc.Arbitrary<ScheduleStep> = fc.oneof(
 );
 
 property([step])('a step is read as it is written', (one) => {
-  expect(parseStep(formatStep(one))).toEqual(one);
+  expect(parseStep(formatStep(one), 'raft')).toEqual(one);
 });
 
 property([fc.string()])('a malformed step is refused', (text) => {
-  const read = parseStep(text);
+  const read = parseStep(text, 'raft');
   if (read !== null) expect(formatStep(read)).toBe(text);
+});
+
+test.each([
+  ['kill n1', 'crash n1'],
+  ['amnesia n1', 'wipe n1'],
+  ['clock-step n1 5ms', 'jump n1 5ms'],
+  ['disk-error n1', 'write-error n1'],
+])("a fault's name stands for its step: %s", (named, text) => {
+  expect(formatStep(parseStep(named, 'raft')!)).toBe(text);
 });
 
 function planOf(schedule: readonly string[], cluster: object = { voters: 3 }, seed = '1') {
@@ -135,6 +145,34 @@ describe('a played schedule', () => {
     expect(run(planOf([...idle, ...ELECTION])).events).toBe(events);
     const dropped = ['tick n1', 'drop n1->n2 PreVote#0', ...ELECTION.slice(1)];
     expect(run(planOf(dropped)).events).toBeLessThan(events);
+    expect(run(planOf(dropped)).warnings).toEqual([
+      'the step "deliver n1->n2 PreVote#0" was skipped, since no such message is in transit (step 3 of the schedule)',
+    ]);
+  });
+
+  test('delivers a message once, unless a copy stays', () => {
+    const received = (first: string): number =>
+      run(planOf(['tick n1', `${first} n1->n2 PreVote`, 'deliver n1->n2 PreVote'])).messages
+        .PreVote;
+    expect([received('deliver'), received('duplicate')]).toEqual([1, 2]);
+  });
+
+  test('moves all clocks at wait, and one at tick', () => {
+    const { trace } = run(planOf(['tick n1', 'wait 5000ms', 'campaign n2']), {
+      record: { trace: true },
+    });
+    expect(trace?.join('\n')).toMatch(/n2 Campaign at=5000$/m);
+  });
+
+  test('must recover only after heal, which also ends the pending writes and requests', () => {
+    const steps = [...ELECTION, 'c0#1 put k0 at n1', 'crash n2', 'crash n3'];
+    const [before, after] = [run(planOf(steps)), run(planOf([...steps, 'heal']))];
+    expect([before.verdict, before.rules.L2, before.operations.open]).toEqual([
+      'pass',
+      undefined,
+      1,
+    ]);
+    expect([after.verdict, after.rules.L2, after.operations.open]).toEqual(['pass', 1, 0]);
   });
 
   test('a crash loses writes in flight, and a restart recovers the durable ones', () => {
@@ -309,20 +347,17 @@ describe('clocks that leases rely on', () => {
   });
 });
 
-test('removing a step removes the messages that it sent, and renumbers later ones', () => {
-  const schedule = [...ELECTION, 'tick n1', 'tick n1', 'tick n1', 'deliver n1->n2 AppendEntries#2'];
-  const plan = planOf(schedule, WITHOUT_RAISE);
-  const steps = schedule.map((text) => parseStep(text)!);
-  const sends = sendsOf(plan, steps);
-  const without = (gone: number): string[] => {
-    const places = [...steps.keys()].filter((place) => place !== ELECTION.length + gone);
-    return onlySteps(steps, places, sends).map(formatStep);
+test('a step that names the sender of its message finds it after earlier steps are removed', () => {
+  const texts = [...ELECTION, 'tick n1', 'tick n1', 'tick n1', 'deliver n1->n2 AppendEntries#2'];
+  const plan = planOf([], WITHOUT_RAISE);
+  const performed = (steps: readonly ScheduleStep[]): ScheduleStep[] => {
+    const system = new StepsSystem(plan, {}, steps);
+    new Run(plan, {}, () => system).toEnd();
+    return system.player.performed;
   };
-  const second = without(1);
-  expect(second.slice(-3)).toEqual(['tick n1', 'tick n1', 'deliver n1->n2 AppendEntries#1']);
-  expect(run(planOf(second, WITHOUT_RAISE)).events).toBe(run(plan).events - 1);
-  expect(without(2).at(-1)).toBe('tick n1');
-  expect(onlySteps(steps, [...steps.keys()], sends)).toEqual(steps);
+  const steps = performed(parseSchedule(texts, 'raft').map((one, id) => ({ ...one, id })));
+  const shorter = performed(steps.toSpliced(ELECTION.length + 1, 1)).map(formatStep);
+  expect(shorter.slice(-3)).toEqual(['tick n1', 'tick n1', 'deliver n1->n2 AppendEntries#1']);
 });
 
 test('a run without faults violates no rule when it is replayed without time', () => {
@@ -335,8 +370,8 @@ test('a run without faults violates no rule when it is replayed without time', (
   });
   if (!read.ok) throw new Error('calm');
   const plan = scenarioToPlan(read.scenario, '7');
-  const { steps, timed } = recordSchedule(plan);
-  for (const schedule of [steps, timed]) {
+  const timed = raftStepsOf(plan);
+  for (const schedule of [timed.filter(({ step }) => step !== 'clock'), timed]) {
     const result = run({ ...plan, schedule: schedule.map(formatStep) });
     expect(result.reason ?? result.sentence).toBeNull();
     expect(result.operations.acknowledged).toBeGreaterThan(5);
@@ -346,7 +381,8 @@ test('a run without faults violates no rule when it is replayed without time', (
 test.each([
   [['tick n4'], 'there is no member n4'],
   [['tock n1'], 'expected a step such as'],
-  [['deliver n1->n2 ClientRequest#0'], 'expected a step such as'],
+  [['deliver n1->n2 ClientRequest#0'], 'Raft has no message ClientRequest'],
+  [['heal', 'tick n1'], 'heal must be the last step'],
 ])('%j is refused with its location', (schedule, message) => {
   const read = readScenario({ name: 'wrong', cluster: { voters: 3 }, schedule });
   expect(read.ok ? [] : read.problems).toMatchObject([

@@ -18,7 +18,9 @@ const planOf = (seed, subject = subjectOf()) =>
   scenarioToPlan(defineScenario(STEPS), seed, subject);
 
 describe('with a planted bug', () => {
-  const BUGS = MUTANTS.filter(({ id }) => ['M11', 'M20', 'ROUND-OF-OLD-TERM'].includes(id));
+  /** WINDOW breaks no safety rule, but keeps the cluster from recovering. */
+  const SEEDS = { M11: 1, M20: 1, 'ROUND-OF-OLD-TERM': 1, WINDOW: 4 };
+  const BUGS = MUTANTS.filter(({ id }) => id in SEEDS);
   let lab;
   beforeAll(async () => {
     lab = await importWithBug(switchable(BUGS), 'test/mutants/lab.ts');
@@ -29,7 +31,7 @@ describe('with a planted bug', () => {
 
   function find({ id, expectedRule }) {
     globalThis.plantedBug = id;
-    return withSomeSeed(expectedRule, 1, (seed) => {
+    return withSomeSeed(expectedRule, SEEDS[id], (seed) => {
       const plan = planOf(seed);
       const result = lab.run(plan);
       return result.rule === expectedRule && { plan, result };
@@ -43,8 +45,11 @@ describe('with a planted bug', () => {
     expect(run(found).verdict).toBe('pass');
   });
 
-  test('a failure found by the search shrinks to few steps, and keeps its requests', () => {
-    const { plan, result } = find(BUGS.find(({ id }) => id === 'M20'));
+  test.each([
+    ['M20', 'S14'],
+    ['WINDOW', 'L2'],
+  ])('a failure of %s shrinks to few steps, which still break %s', (bug, rule) => {
+    const { plan, result } = find(BUGS.find(({ id }) => id === bug));
     const shrunk = lab.shrinkRun(plan, result, {
       own: undefined,
       origin: { scenario: 'steps', seed: plan.seed },
@@ -53,7 +58,7 @@ describe('with a planted bug', () => {
     });
     expect(shrunk.plan.schedule.length).toBeLessThanOrEqual(40);
     const { scenario } = parseScenario(shrunk.artifacts.scenario);
-    expect(lab.run(scenarioToPlan(scenario, shrunk.plan.seed)).rule).toBe('S14');
+    expect(lab.run(scenarioToPlan(scenario, shrunk.plan.seed)).rule).toBe(rule);
   });
 });
 

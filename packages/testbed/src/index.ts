@@ -136,6 +136,7 @@ export {
 } from './run-folder/write.ts';
 export { type FileProblem, parseScenario, type ScenarioFile } from './scenario-file.ts';
 export { findScenarios, loadScenario, RACES } from './scenarios.ts';
+export { seedOfShrunk } from './shrink/artifacts.ts';
 export { type ShrinkInWorkerOptions, shrinkInWorker } from './shrink/shrink-in-worker.ts';
 export {
   type ShrinkRunOptions,

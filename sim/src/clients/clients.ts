@@ -91,7 +91,8 @@ export class Clients extends Invocations implements ClientHandlers {
     world.network.onClientLoss = (message, loss) =>
       this.#lost(message as Submission | Submitted, loss);
     world.network.sizeOfClientMessage = (message) => sizeOf(message as Submission | Submitted);
-    const active = kind !== 'none' && rate > 0;
+    // A schedule has its requests as steps.
+    const active = kind !== 'none' && rate > 0 && world.plan.schedule === undefined;
     this.#pace = new Pace(world, clients, active ? rate : 0);
     this.#callers =
       callers ?? world.randomness.draw('client', 0).pick('callers', [1, 1, 2, clients]);

@@ -55,6 +55,12 @@ export interface ClientHandlers {
   arriving?(client: number, part: Part): void;
 }
 
+/** Keeps messages and the work of disks until the steps of a schedule ask for them. */
+export interface EventHolder<P> {
+  holdMessage(flight: Flight): void;
+  holdDiskWork(member: P, action: () => void): void;
+}
+
 export interface EngineOptions {
   readonly plan: Plan;
   readonly wire: Wire;
@@ -92,6 +98,8 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
   readonly choices: ChoiceLog;
   observers = new Observers([]);
   clients: ClientHandlers | null = null;
+  /** Called at the start of each event, with the arguments of `executed`. */
+  onEvent: ((kind: number, a: number, b: number, ordinal: number) => void) | null = null;
   /** The process whose code is running. Errors are attributed to it. */
   acting: P | null = null;
   /**
@@ -116,6 +124,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
   readonly #limits: Plan['limits'];
   readonly #digestRange: EngineOptions['digests'];
   readonly #queue = new EventQueue();
+  #holder: EventHolder<P> | null = null;
   #watchers: (() => boolean)[] = [];
   #instant: Micros = -1;
   #atInstant = 0;
@@ -151,17 +160,31 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
 
   // --- scheduling
 
+  /**
+   * While there is a holder, nothing happens by itself: it gets all messages and the work of disks,
+   * and ticks and deferred actions are dropped. So the members need `rearm` afterwards.
+   */
+  hold(holder: EventHolder<P> | null): void {
+    this.#holder = holder;
+    this.network.isBypassed = holder !== null;
+  }
+  get isHeld(): boolean {
+    return this.#holder !== null;
+  }
+
   launch(flight: Flight, at: Micros): void {
-    this.#queue.push(at, FLIGHT, 0, 0, flight);
+    if (this.#holder === null) this.#queue.push(at, FLIGHT, 0, 0, flight);
+    else this.#holder.holdMessage(flight);
   }
   scheduleTick(member: P, at: Micros): void {
-    this.#queue.push(at, TICK, member.id, member.tickGeneration, null);
+    if (this.#holder === null) this.#queue.push(at, TICK, member.id, member.tickGeneration, null);
   }
   scheduleDrain(member: P, at: Micros): void {
     this.#queue.push(at, DRAIN, member.id, member.epoch, null);
   }
   scheduleDisk(member: P, delay: Micros, action: () => void): void {
-    this.#queue.push(this.now + Math.max(0, delay), DISK, member.id, member.epoch, action);
+    if (this.#holder !== null) this.#holder.holdDiskWork(member, action);
+    else this.#queue.push(this.now + Math.max(0, delay), DISK, member.id, member.epoch, action);
   }
   /**
    * Ends all operations of the member's disk within `latency`, since a healed disk must not have
@@ -175,6 +198,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
   }
   /** Runs `action` as an event after `delay`; cancelled when the safety phase ends. */
   defer(delay: Micros, kind: number, id: number, action: () => void): void {
+    if (this.#holder !== null) return;
     const deferred: Deferred = { kind, id, action, by: this.choices.events - 1 };
     this.#queue.push(this.now + Math.max(0, delay), LATER, 0, this.faultEpoch, deferred);
   }
@@ -220,6 +244,22 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
     }
   }
 
+  /**
+   * Executes a step of a schedule, and the events that follow from it at once. Returns the result
+   * of `action`, or true if a process has stopped in it.
+   */
+  step(action: () => boolean): boolean {
+    let isPerformed = true;
+    try {
+      isPerformed = action();
+    } catch (thrown) {
+      this.memberFailed(thrown);
+    }
+    while (this.#holder !== null && this.#queue.nextTime <= this.now)
+      this.advance({ until: this.now, isMet: null });
+    return isPerformed;
+  }
+
   #advance({ until, isMet }: Wait): boolean | null {
     const queue = this.#queue;
     const limit = Math.min(until, this.timeLimit);
@@ -248,7 +288,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
         return;
       case DISK: {
         const member = this.member(a);
-        if (member.epoch === b) this.#runDisk(member, item as () => void);
+        if (member.epoch === b) this.runDisk(member, item as () => void);
         return;
       }
       case COMPLETION: {
@@ -310,23 +350,26 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
       this.member(to).input(EventKind.Arriving, from, bytes, part);
   }
 
-  #runDisk(member: P, action: () => void): void {
+  /** Runs an action of a member's disk. Returns whether that has completed an operation. */
+  runDisk(member: P, action: () => void): boolean {
     const { epoch } = member;
     this.acting = member;
     this.#inDisk = true;
     action();
     this.#inDisk = false;
     this.acting = null;
-    if (this.#completions.length === 0) return;
+    if (this.#completions.length === 0) return false;
 
-    const completions = this.#completions;
+    // In a schedule the last one is reported first. Saved schedules rely on that order.
+    const completions = this.#holder === null ? this.#completions : this.#completions.reverse();
     this.#completions = [];
     for (let n = 0; n < completions.length; n += 1) {
       const { kind, ordinal, item } = completions[n]!;
       // The first input may have caused a crash.
-      if (member.epoch !== epoch || !member.isRunning) return;
+      if (member.epoch !== epoch || !member.isRunning) break;
       member.input(kind, member.id, ordinal, item);
     }
+    return true;
   }
 
   /** Handles errors of processes, and passes on those of the simulator. */
@@ -348,6 +391,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
   executed(kind: number, a: number, b: number, ordinal: number): void {
     if (this.choices.add(kind, this.now, a, b, ordinal)) this.#checkpoint();
     if (this.#digestRange !== undefined) this.#noteDigest(this.#digestRange);
+    this.onEvent?.(kind, a, b, ordinal);
     const { maxEvents, livelock } = this.#limits;
     if (this.now !== this.#instant) {
       this.#instant = this.now;

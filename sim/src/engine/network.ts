@@ -24,6 +24,7 @@ import { raftWire, type Wire } from './wire.ts';
 
 /** Receives the events that a trace shows. */
 export interface NetworkTrace {
+  /** `arrival` is Infinity if the steps of a schedule decide it. */
   onSend(flight: Flight, arrival: Micros): void;
   onLost(flight: Flight, loss: Loss): void;
   /** Called when a message leaves a bandwidth-limited link's queue, with its final arrival time. */
@@ -100,7 +101,7 @@ export class Network {
   }
 
   /** The name of a flight's type. */
-  typeOf({ type }: Flight): string {
+  typeOf({ type }: Pick<Flight, 'type'>): string {
     return this.#wire.types[type]!;
   }
 
@@ -180,6 +181,7 @@ export class Network {
     const key = flight.key;
     this.counts.sent += 1;
     if (this.isBypassed) {
+      this.trace?.onSend(flight, link.to < CLIENT_BASE ? Infinity : this.#host.now);
       this.#host.launch(flight, this.#host.now);
       return;
     }
@@ -433,6 +435,8 @@ export class Network {
   }
 
   recycle(flight: Flight): void {
+    // The host may deliver the same message again.
+    if (this.isBypassed) return;
     flight.link = null;
     flight.message = null;
     flight.bytes = null;
@@ -517,10 +521,4 @@ export function once(action: () => void): () => void {
     done = true;
     action();
   };
-}
-
-/** Observes the messages of a schedule as they are sent and dropped. */
-export interface Mail {
-  onPosted(message: MemberMessage, ordinal: number): void;
-  onDropped(message: MemberMessage, ordinal: number): void;
 }

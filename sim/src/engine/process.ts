@@ -17,10 +17,7 @@ import { endpointRef, type Flight } from './link.ts';
 import type { Network } from './network.ts';
 import { groupFrom, isRequest, sortForTurn, type Waiting } from './turn.ts';
 
-/**
- * The functions of the simulated world that a process needs: a world with time (engine.ts), or one
- * without (steps/).
- */
+/** The functions of the engine that a process needs. */
 export interface ProcessWorld {
   readonly now: Micros;
   /** The process whose code is running. */

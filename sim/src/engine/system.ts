@@ -1,6 +1,6 @@
 /**
- * The interface between a run and the system under test: a Raft cluster, the same without time, or
- * a user's protocol.
+ * The interface between a run and the system under test: a Raft cluster, the same with a schedule,
+ * or a user's protocol.
  */
 
 import type { Operation } from '../../../packages/check/src/index.ts';

@@ -4,7 +4,7 @@
  */
 import type { Effects, MemberId, Persist } from '../../../packages/core/src/index.ts';
 import { formatEntries, formatMessage } from '../raft/trace.ts';
-import type { ScheduleStep } from '../steps/step.ts';
+import type { ScheduleStep } from '../schedule/step.ts';
 import type { Exploration, Found } from './exploration.ts';
 import { formatLog } from './logs.ts';
 import type { Input, MemberState, Result } from './member-state.ts';
@@ -87,7 +87,7 @@ function stepsOf(move: Move, message: InFlight | undefined, ordinals: Ordinals):
     case 'duplicate': {
       const { from, to, type } = message!.message;
       const ordinal = ordinals.ordinalOf(message!, move.kind === 'duplicate');
-      return [{ step: move.kind, from: name(from), to: name(to), type, ordinal }];
+      return [{ step: move.kind, from: name(from), member: name(to), type, ordinal }];
     }
     case 'crash':
       return [

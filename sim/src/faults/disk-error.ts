@@ -27,7 +27,7 @@ export const diskError = defineFault({
   group: 'disk',
   needs: ['files'],
   needsWith: { read: ['members'] },
-  steps: ['read-error', 'write-error'],
+  steps: ['write-error', 'read-error'],
   summary: 'the next read or write of a disk fails (EIO)',
   schema,
   main: 'target',

@@ -364,8 +364,8 @@ export interface Plan {
     readonly livelock: number;
   };
   /**
-   * Steps (steps/step.ts) that are executed one after another, without time, faults, clients or
-   * network.
+   * Steps (schedule/step.ts) that are executed one after another, in place of the plan's faults and
+   * workload.
    */
   readonly schedule?: readonly string[];
   /**

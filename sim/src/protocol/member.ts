@@ -79,7 +79,6 @@ type MemberWorld = ProcessWorld &
     | 'protocol'
     | 'ran'
     | 'reached'
-    | 'recycle'
     | 'roster'
     | 'scheduleDisk'
     | 'uses'
@@ -211,7 +210,7 @@ export class SimProtocolMember extends Process implements MemberView {
       case EventKind.Deliver: {
         const flight = item as Flight;
         const message = asReceived(flight.message as ProtocolMessage);
-        this.#world.recycle(flight);
+        this.#world.network.recycle(flight);
         this.#step(
           { type: 'Receive', at, from: this.#world.names[from - 1]!, message },
           flight.ordinal,
@@ -221,7 +220,7 @@ export class SimProtocolMember extends Process implements MemberView {
       case EventKind.ClientRequest: {
         const flight = item as Flight;
         const submission = flight.message as Submission;
-        this.#world.recycle(flight);
+        this.#world.network.recycle(flight);
         this.#step({ type: 'Request', at, request: this.#open(submission) });
         return;
       }

@@ -16,6 +16,8 @@ import {
 import type { Phase, System, Wait } from '../engine/system.ts';
 import type { Observer } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
+import { parseSchedule } from '../schedule/parse.ts';
+import type { StepSource } from '../schedule/player.ts';
 import { Text } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
 import { assertClocksBounded } from './assumptions.ts';
@@ -28,9 +30,7 @@ import { validateProtocol } from './options.ts';
 import { type Protocol, RECOVERS, WRITES } from './protocol.ts';
 import { sizesOf } from './roster.ts';
 import { assertHolds } from './rules.ts';
-import { SchedulePlayer, type StepSource } from './schedule/player.ts';
-import { parseProtocolStep } from './schedule/step.ts';
-import { ScheduledWorld } from './schedule/world.ts';
+import { ProtocolPlayer } from './schedule/player.ts';
 import { ProtocolTrace } from './trace.ts';
 import { ProtocolWorld } from './world.ts';
 import { assertFaultFits } from './written-faults.ts';
@@ -59,7 +59,7 @@ export class ProtocolSystem implements System {
   readonly clients: ProtocolClients;
   readonly trace: ProtocolTrace | null;
   /** Executes the steps, if the plan has a schedule. */
-  readonly player: SchedulePlayer | undefined;
+  readonly player: ProtocolPlayer | undefined;
   readonly #protocol: Protocol;
   readonly #nemesis: ProtocolNemesis;
   readonly #setup: ProtocolSetup;
@@ -71,7 +71,7 @@ export class ProtocolSystem implements System {
     plan: Plan,
     given: Protocol,
     { record, rules, debugging = {} }: PlayOptions,
-    steps: StepSource | undefined = plan.schedule?.map((text) => parseProtocolStep(text)!),
+    steps: StepSource | undefined = plan.schedule && parseSchedule(plan.schedule, 'protocol'),
     setup?: ProtocolSetup,
   ) {
     const protocol = protocolFor(plan, given, setup !== undefined);
@@ -79,7 +79,7 @@ export class ProtocolSystem implements System {
     assertClocksBounded(protocol, plan);
     this.#protocol = protocol;
     this.#setup = setup ?? setupOf(protocol);
-    this.world = new (steps ? ScheduledWorld : ProtocolWorld)({
+    this.world = new ProtocolWorld({
       plan,
       protocol,
       keepChoices: record?.choices === true,
@@ -95,12 +95,9 @@ export class ProtocolSystem implements System {
     this.world.earlyObserver = this.trace;
     this.world.clients = this.clients;
     this.world.debugging = debugging;
-    const parts = {
-      world: this.world as ScheduledWorld,
-      nemesis: this.#nemesis,
-      clients: this.clients,
-    };
-    this.player = steps && new SchedulePlayer(parts, this.#setup.classes, steps);
+    const { classes } = this.#setup;
+    const parts = { world: this.world, nemesis: this.#nemesis, clients: this.clients, classes };
+    this.player = steps && new ProtocolPlayer(parts, steps);
   }
 
   start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void {
@@ -266,7 +263,11 @@ export class ProtocolSystem implements System {
       accepted,
       rejected: 0,
     });
-    const warnings = [...ignored.map(([, warning]) => warning), ...uses.warnings];
+    const warnings = [
+      ...ignored.map(([, warning]) => warning),
+      ...uses.warnings,
+      ...(this.player?.warnings ?? []),
+    ];
     return {
       handlers: [
         ...served.counts(this.clients.operations),

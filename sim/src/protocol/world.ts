@@ -6,7 +6,7 @@
 
 import type { Digest } from '../../../packages/codec/src/index.ts';
 import { Engine } from '../engine/engine.ts';
-import { endpointName, type Flight } from '../engine/link.ts';
+import { endpointName } from '../engine/link.ts';
 import { logLine, withConsole } from '../engine/log-lines.ts';
 import type { Debugging } from '../engine/result.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
@@ -129,14 +129,9 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
     this.checked({ type: 'crash', member: member.name });
   }
 
-  /** Releases the object of a delivered message, so that it can be reused. */
-  recycle(flight: Flight): void {
-    this.network.recycle(flight);
-  }
-
-  /** The status that rules see. */
+  /** The status that rules see. In a schedule, only a pause explains an overdue Tick. */
   statusOf(member: SimProtocolMember): SimProtocolMember['status'] {
-    return member.status;
+    return this.isHeld && member.deadline < member.clock() ? 'paused' : member.status;
   }
 
   mayGoDown(member: SimProtocolMember): boolean {

@@ -78,6 +78,8 @@ export type LivenessVerdict =
     }
   | { readonly outcome: 'inconclusive'; readonly reason: string };
 
+export const isLivenessRule = (rule: string): boolean => rule.startsWith('L') && rule !== 'LIN';
+
 export const LIVENESS_RULES: readonly RuleDefinition[] = [
   {
     id: 'L1',

@@ -126,7 +126,6 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   /** True if it runs the newest version from its next boot on. */
   isUpgraded = false;
   startedAt: Micros = 0;
-  /** Null in a world without time. */
   versions: Versions | null = null;
   readonly promises = new StoredPromises();
   /** By id: the boot of each peer that this member has last heard from. */

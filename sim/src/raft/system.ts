@@ -4,9 +4,6 @@ import type { MemberId } from '../../../packages/core/src/index.ts';
 import { unwrapped } from '../../../packages/replica/src/index.ts';
 import { Clients } from '../clients/clients.ts';
 import { hasBandwidth } from '../clients/flows.ts';
-import { createByteDisk } from '../disk/byte.ts';
-import { createObjectDisk } from '../disk/object.ts';
-import { LINK_TYPES } from '../engine/link.ts';
 import { type PlayOptions, rangeOf } from '../engine/result.ts';
 import { inconclusive, outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';
 import type { Phase, System, Wait } from '../engine/system.ts';
@@ -40,7 +37,7 @@ import { OverloadRules } from './checkers/overload-rules.ts';
 import { SlowLinkRules } from './checkers/slow-link-rules.ts';
 import { Drill } from './drill/drill.ts';
 import { WorkBounds } from './drill/work.ts';
-import { livenessPhase } from './liveness.ts';
+import { isLivenessRule, livenessPhase } from './liveness.ts';
 import { LivenessImpossible } from './liveness-core.ts';
 import { Nemesis } from './nemesis.ts';
 import { REPLAYED_ROLLOUT, Rollout, TABLES_ROLLOUT } from './rollout.ts';
@@ -107,7 +104,6 @@ export class RaftSystem implements System {
     this.world = new World({
       plan,
       machine: this.#subject.machine,
-      disk: plan.bytes ? createByteDisk : createObjectDisk,
       keepChoices: record?.choices === true,
       digests: record?.digests,
     });
@@ -255,7 +251,7 @@ export class RaftSystem implements System {
   }
 
   outcomeOfError(thrown: unknown): RunOutcome {
-    const outcome = outcomeOfError(thrown, (rule) => rule.startsWith('L') && rule !== 'LIN');
+    const outcome = outcomeOfError(thrown, isLivenessRule);
     // If a state machine class has failed, look up the operation's name in the clients' history.
     // The stack cannot tell it, since such a class handles all commands in one method.
     const { cause } = Object(thrown) as Error;
@@ -273,11 +269,6 @@ export class RaftSystem implements System {
   }
 
   counts(): ReturnType<System['counts']> {
-    const { delivered } = this.world.network;
-    const messages: Record<string, number> = {};
-    LINK_TYPES.forEach((type, number) => {
-      if (!type.startsWith('Client')) messages[type] = delivered[number]!;
-    });
     const { handlers, warnings = [] } = this.#run?.observed() ?? {};
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
@@ -291,7 +282,7 @@ export class RaftSystem implements System {
         ...(this.#steady && { L10: this.#steady.checks }),
         LIN: this.#checked,
       },
-      messages,
+      messages: this.world.deliveredByType(),
       sometimes: { ...this.#rulebook.sometimes(), ...this.#ofLargeState, ...this.#run?.counts },
       ...(handlers !== undefined && { handlers }),
       ...(warnings.length > 0 && { warnings }),

@@ -104,8 +104,9 @@ export class Trace implements Observer, NetworkTrace {
   }
 
   onSend(flight: Flight, arrival: Micros): void {
-    if (this.#on)
-      this.#log(`  ${formatFlight(flight)} arrives t=${seconds(arrival)}${linkWaitText(flight)}`);
+    if (!this.#on) return;
+    const fate = arrival === Infinity ? 'is sent' : `arrives t=${seconds(arrival)}`;
+    this.#log(`  ${formatFlight(flight)} ${fate}${linkWaitText(flight)}`);
   }
   onLost(flight: Flight, loss: Loss): void {
     if (this.#on) this.#log(`  ${formatFlight(flight)} is lost: ${loss}`);

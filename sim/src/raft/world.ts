@@ -6,8 +6,10 @@
 
 import type { Configuration, Entry, Index, MemberId } from '../../../packages/core/src/index.ts';
 import type { ClientReply, Replica, StateMachine } from '../../../packages/replica/src/index.ts';
-import type { Disk, DiskOptions } from '../disk/disk.ts';
+import { createByteDisk } from '../disk/byte.ts';
+import { createObjectDisk } from '../disk/object.ts';
 import { Engine } from '../engine/engine.ts';
+import { LINK_TYPES } from '../engine/link.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { raftWire } from '../engine/wire.ts';
 import { Atlas } from '../faults/atlas.ts';
@@ -23,7 +25,6 @@ import { RowVerifier } from './row-verifier.ts';
 export interface WorldOptions {
   readonly plan: Plan;
   readonly machine: () => StateMachine;
-  readonly disk: (options: DiskOptions) => Disk;
   readonly keepChoices: boolean;
   /** The range of events after which state digests are recorded; see EngineOptions. */
   readonly digests?: readonly [number, number] | undefined;
@@ -39,11 +40,11 @@ export class World extends Engine<SimMember> implements WorldView {
   committedConfigurationIndex: Index = 0;
   #requestId = 0;
 
-  constructor({ plan, machine, disk, keepChoices, digests }: WorldOptions) {
+  constructor({ plan, machine, keepChoices, digests }: WorldOptions) {
     super({ plan, wire: raftWire(), keepChoices, digests });
     this.network.deliversParts = true;
     this.atlas = new Atlas(this);
-    this.roster = new Roster(this, machine, disk);
+    this.roster = new Roster(this, machine, plan.bytes ? createByteDisk : createObjectDisk);
     this.committedConfiguration = this.roster.bootstrap;
   }
 
@@ -64,6 +65,15 @@ export class World extends Engine<SimMember> implements WorldView {
 
   member(id: MemberId): SimMember {
     return this.roster.member(id);
+  }
+
+  /** How many messages of each type have arrived at a member from another. */
+  deliveredByType(): Record<string, number> {
+    const counts: Record<string, number> = {};
+    LINK_TYPES.forEach((type, number) => {
+      if (!type.startsWith('Client')) counts[type] = this.network.delivered[number]!;
+    });
+    return counts;
   }
 
   nextRequestId(): number {

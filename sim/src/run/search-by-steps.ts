@@ -10,16 +10,18 @@ import type { HandlerCount, MissedFault, PlayOptions, RunResult } from '../engin
 import { inconclusive, PASS } from '../engine/stop-reason.ts';
 import type { System } from '../engine/system.ts';
 import type { Plan } from '../plan/plan.ts';
+import { everySetting } from '../plan/settings.ts';
 import { type Protocol, RECOVERS } from '../protocol/protocol.ts';
-import { formatProtocolStep } from '../protocol/schedule/step.ts';
 import { isSearchable, type Permissions, permissionsOf } from '../protocol/search/assumptions.ts';
 import { NoStepForOperation } from '../protocol/search/clients.ts';
 import { ProtocolTarget } from '../protocol/search/target.ts';
 import { type ProtocolSetup, ProtocolSystem, setupOf } from '../protocol/system.ts';
+import { healedLimitsForAll } from '../raft/timing.ts';
 import { withSchedule } from '../scenario/plan-schedule.ts';
+import { formatStep } from '../schedule/step.ts';
 import { takeSteps } from '../search/search.ts';
+import { withDuplicates } from '../steps/player.ts';
 import { ClusterTarget } from '../steps/search-target.ts';
-import { formatStep, type ScheduleStep } from '../steps/step.ts';
 import { StepsSystem } from '../steps/system.ts';
 import { expandSeed, Randomness, type Stream } from '../time/random.ts';
 import { identityText } from '../violations/identity.ts';
@@ -71,7 +73,7 @@ export function searchBySteps(
   do {
     last = shared
       ? shortRun(one, own, options, shared)
-      : shortClusterRun(one, options, stream, play);
+      : shortClusterRun(one, options, { stream, play, isFirst: passed.length === 0 });
     if (last === null)
       return `${NOT_SEARCHED} an operation has an input that is not JSON, or a space in its name`;
     eventsLeft -= last.result.events;
@@ -121,19 +123,29 @@ interface ShortRun {
 function shortClusterRun(
   plan: Plan,
   { rules, machine }: PlayOptions,
-  stream: Stream,
-  play: Play,
+  { stream, play, isFirst }: { stream: Stream; play: Play; isFirst: boolean },
 ): ShortRun {
   const draw = new StreamDraw(stream);
-  const steps: ScheduleStep[] = [];
+  // With some timeouts no leader can last, so recovery cannot be demanded.
+  const canRecover = healedLimitsForAll(everySetting(plan)) !== null;
+  let system: StepsSystem | undefined;
+  const choose = (): void => {
+    const target = new ClusterTarget(system!, draw);
+    takeSteps(target, draw, draw.pick(CLUSTER.steps));
+    // A seed in which no operation succeeds would be inconclusive.
+    const needsSuccess = isFirst && system!.clients.counts.acknowledged === 0;
+    if (canRecover && (needsSuccess || draw.chance(HEALED))) target.heal();
+  };
   const create = (): System => {
-    const options = { ...(rules && { rules }), ...(machine && { machine }) };
-    const system = new StepsSystem(plan, options, () =>
-      takeSteps(new ClusterTarget(system, draw, steps), draw, draw.pick(CLUSTER.steps)),
+    system = new StepsSystem(
+      plan,
+      { ...(rules && { rules }), ...(machine && { machine }) },
+      choose,
     );
     return system;
   };
-  return { result: play(plan, {}, create), schedule: () => steps.map(formatStep) };
+  const schedule = (): string[] => withDuplicates(system?.player.performed ?? []).map(formatStep);
+  return { result: play(plan, {}, create), schedule };
 }
 
 function shortRun(
@@ -173,7 +185,7 @@ function shortRun(
   };
   const result = play(plan, {}, create);
   // `system` is unset if creating it failed because the protocol's definition is invalid.
-  const schedule = (): string[] => system?.player?.performed.map(formatProtocolStep) ?? [];
+  const schedule = (): string[] => system?.player?.performed.map(formatStep) ?? [];
   if (result.rule === RECOVERS && !mustRecover)
     return { result: { ...result, ...PASS }, schedule: () => schedule().slice(0, -1) };
   if (result.verdict !== 'pass') return hasSteps ? { result, schedule } : null;

@@ -4,13 +4,13 @@
  */
 
 import { nearest } from '../../../packages/basics/src/index.ts';
-import { PEER_TYPES } from '../engine/link.ts';
+import { LINK_TYPES, PEER_TYPES } from '../engine/link.ts';
 import { refusalOf } from '../engine/needs.ts';
 import { faultNamed } from '../faults/index.ts';
 import { BARE_CORES } from '../faults/offers.ts';
 import { MEMBER_NAME, TRIGGER_WORDS } from '../faults/target.ts';
-import { EXPECTED_PROTOCOL_STEP, parseProtocolStep } from '../protocol/schedule/step.ts';
-import { EXPECTED_STEP, parseStep } from '../steps/parse.ts';
+import { expectedStep, parseSchedule, parseStep } from '../schedule/parse.ts';
+import { membersIn } from '../schedule/step.ts';
 import { DEFAULTS, endOfFaults } from './defaults.ts';
 import { takesDuration } from './expand-faults.ts';
 import type { FaultLine } from './fault-line.ts';
@@ -310,17 +310,14 @@ function checkCalls({ calls, faults, swarm, schedule, races }: Scenario): Proble
 /** A schedule defines everything that happens, and only to existing members. */
 function checkSchedule({ schedule, faults, swarm, cluster, workload }: Scenario): Problem[] {
   if (schedule === undefined) return [];
-  const isOfProtocol = workload.kind === 'protocol';
+  const of = workload.kind === 'protocol' ? 'protocol' : 'raft';
   const invalid = schedule.flatMap((text, index) => {
-    if ((isOfProtocol ? parseProtocolStep : parseStep)(text) !== null) return [];
+    if (parseStep(text, of) !== null) return [];
     const hint =
-      parseProtocolStep(text) === null
+      parseStep(text, 'protocol') === null
         ? ''
         : '. The steps of your own protocol need workload: { kind: protocol }';
-    return problem(
-      ['schedule', index],
-      isOfProtocol ? EXPECTED_PROTOCOL_STEP : EXPECTED_STEP + hint,
-    );
+    return problem(['schedule', index], expectedStep(of) + hint);
   });
   if (invalid.length > 0) return invalid;
   if (faults.length > 0)
@@ -331,16 +328,22 @@ function checkSchedule({ schedule, faults, swarm, cluster, workload }: Scenario)
     return [
       problem(['swarm'], 'a scenario with a schedule draws nothing from the seed; remove swarm'),
     ];
-  const heal = isOfProtocol ? schedule.slice(0, -1).indexOf('heal') : -1;
+  const heal = schedule.slice(0, -1).indexOf('heal');
   if (heal >= 0)
     return [problem(['schedule', heal], 'heal must be the last step; remove the steps after it')];
   // Only the protocol knows its members.
-  if (isOfProtocol) return [];
+  if (of === 'protocol') return [];
   let count = (cluster.voters ?? DEFAULTS.voters) + (cluster.learners ?? 0);
-  return schedule.flatMap((step, index) => {
-    if (step === `spawn n${count + 1}`) count += 1;
+  const types: readonly string[] = LINK_TYPES.filter((type) => !type.startsWith('Client'));
+  return parseSchedule(schedule, of).flatMap((step, index) => {
+    if (step.step === 'spawn' && step.member === `n${count + 1}`) count += 1;
+    if ('type' in step && !types.includes(step.type))
+      return problem(
+        ['schedule', index],
+        `Raft has no message ${step.type}; use one of ${types.join(', ')}. The steps of your own protocol need workload: { kind: protocol }`,
+      );
     const known = memberNames(count);
-    const unknown = (step.match(/\bn[0-9]+\b/g) ?? []).find((name) => !known.includes(name));
+    const unknown = membersIn(step).find((name) => !known.includes(name));
     if (unknown === undefined) return [];
     const message = `there is no member ${unknown}; this cluster has ${known.join(', ')}`;
     return [problem(['schedule', index], message)];

@@ -2,39 +2,17 @@
 
 import type { Protocol } from '../protocol/protocol.ts';
 import { roleOf, rosterOf, sizesOf } from '../protocol/roster.ts';
-import type { ProtocolStep } from '../protocol/schedule/step.ts';
 import { derived } from '../scenario/plan-common.ts';
-import type { Removal, Schedule } from './shrink-steps.ts';
+import type { ScheduleStep } from '../schedule/step.ts';
+import { renamed, type Schedule } from './shrink-steps.ts';
 
-export type ProtocolSchedule = Schedule<ProtocolStep>;
-type Steps = readonly ProtocolStep[];
+type Steps = readonly ScheduleStep[];
 
 /** The edits that have many candidates are tried only on schedules up to this length. */
 const FEW_STEPS = 60;
 
-/** The kind of a step, its members, its type of message, its client and its operation. */
-export function groupsOf(one: ProtocolStep): string[] {
-  if (!('member' in one)) return [one.step];
-  const groups = [one.step, one.member, `${one.step} ${one.member}`];
-  if (one.step === 'deliver')
-    groups.push(`type ${one.type}`, `link ${[one.from, one.member].sort().join()}`);
-  if (one.step === 'request') groups.push(`client ${one.client}`, `f ${one.f}`);
-  return groups;
-}
-
-/** Removes steps of one kind. It goes by their ids, since playing drops other steps too. */
-export function removalOf(mayGo: (step: ProtocolStep) => boolean): Removal<ProtocolStep> {
-  return ({ steps }) => ({
-    numbers: steps.filter(mayGo).map(({ id }) => id!),
-    keep(ids, current) {
-      const kept = new Set(ids);
-      return current.filter((step) => kept.has(step.id!) || !mayGo(step));
-    },
-  });
-}
-
 /** Rounds all waits up to tenths of a second, or else to milliseconds. */
-export function* roundedWaits({ plan, steps }: ProtocolSchedule): Generator<ProtocolSchedule> {
+export function* roundedWaits({ plan, steps }: Schedule): Generator<Schedule> {
   for (const unit of [100_000, 1_000]) {
     const rounded = steps.map((one) =>
       one.step === 'wait' ? { ...one, micros: Math.ceil(one.micros / unit) * unit } : one,
@@ -44,7 +22,7 @@ export function* roundedWaits({ plan, steps }: ProtocolSchedule): Generator<Prot
 }
 
 export function joinWaits(steps: Steps): Steps {
-  const joined: ProtocolStep[] = [];
+  const joined: ScheduleStep[] = [];
   for (const step of steps) {
     const last = joined.at(-1);
     if (step.step !== 'wait' || last?.step !== 'wait') joined.push(step);
@@ -76,7 +54,7 @@ export function renumbered(steps: Steps): Steps {
 }
 
 /** A later `stall` needs fewer `persisted`, and a wait can join its neighbour. */
-export function* moves({ plan, steps }: ProtocolSchedule): Generator<ProtocolSchedule> {
+export function* moves({ plan, steps }: Schedule): Generator<Schedule> {
   for (const [from, step] of steps.entries()) {
     const others = steps.toSpliced(from, 1);
     const places = [...others.keys()].filter((at) => {
@@ -97,7 +75,7 @@ export function* moves({ plan, steps }: ProtocolSchedule): Generator<ProtocolSch
 }
 
 /** Steps often depend on each other, as two rounds of an election do, and go only together. */
-export function* pairsAndRanges({ plan, steps }: ProtocolSchedule): Generator<ProtocolSchedule> {
+export function* pairsAndRanges({ plan, steps }: Schedule): Generator<Schedule> {
   if (steps.length > FEW_STEPS) return;
   for (let first = 0; first < steps.length; first += 1) {
     for (let last = steps.length - 1; last > first; last -= 1) {
@@ -110,8 +88,8 @@ export function* pairsAndRanges({ plan, steps }: ProtocolSchedule): Generator<Pr
 /** Yields smaller clusters that keep the busiest members, or nearly so. */
 export function* smallerClusters(
   protocol: Protocol,
-  { plan: whole, steps }: ProtocolSchedule,
-): Generator<ProtocolSchedule> {
+  { plan: whole, steps }: Schedule,
+): Generator<Schedule> {
   const size = whole.members.length;
   const roster = rosterOf(protocol, size);
   const work = roster.members.map(
@@ -132,7 +110,7 @@ export function* smallerClusters(
         name: `n${position + 1}`,
       }));
       const plan = derived({ ...whole, members: staying });
-      yield { plan, steps: steps.flatMap((step) => renamed(step, names)) };
+      yield { plan, steps: renamed(steps, names) };
       if (steps.length > FEW_STEPS || gone.length > 2 || smaller > 5 || protocol.roles) continue;
       // The members that stay may also take over the steps of those that go.
       for (const first of members) {
@@ -141,7 +119,7 @@ export function* smallerClusters(
             (at, n) => [roster.members[at]!, n === 0 ? first : second] as const,
           );
           const all = new Map([...names, ...heirs]);
-          yield { plan, steps: steps.flatMap((step) => renamed(step, all)) };
+          yield { plan, steps: renamed(steps, all) };
         }
       }
     }
@@ -158,13 +136,4 @@ function subsets(items: readonly number[], size: number): number[][] {
     found.push(...subsets(items.slice(at + 1), size - 1).map((rest) => [items[at]!, ...rest]));
   }
   return found;
-}
-
-function renamed(step: ProtocolStep, names: ReadonlyMap<string, string>): Steps {
-  if (!('member' in step)) return [step];
-  const member = names.get(step.member);
-  if (member === undefined) return [];
-  if (step.step !== 'deliver') return [{ ...step, member }];
-  const from = names.get(step.from);
-  return from === undefined ? [] : [{ ...step, member, from }];
 }

@@ -63,7 +63,6 @@ export function sameFailureAs(
   return (plan, atMost) => {
     const maxEvents = Math.min(plan.limits.maxEvents, atMost);
     const limited = { ...plan, limits: { ...plan.limits, maxEvents } };
-    // `maxEvents` ends the run of a plan, and `stopAt` that of a schedule.
     const result = run(limited, { ...options, stopAt: maxEvents + 1 });
 
     const { events, simulatedMicros, check, subject } = result;

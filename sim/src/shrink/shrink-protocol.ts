@@ -7,28 +7,26 @@ import type { Plan } from '../plan/plan.ts';
 import type { Invocation } from '../protocol/early-observer.ts';
 import { classesFor } from '../protocol/fault-classes.ts';
 import type { Protocol } from '../protocol/protocol.ts';
-import { formatProtocolStep, hasText, type ProtocolStep } from '../protocol/schedule/step.ts';
 import { ProtocolSystem } from '../protocol/system.ts';
 import { Run } from '../run/run.ts';
 import { withSchedule } from '../scenario/plan-schedule.ts';
+import { hasText } from '../schedule/parse.ts';
 import { setRunTraps } from '../time/ambient.ts';
 import { isSame } from '../values/compare.ts';
 import {
-  groupsOf,
   joinWaits,
   moves,
-  type ProtocolSchedule,
   pairsAndRanges,
-  removalOf,
   renumbered,
   roundedWaits,
   smallerClusters,
 } from './protocol-edits.ts';
-import { protocolStepsOf } from './protocol-steps-of-run.ts';
+import { protocolStepsOf } from './protocol-recorder.ts';
 import { type Failure, isFailure } from './same-failure.ts';
 import type { ShrinkBudget } from './shrink-plan.ts';
 import {
   planEdit,
+  type Schedule,
   type ScheduleShrink,
   type StepModel,
   shrinkSteps,
@@ -53,7 +51,7 @@ export function shrinkProtocol(
   }
 }
 
-function modelOf(given: Plan, protocol: Protocol, failure: Failure): StepModel<ProtocolStep> {
+function modelOf(given: Plan, protocol: Protocol, failure: Failure): StepModel {
   const clientsLearn = protocol.workload?.(0).learn !== undefined;
   /** The `lastAnswers` of the first schedule that failed. */
   let recorded: ReadonlyMap<number, unknown> | undefined;
@@ -71,7 +69,6 @@ function modelOf(given: Plan, protocol: Protocol, failure: Failure): StepModel<P
 
   return {
     starts: startsOf(given, protocol),
-    format: formatProtocolStep,
     play({ plan, steps }) {
       const system = new ProtocolSystem(plan, protocol, {}, steps);
       const result = new Run(plan, { own: protocol }, () => system).toEnd();
@@ -79,12 +76,11 @@ function modelOf(given: Plan, protocol: Protocol, failure: Failure): StepModel<P
       if (clientsLearn && !isPossible(system.clients.operations)) return null;
       return { steps: joinWaits(system.player!.performed), events: result.events };
     },
-    groupsOf,
     smallerClusters: (schedule) => smallerClusters(protocol, schedule),
     removals: [
-      removalOf(({ step }) => step === 'request'),
-      removalOf(({ step }) => step !== 'wait'),
-      removalOf(({ step }) => step === 'wait'),
+      ({ step }) => step === 'request',
+      ({ step }) => step !== 'wait',
+      ({ step }) => step === 'wait',
     ],
     moves,
     whenStuck: [pairsAndRanges],
@@ -107,11 +103,11 @@ function modelOf(given: Plan, protocol: Protocol, failure: Failure): StepModel<P
  * First lists every step of the run's fault-free end, so that those can be shrunk too. Only if that
  * does not fail, keeps the single step `heal`, which stands for all of them.
  */
-function* startsOf(given: Plan, protocol: Protocol): Generator<ProtocolSchedule> {
+function* startsOf(given: Plan, protocol: Protocol): Generator<Schedule> {
   const { search: _, ...plan } = withSchedule(given, []);
   for (const keepsHeal of [false, true]) {
     const steps = protocolStepsOf(given, protocol, keepsHeal);
-    if (steps.every(hasText)) yield { plan, steps };
+    if (steps.every((step) => hasText(step, 'protocol'))) yield { plan, steps };
   }
 }
 

@@ -1,64 +1,73 @@
 /**
- * Describes the steps of Raft to `shrink-steps.ts`. They have no times, so heartbeats, retries and
- * waiting can go. Failures that depend on time (liveness, leases) or on events without a step
- * cannot be recorded this way; then the plan is the result.
+ * Describes the steps of Raft to `shrink-steps.ts`. They need no times, so heartbeats, retries and
+ * waiting can go. If a failure depends on timing, or on an event without a step, the plan is the
+ * result.
  */
 
 import type { Plan } from '../plan/plan.ts';
+import { Run } from '../run/run.ts';
 import { CALM_RAFT, CALM_SNAPSHOT } from '../scenario/defaults.ts';
 import { derived } from '../scenario/plan-common.ts';
 import { withSchedule } from '../scenario/plan-schedule.ts';
-import { parseStep } from '../steps/parse.ts';
-import { formatStep, type ScheduleStep } from '../steps/step.ts';
+import { parseSchedule } from '../schedule/parse.ts';
+import type { ScheduleStep } from '../schedule/step.ts';
+import { withDuplicates } from '../steps/player.ts';
+import { StepsSystem } from '../steps/system.ts';
 import { isExpressible, seedEdits, withoutMember } from './edits.ts';
-import type { SameFailure } from './same-failure.ts';
-import { onlySteps, sendsOf } from './sends.ts';
+import { raftStepsOf } from './raft-recorder.ts';
+import { type Failure, isFailure } from './same-failure.ts';
 import type { ShrinkBudget } from './shrink-plan.ts';
 import {
   planEdit,
-  type Removal,
+  renamed,
   type Schedule,
   type ScheduleShrink,
   shrinkSteps,
   withExactClocks,
 } from './shrink-steps.ts';
-import { recordSchedule } from './steps-of-run.ts';
-
-type RaftSchedule = Schedule<ScheduleStep>;
 
 /** Shrinks a plan to a schedule. Returns null if its steps alone do not fail. */
 export function shrinkSchedule(
   given: Plan,
-  sameFailure: SameFailure,
+  failure: Failure,
   budget: ShrinkBudget,
 ): ScheduleShrink | null {
-  return shrinkSteps<ScheduleStep>(
+  return shrinkSteps(
     {
-      starts: startsOf(given),
-      format: formatStep,
+      starts: startsOf(given, failure),
       play({ plan, steps }) {
         if (!isExpressible(plan)) return null;
-        const failingRun = sameFailure({ ...plan, schedule: steps.map(formatStep) }, Infinity);
-        return failingRun && { steps, events: failingRun.events };
+        const system = new StepsSystem(plan, {}, steps);
+        const result = new Run(plan, {}, () => system).toEnd();
+        if (!isFailure(failure, result)) return null;
+        return { steps: withDuplicates(system.player.performed), events: result.events };
       },
-      groupsOf,
       smallerClusters,
-      removals: [plainRemoval, renumberingRemoval],
-      whenStuck: SETTING_RESETS.map(planEdit<ScheduleStep>),
+      removals: [() => true],
+      whenStuck: SETTING_RESETS.map(planEdit),
     },
     budget,
   );
+}
+
+/** If a run has failed after `heal`, that step stays only if no steps can stand for it. */
+function* startsOf(given: Plan, { verdict }: Failure): Generator<Schedule> {
+  const written = given.schedule && parseSchedule(given.schedule, 'raft');
+  const isHealed = written?.at(-1)?.step === 'heal';
+  if (!written || (isHealed && verdict !== 'liveness'))
+    yield* variantsOf(given, raftStepsOf(given));
+  if (written) yield* variantsOf(given, written);
 }
 
 /**
  * Yields schedules that may fail as the run did. A flipped bit is random, and disks hold slightly
  * different bytes without time, so several seeds are tried for real bytes.
  */
-function* startsOf(given: Plan): Generator<RaftSchedule> {
-  const { steps, timed } = recordSchedule(given);
+function* variantsOf(given: Plan, timed: readonly ScheduleStep[]): Generator<Schedule> {
+  const steps = timed.filter(({ step }) => step !== 'clock');
   const timeless = withSchedule(given, []);
-  for (const all of [steps, keeping(steps), timed, keeping(timed)])
-    yield { plan: derived(timeless), steps: all };
+  for (const all of [steps, timed, keeping(steps), keeping(timed)])
+    yield { plan: timeless, steps: all };
   if (!given.bytes) return;
   const whole = { ...timeless, bytes: true };
   const others = seedEdits(whole, 0, DISK_SEEDS).flatMap(({ apply }) => apply(whole) ?? []);
@@ -80,17 +89,11 @@ function tearing(steps: readonly ScheduleStep[]): readonly ScheduleStep[] {
   );
 }
 
-function groupsOf(step: ScheduleStep): string[] {
-  if ('ordinal' in step) return [step.from, step.to];
-  if ('client' in step) return [step.member, `client ${step.client}`];
-  return step.step === 'clock' ? ['clock', step.member] : [step.member];
-}
-
 /**
  * Yields the schedule without one member, or without two. Smaller clusters have smaller quorums, so
  * two members can often be removed together where one cannot.
  */
-function* smallerClusters(schedule: RaftSchedule): Generator<RaftSchedule> {
+function* smallerClusters(schedule: Schedule): Generator<Schedule> {
   for (let position = schedule.plan.members.length - 1; position >= 0; position -= 1) {
     const smaller = withoutMemberAt(schedule, position);
     if (smaller === null) continue;
@@ -103,29 +106,17 @@ function* smallerClusters(schedule: RaftSchedule): Generator<RaftSchedule> {
 }
 
 /** Removes a member and its steps. Members after it move down by one. */
-function withoutMemberAt(schedule: RaftSchedule, position: number): RaftSchedule | null {
+function withoutMemberAt(schedule: Schedule, position: number): Schedule | null {
   const plan = withoutMember(schedule.plan, position);
-  const gone = position + 1;
-  const steps = schedule.steps.map(formatStep).flatMap((text) => {
-    if (new RegExp(`\\bn${gone}\\b`).test(text)) return [];
-    const renamed = text.replaceAll(/\bn([1-9][0-9]*)\b/g, (name, number) =>
-      Number(number) > gone ? `n${Number(number) - 1}` : name,
-    );
-    return parseStep(renamed) ?? [];
-  });
+  // Members that steps have spawned count too.
+  const count = schedule.plan.members.length + schedule.steps.filter(isSpawn).length;
+  const all = Array.from({ length: count }, (_, at) => `n${at + 1}`);
+  const names = new Map(all.toSpliced(position, 1).map((name, at) => [name, all[at]!]));
+  const steps = renamed(schedule.steps, names);
   return plan === null || steps.length === 0 ? null : { plan: derived(plan), steps };
 }
 
-const plainRemoval: Removal<ScheduleStep> = ({ steps }) => ({
-  numbers: [...steps.keys()],
-  keep: (positions) => positions.map((position) => steps[position]!),
-});
-
-/** Removes steps together with the messages that they sent, and renumbers later messages. */
-const renumberingRemoval: Removal<ScheduleStep> = ({ plan, steps }) => {
-  const sends = sendsOf(plan, steps);
-  return { numbers: [...steps.keys()], keep: (positions) => onlySteps(steps, positions, sends) };
-};
+const isSpawn = ({ step }: ScheduleStep): boolean => step === 'spawn';
 
 /**
  * Settings that a schedule may not need. PreVote goes last, together with its messages, which are

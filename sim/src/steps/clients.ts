@@ -1,24 +1,20 @@
 /**
- * Clients in a world without time: each request is a step, each answer reaches its client
- * immediately, and there are no timeouts. Their history is checked like any other.
+ * The clients of a Raft schedule: each request is a step, each answer reaches its client at once,
+ * and there are no timeouts. After `heal`, ordinary clients add to the same history.
  */
 
 import type { ClientRequest } from '../../../packages/replica/src/index.ts';
 import type { Mutable } from '../clients/client.ts';
+import { Clients } from '../clients/clients.ts';
 import type { Submission, Submitted } from '../clients/connection.ts';
-import { Invocations } from '../clients/invocations.ts';
-import type { ClientOperation } from '../plan/observer.ts';
+import { CLIENT_BASE } from '../engine/link.ts';
 import type { SimMember } from '../raft/member.ts';
+import type { World } from '../raft/world.ts';
+import type { StepNamed, StoreStep } from '../schedule/step.ts';
+import { EventKind } from '../time/choices.ts';
 import type { Invocation } from '../workloads/history.ts';
 import { type Intent, kvSubject, type OperationAsk } from '../workloads/kv.ts';
-import type { ScheduleWorld } from './world.ts';
-
-/** The operation that a step requests. */
-export interface StepRequest {
-  readonly type: 'put' | 'get' | 'lease-get';
-  readonly key: string;
-  readonly ttl?: number;
-}
+import { freshWriteOf } from '../workloads/subject.ts';
 
 const MODES = { put: 'write', get: 'linearizable', 'lease-get': 'lease' } as const;
 
@@ -28,39 +24,41 @@ const ANONYMOUS = 0x7fff;
 interface ScheduledClient {
   sessionId: number;
   sequence: number;
-  readonly requests: Map<number, Submission>;
+  readonly requests: Map<number, Asked>;
 }
 
-export class ScheduleClients extends Invocations {
+type Asked = Pick<Submission, 'operation' | 'request'>;
+
+export class ScheduleClients extends Clients {
   readonly #clients = new Map<number, ScheduledClient>();
-  readonly #world: ScheduleWorld;
+  readonly #world: World;
+  /** The requests that steps have sent. */
+  readonly #sent = new Set<Submission>();
   #proposals = 0;
 
-  constructor(world: ScheduleWorld) {
-    super(world, kvSubject, 0);
+  constructor(world: World) {
+    super(world, { ...kvSubject, fresh: freshWriteOf(world.plan) });
     this.#world = world;
   }
 
-  openSession(client: number, timeout: number, member: SimMember): boolean {
-    const request = { type: 'OpenSession', timeout } as const;
-    this.#client(client);
-    return this.#send(member, this.#submission(client, null, request));
+  openSession({ client, timeout }: StepNamed<'session'>, member: SimMember): void {
+    this.#send(client, member, () => ({
+      operation: null,
+      request: { type: 'OpenSession', timeout },
+    }));
   }
 
-  propose(member: SimMember): boolean {
+  propose(member: SimMember): void {
     this.#proposals += 1;
-    return this.operate(ANONYMOUS, this.#proposals, { type: 'put', key: 'k0' }, member);
+    this.operate({ step: 'put', client: ANONYMOUS, operation: this.#proposals, key: 'k0' }, member);
   }
 
-  /** Sends an operation. A `number` that the client has used before resends that request. */
-  operate(index: number, number: number, request: StepRequest, member: SimMember): boolean {
-    if (member.replica === null) return false;
-    const client = this.#client(index);
-    const before = client.requests.get(number);
-    if (before !== undefined) return this.#send(member, before);
-    const submission = this.#invoke(index, client, request, member);
-    client.requests.set(number, submission);
-    return this.#send(member, submission);
+  /** Sends an operation. A number that the client has used before resends that request. */
+  operate(step: Omit<StoreStep, 'member'>, member: SimMember): void {
+    const { requests } = this.#client(step.client);
+    this.#send(step.client, member, () =>
+      requests.getOrInsertComputed(step.operation, () => this.#invoke(step, member)),
+    );
   }
 
   /**
@@ -73,11 +71,10 @@ export class ScheduleClients extends Invocations {
   }
 
   #invoke(
-    index: number,
-    client: ScheduledClient,
-    { type, key, ttl }: StepRequest,
+    { step: type, client: index, key, ttl }: Omit<StoreStep, 'member'>,
     member: SimMember,
-  ): Submission {
+  ): Asked {
+    const client = this.#client(index);
     const id = this.operations.length + 1;
     const readOnly = type !== 'put';
     const write = ttl === undefined ? 'put' : 'expire';
@@ -94,21 +91,21 @@ export class ScheduleClients extends Invocations {
       client: index,
       // Each operation has its own process, since a client here may send a request before the last
       // one is answered.
-      process: id,
+      process: this.tally.newProcess(),
       intent,
       sessionId,
       sequence,
       member: member.id,
     });
-    return this.#submission(index, operation, requestOf(intent, sessionId, sequence));
+    return { operation, request: requestOf(intent, sessionId, sequence) };
   }
 
-  #submission(
-    client: number,
-    operation: ClientOperation | null,
-    request: ClientRequest,
-  ): Submission {
-    return {
+  /** `ask` is called within the client's event, since it may invoke an operation. */
+  #send(client: number, { id }: SimMember, ask: () => Asked): void {
+    const { network } = this.#world;
+    this.#world.executed(EventKind.ClientInvoke, CLIENT_BASE + client, id, 0);
+    const { operation, request } = ask();
+    const submission: Submission = {
       client,
       operation,
       attempt: 1,
@@ -117,9 +114,17 @@ export class ScheduleClients extends Invocations {
       requestId: 0,
       isDuplicated: false,
     };
+    this.#sent.add(submission);
+    network.addClient(client, id);
+    network.sendRequest(client, id, submission);
   }
 
-  answered({ submission, reply }: Submitted): void {
+  override answered(index: number, submitted: Submitted): void {
+    if (this.#sent.has(submitted.submission)) this.#noteAnswer(submitted);
+    else super.answered(index, submitted);
+  }
+
+  #noteAnswer({ submission, reply }: Submitted): void {
     if (reply.type !== 'Ok') return;
     const operation = submission.operation as Mutable<Invocation> | null;
     if (operation === null) {
@@ -131,10 +136,6 @@ export class ScheduleClients extends Invocations {
     if (operation.outcome !== 'open') return;
     this.ended(operation, 'ok', reply.index, kvSubject.outputOf(operation.intent, reply.value));
     for (const observer of this.#world.observers.complete) observer.onComplete(operation);
-  }
-
-  #send(member: SimMember, submission: Submission): boolean {
-    return this.#world.request(member, submission);
   }
 
   #client(index: number): ScheduledClient {

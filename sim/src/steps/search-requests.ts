@@ -5,12 +5,16 @@
  */
 
 import type { SimMember } from '../raft/member.ts';
+import {
+  type ScheduledChange,
+  type ScheduleStep,
+  SESSION_TIMEOUT,
+  type StoreStep,
+} from '../schedule/step.ts';
 import type { StreamDraw } from '../workloads/user-workload.ts';
-import { type ScheduledChange, type ScheduleStep, SESSION_TIMEOUT } from './step.ts';
 import type { StepsSystem } from './system.ts';
 
 type Kind = 'put' | 'get' | 'lease-get' | 'session' | 'retry' | 'change' | 'transfer' | 'snapshot';
-type Operation = Extract<ScheduleStep, { readonly step: 'put' | 'get' | 'lease-get' }>;
 
 const CLIENTS = 3;
 /** A retry picks one of this many most recent operations. */
@@ -24,7 +28,7 @@ export class SearchRequests {
   /** The kinds of requests to pick from, each repeated according to its weight. */
   readonly #kinds: readonly Kind[];
   /** The operations so far, in the same order as in the clients' history. */
-  readonly #operations: Operation[] = [];
+  readonly #operations: StoreStep[] = [];
 
   constructor(system: StepsSystem, draw: StreamDraw) {
     this.#system = system;
@@ -69,7 +73,7 @@ export class SearchRequests {
     return this.#operations.at(-1)!;
   }
 
-  #toRepeat(): Operation | undefined {
+  #toRepeat(): StoreStep | undefined {
     const position = this.#operations.length - this.#draw.integer(1, RECENT);
     return this.#system.clients.mayRepeat(position) ? this.#operations[position] : undefined;
   }

@@ -4,24 +4,19 @@
  * replay does exactly what the search did.
  */
 
-import type { MemberMessage } from '../../../packages/replica/src/index.ts';
-import { typeNumber } from '../engine/link.ts';
+import { type Flight, LINK_TYPES } from '../engine/link.ts';
 import type { SimMember } from '../raft/member.ts';
+import type { ScheduleStep } from '../schedule/step.ts';
 import type { SearchTarget, SentMessage } from '../search/target.ts';
 import { Clock, type Micros } from '../time/clock.ts';
 import { combine, purposeOf } from '../time/random.ts';
 import type { StreamDraw } from '../workloads/user-workload.ts';
+import type { RaftPlayer } from './player.ts';
 import { SearchRequests } from './search-requests.ts';
-import type { ScheduleStep } from './step.ts';
 import type { StepsSystem } from './system.ts';
 
 interface Message extends SentMessage {
-  readonly name: MemberMessage['type'];
   readonly ordinal: number;
-  /**
-   * The step that last delivered this message. It becomes `duplicate` if another delivery follows.
-   */
-  delivery: { step: 'deliver' | 'duplicate' } | null;
 }
 
 export class ClusterTarget implements SearchTarget<Message> {
@@ -31,11 +26,10 @@ export class ClusterTarget implements SearchTarget<Message> {
   readonly sent: Message[] = [];
   readonly last = { member: 0, kind: 0, isMoment: false };
   steps = 0;
-  readonly #system: StepsSystem;
+  readonly #player: RaftPlayer;
   readonly #members: readonly SimMember[];
   readonly #draw: StreamDraw;
   readonly #requests: SearchRequests;
-  readonly #schedule: ScheduleStep[];
   /**
    * The true time, from which a member's clock is set before each of its steps. A schedule could
    * move each clock freely, but that would break the assumptions behind leases.
@@ -45,19 +39,23 @@ export class ClusterTarget implements SearchTarget<Message> {
   /** One bit for each type of message that the current step has sent. */
   #sentTypes = 0;
 
-  /** The system must have started. The target appends its steps to `schedule`. */
-  constructor(system: StepsSystem, draw: StreamDraw, schedule: ScheduleStep[]) {
-    const { world } = system;
-    this.#system = system;
+  /** The system must have started. */
+  constructor(system: StepsSystem, draw: StreamDraw) {
+    const { world, player } = system;
+    this.#player = player;
     this.#members = world.members;
     this.#draw = draw;
-    this.#schedule = schedule;
     this.#requests = new SearchRequests(system, draw);
-    world.mail = { onPosted: (message, ordinal) => this.#post(message, ordinal), onDropped() {} };
+    player.onSent = (flight) => this.#post(flight);
     for (let left = this.#requests.newMembers; left > 0; left -= 1)
-      this.#perform({ step: 'spawn', member: `n${world.members.length + 1}` });
+      player.take({ step: 'spawn', member: `n${world.members.length + 1}` });
     this.size = world.members.length;
     this.#clocks = world.members.map(({ time }) => new Clock(time.micros(world.now), time.drift));
+  }
+
+  heal(): void {
+    for (let member = 0; member < this.size; member += 1) this.#setClock(member);
+    this.#player.take({ step: 'heal' });
   }
 
   // --- what the search sees
@@ -67,7 +65,7 @@ export class ClusterTarget implements SearchTarget<Message> {
   }
 
   isWriting(member: number): boolean {
-    return this.#system.world.hasDiskWork(this.#members[member]!);
+    return this.#player.diskWorkOf(this.#members[member]!).length > 0;
   }
 
   dueAt(member: number): number {
@@ -81,17 +79,12 @@ export class ClusterTarget implements SearchTarget<Message> {
 
   // --- what the search does
 
-  deliver(message: Message): void {
-    if (!this.isRunning(message.to)) return;
-    const { name: type, ordinal } = message;
-    const [from, to] = [this.#nameOf(message.from), this.#nameOf(message.to)];
-    // Execute the step as `duplicate`, which leaves the message in transit, since the search may
-    // deliver it again. In the recorded schedule, only its last delivery is a `deliver`.
-    const delivery = { step: 'duplicate' as 'deliver' | 'duplicate', from, to, type, ordinal };
-    if (message.delivery !== null) message.delivery.step = 'duplicate';
-    message.delivery = delivery;
-    this.#take(message.to, delivery, type);
-    delivery.step = 'deliver';
+  deliver({ from, to, type: number, ordinal }: Message): void {
+    if (!this.isRunning(to)) return;
+    const type = LINK_TYPES[number]!;
+    const link = { from: this.#nameOf(from), member: this.#nameOf(to) };
+    // `duplicate` leaves the message in transit, since the search may deliver it again.
+    this.#take(to, { step: 'duplicate', ...link, type, ordinal }, type);
   }
 
   persist(member: number): void {
@@ -107,9 +100,8 @@ export class ClusterTarget implements SearchTarget<Message> {
   }
 
   crash(member: number): void {
-    if (!this.isRunning(member)) return;
     const kept = Number(this.isWriting(member) && this.#draw.chance(0.3));
-    this.#perform({ step: 'crash', member: this.#nameOf(member), kept });
+    this.#player.take({ step: 'crash', member: this.#nameOf(member), kept });
   }
 
   restart(member: number): void {
@@ -138,10 +130,9 @@ export class ClusterTarget implements SearchTarget<Message> {
     return this.#members[member]!.name;
   }
 
-  #post({ from, to, type: name }: MemberMessage, ordinal: number): void {
-    const type = typeNumber(name);
+  #post({ link, type, ordinal }: Flight): void {
     this.#sentTypes |= 1 << type;
-    this.sent.push({ from: from - 1, to: to - 1, type, name, ordinal, delivery: null });
+    this.sent.push({ from: link!.from - 1, to: link!.to - 1, type, ordinal });
   }
 
   /**
@@ -150,15 +141,12 @@ export class ClusterTarget implements SearchTarget<Message> {
    */
   #take(position: number, step: ScheduleStep, input: string = step.step): void {
     const member = this.#members[position]!;
-    const shows = this.#clocks[position]!.millis(this.#now);
-    const reached = step.step === 'tick' ? member.deadline : 0;
-    if (shows > Math.max(member.clock(), reached))
-      this.#perform({ step: 'clock', member: member.name, shows });
+    this.#setClock(position, step.step === 'tick' ? member.deadline : 0);
 
     const role = member.raft?.role;
     const commitIndex = member.raft?.commitIndex ?? Infinity;
     this.#sentTypes = 0;
-    this.#perform(step);
+    this.#player.take(step);
 
     const { raft } = member;
     const hasCommitted = raft !== null && raft.commitIndex > commitIndex;
@@ -169,8 +157,11 @@ export class ClusterTarget implements SearchTarget<Message> {
     this.last.isMoment = raft?.role === 'leader' && (role !== 'leader' || hasCommitted);
   }
 
-  #perform(step: ScheduleStep): void {
-    this.#schedule.push(step);
-    this.#system.take(step);
+  /** Moves a member's clock to the current time, unless the next step moves it to `reached`. */
+  #setClock(position: number, reached = 0): void {
+    const member = this.#members[position]!;
+    const shows = this.#clocks[position]!.millis(this.#now);
+    if (shows > Math.max(member.clock(), reached))
+      this.#player.take({ step: 'clock', member: member.name, shows });
   }
 }

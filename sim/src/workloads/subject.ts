@@ -10,6 +10,10 @@ import { userSubject } from './user-workload.ts';
 /** Limits small enough for clients to reach them. */
 const SMALL: KvOptions = { answerBytes: ANSWER_BYTES, disk: { namespaces: 2, deadlines: 3 } };
 
+/** The write with which a healed store must show progress. A full one accepts only a deletion. */
+export const freshWriteOf = ({ memberLimits }: Plan): typeof kvSubject.fresh =>
+  memberLimits?.maxStateBytes === undefined ? kvSubject.fresh : freshDeletion;
+
 /**
  * Returns the state machine of a plan, with its clients and its checker. `substitute` runs the
  * plan's workload on another state machine, whose answers the built-in models cannot check.
@@ -25,8 +29,7 @@ export function subjectOf(
   const system = builtInSystem(plan);
   // Use the snapshot's chunk size, so that a snapshot of several chunks also splits the state.
   const chunkBytes = plan.raft.snapshotChunkBytes;
-  const mayBeFull = plan.memberLimits?.maxStateBytes !== undefined;
-  const fresh = mayBeFull ? freshDeletion : kvSubject.fresh;
+  const fresh = freshWriteOf(plan);
   const subject =
     system === null
       ? { ...kvSubject, fresh, machine: () => new KvMachine({ chunkBytes, ...SMALL }) }

@@ -5,4 +5,4 @@
 export { type Bounds, DEFAULT_BOUNDS } from '../../../sim/src/explore/bounds.ts';
 export { explainCounterexample } from '../../../sim/src/explore/counterexample.ts';
 export { Exploration } from '../../../sim/src/explore/exploration.ts';
-export { formatStep } from '../../../sim/src/steps/step.ts';
+export { formatStep } from '../../../sim/src/schedule/step.ts';

@@ -11,8 +11,9 @@ import {
   scenarioToPlan,
   subjectOf,
 } from '../../../sim/src/index.ts';
-import { formatProtocolStep, parseProtocolStep } from '../../../sim/src/protocol/schedule/step.ts';
-import { protocolStepsOf } from '../../../sim/src/shrink/protocol-steps-of-run.ts';
+import { parseStep } from '../../../sim/src/schedule/parse.ts';
+import { formatStep } from '../../../sim/src/schedule/step.ts';
+import { protocolStepsOf } from '../../../sim/src/shrink/protocol-recorder.ts';
 import { PAXOS_MISTAKES, paxosWith } from '../../soak/paxos-mistakes.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 
@@ -69,7 +70,7 @@ test('the steps of a run give its members the same inputs, disks and faults', ()
     const steps = protocolStepsOf(plan, own);
     const timed = seen.splice(0);
     run(
-      { ...scheduled(own, steps.map(formatProtocolStep)), members: plan.members, date: plan.date },
+      { ...scheduled(own, steps.map(formatStep)), members: plan.members, date: plan.date },
       { own },
     );
     expect(seen, `seed ${seed}`).toEqual(timed);
@@ -154,8 +155,8 @@ test('clocks stay within their bound, and wrong steps are refused', async () => 
     '"',
   );
   for (const text of await fc.sample(fc.array(words, { maxLength: 5 }), { numRuns: 20_000 })) {
-    const step = parseProtocolStep(text.join(' '));
-    if (step !== null) expect(formatProtocolStep(step)).toBe(text.join(' '));
+    const step = parseStep(text.join(' '), 'protocol');
+    if (step !== null) expect(formatStep(step)).toBe(text.join(' '));
   }
 });
 
@@ -164,7 +165,7 @@ test('no part of the steps of correct Paxos fails', async () => {
   let answers = 0;
   for (let seed = 1; seed <= 12; seed += 1) {
     const scenario = { swarm: 'all', cluster: { voters: 3 }, workload: { for: '4s' } };
-    const steps = protocolStepsOf(planOf(own, scenario, seed), own).map(formatProtocolStep);
+    const steps = protocolStepsOf(planOf(own, scenario, seed), own).map(formatStep);
     for (const draws of await fc.sample(
       fc.iterator(fc.noBias(fc.nat(19)), { minLength: Infinity }),
       { seed, numRuns: 3 },

@@ -1,7 +1,8 @@
 /** Proves that the explanation of a schedule shows each of its steps, and marks the failing one. */
 import { describe, expect, test } from 'vitest';
 import { brokenRule } from '../../../packages/testbed/src/rules.ts';
-import { record, relevantPast } from '../../../sim/src/index.ts';
+import { defineScenario, record, relevantPast, scenarioToPlan } from '../../../sim/src/index.ts';
+import { silentStepsBefore } from '../../../sim/src/recording/explanation/scheduled.ts';
 import { FAMOUS } from '../protocols/famous/index.ts';
 import { pings, planOf, watching } from '../protocols/play.ts';
 
@@ -35,6 +36,12 @@ test('a step is shown even if no message links it to the failure, or if it cause
     'n2 receives Ping from n1',
     '(after "wait 5ms", "stall n2") here the rule is broken: n3 receives Ping from n1',
   ]);
+});
+
+test("the silent steps of Raft's schedule are recorded too", () => {
+  const schedule = ['tick n1', 'wait 5ms', 'drop n1->n3 PreVote', 'deliver n1->n2 PreVote'];
+  const { recording } = record(scenarioToPlan(defineScenario({ name: 'raft', schedule }), '1'));
+  expect(silentStepsBefore(recording.events.at(-1))).toEqual(['wait 5ms', 'drop n1->n3 PreVote']);
 });
 
 test('a sentence about an entry does not make another field that it mentions the cause', () => {

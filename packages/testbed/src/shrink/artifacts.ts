@@ -94,6 +94,10 @@ function verify(scenario: Scenario, shrunk: Plan, result: RunResult, own: RunOpt
   );
 }
 
+/** Returns the seed that the first line of a shrunk scenario names. */
+export const seedOfShrunk = (text: string): string | undefined =>
+  /^\s*# Fails under --seed (.*\S)/.exec(text)?.[1];
+
 /** Formats a scenario as YAML, with one line for each fault and step. */
 function scenarioText(input: object, seed: string): string {
   const { Document, isMap, isSeq } = loadYaml();

@@ -113,6 +113,11 @@ function methodText(failure: ShrunkFailure): string {
  */
 export function weaknessOf(plan: Plan, sample: SeedSample | undefined): string | null {
   if (plan.calls !== undefined || (sample?.failed ?? 0) >= WANTED_FAILURES / 2) return null;
+  // A written schedule has no search that the test could repeat.
+  if (plan.schedule !== undefined)
+    return sample === undefined
+      ? null
+      : 'An edit that changes the messages may make the steps of the test pass, and its search seldom finds the bug again. Raise the number after `seeds:` in the test, or shrink again with a longer --for.';
   if (sample === undefined)
     return 'No other seed was tried, so an unrelated edit may make the test pass. Shrink again with a longer --for.';
   return 'Too few seeds fail, so an unrelated edit may make the test pass. Raise the number after `seeds:` in the test, or shrink again with a longer --for.';

@@ -217,10 +217,9 @@ function smallestInTime(
     const steps = shrinkProtocol(startOf(plan), protocol, failure, left);
     if (steps !== null) return { ...steps, planEvents: events, runs: 1 + steps.runs };
   }
-  const mayHaveSteps =
-    protocol !== null || (failure.verdict !== 'liveness' && !isUnschedulable(plan));
-  // Most runs are left to the steps, since those are many, and each of their runs is short.
   const isExact = protocol !== null || plan.schedule !== undefined;
+  const mayHaveSteps = isExact || (failure.verdict !== 'liveness' && !isUnschedulable(plan));
+  // Most runs are left to the steps, since those are many, and each of their runs is short.
   const share = mayHaveSteps
     ? Math.min(Math.ceil(budget.runs / 2), isExact ? EXACT_PLAN_RUNS : PLAN_RUNS)
     : budget.runs;
@@ -234,10 +233,11 @@ function smallestInTime(
   const shrinkSteps = (): ScheduleShrink | null =>
     protocol
       ? shrinkProtocol(shrunk.plan, protocol, failure, left)
-      : shrinkSchedule(shrunk.plan, oracle, left);
+      : shrinkSchedule(shrunk.plan, failure, left);
   const steps = mayHaveSteps ? shrinkSteps() : null;
   const runs = shrunk.runs + (steps?.runs ?? 0);
-  if (steps !== null && oracle(steps.plan, planEvents) !== null)
+  // Fewer steps may be followed by more events after `heal`.
+  if (steps !== null && oracle(steps.plan, plan.schedule ? Infinity : planEvents) !== null)
     return { plan: steps.plan, timed: shrunk.plan, planEvents, runs, finished: steps.finished };
   if (shrunk.finished || runs >= budget.runs)
     return { plan: shrunk.plan, planEvents, runs, finished: shrunk.finished };

@@ -6,7 +6,7 @@ import {
   identityText,
   isSameFinding,
   knownEntryOf,
-  parseProtocolStep,
+  parseStep,
   type RunResult,
   type ScenarioInput,
   scenarioToPlan,
@@ -138,7 +138,7 @@ const notesOf = (result: RunResult): readonly string[] => [
 function assertStillDrawn(runs: readonly KeptRuns[], drawn: ReadonlySet<string>): void {
   if (drawn.size === 0) return;
   for (const text of runs.flatMap(({ scenario }) => scenario.schedule ?? [])) {
-    const step = parseProtocolStep(text);
+    const step = parseStep(text, 'protocol');
     if (step?.step !== 'request' || drawn.has(step.f)) continue;
     throw new SimulationFailure(
       sanitizeLine(

@@ -6,13 +6,13 @@
 import type { Mutable } from '../../clients/client.ts';
 import { CLIENT_BASE } from '../../engine/link.ts';
 import { UserMistake } from '../../engine/stop-reason.ts';
+import type { RequestStep } from '../../schedule/step.ts';
 import { EventKind } from '../../time/choices.ts';
 import { clientName } from '../client-numbers.ts';
 import type { ProtocolClients } from '../clients.ts';
 import type { Invocation } from '../early-observer.ts';
 import type { Answered } from '../member.ts';
 import type { ProtocolWorld } from '../world.ts';
-import type { RequestStep } from './step.ts';
 
 interface Asked {
   readonly operation: Mutable<Invocation>;

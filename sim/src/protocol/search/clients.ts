@@ -1,12 +1,12 @@
 /** Chooses the requests of a search from the protocol's workload. */
 
 import { isRecord } from '../../../../packages/codec/src/index.ts';
+import type { RequestStep } from '../../schedule/step.ts';
 import type { Stream } from '../../time/random.ts';
 import { StreamDraw } from '../../workloads/user-workload.ts';
 import type { WorkloadClient } from '../clients.ts';
 import type { Invocation } from '../early-observer.ts';
-import type { SchedulePlayer } from '../schedule/player.ts';
-import type { RequestStep } from '../schedule/step.ts';
+import type { ProtocolPlayer } from '../schedule/player.ts';
 import type { ProtocolSystem } from '../system.ts';
 import { SkewedDraw } from './skewed-draw.ts';
 
@@ -29,7 +29,7 @@ interface Client extends WorkloadClient {
 
 export class SearchClients {
   readonly #system: ProtocolSystem;
-  readonly #player: SchedulePlayer;
+  readonly #player: ProtocolPlayer;
   readonly #draw: StreamDraw;
   readonly #clients: readonly Client[];
   readonly #sent: Sent[] = [];

@@ -14,7 +14,7 @@ import { CLIENT_TYPES } from '../contract.ts';
 import type { Invocation, ProtocolObserver } from '../early-observer.ts';
 import type { SimProtocolMember } from '../member.ts';
 import type { ProtocolEffects, ProtocolInput } from '../protocol.ts';
-import type { SchedulePlayer } from '../schedule/player.ts';
+import type { ProtocolPlayer } from '../schedule/player.ts';
 import type { ProtocolSystem } from '../system.ts';
 import type { ProtocolWorld } from '../world.ts';
 import type { Permissions } from './assumptions.ts';
@@ -44,7 +44,7 @@ export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
   steps = 0;
   readonly #world: ProtocolWorld;
   readonly #members: readonly SimProtocolMember[];
-  readonly #player: SchedulePlayer;
+  readonly #player: ProtocolPlayer;
   readonly #may: Permissions;
   readonly #draw: StreamDraw;
   readonly #clients: SearchClients | null;
@@ -203,8 +203,8 @@ export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
     const fate = this.mayTear(position) && draw.chance(0.5) ? 'torn' : draw.pick(fates);
     const records = disk.pendingRecords;
     const part = draw.integer(1, Math.max(1, records - 1));
-    const amount = fate === 'dropped' ? 0 : fate === 'kept' ? Infinity : part;
-    const hasCrashed = this.#player.take({ step: 'crash', member, amount });
+    const kept = fate === 'dropped' ? 0 : fate === 'kept' ? Infinity : part;
+    const hasCrashed = this.#player.take({ step: 'crash', member, kept });
     if (hasCrashed && losesDisk) this.#player.take({ step: draw.pick(losses), member });
   }
 

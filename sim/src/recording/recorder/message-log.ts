@@ -1,13 +1,11 @@
 /**
- * Every message of a run, from sending to delivery or loss. The network (in a schedule: the mail)
- * reports what is sent and lost. Deliveries come from the choice log, which identifies a message by
- * its link and key.
+ * Every message of a run, from sending to delivery or loss. The network reports what is sent and
+ * lost. Deliveries come from the choice log, which identifies a message by its link and key.
  */
 
-import type { MemberMessage } from '../../../../packages/replica/src/index.ts';
 import type { Mutable } from '../../clients/client.ts';
-import { endpointName, type Flight, type Loss, typeNumber } from '../../engine/link.ts';
-import type { Mail, NetworkTrace } from '../../engine/network.ts';
+import { endpointName, type Flight, type Loss } from '../../engine/link.ts';
+import type { NetworkTrace } from '../../engine/network.ts';
 import type { Micros } from '../../time/clock.ts';
 import type {
   About,
@@ -35,7 +33,7 @@ export interface Contents {
 
 type Row = Mutable<RecordedMessage>;
 
-export class MessageLog implements NetworkTrace, Mail {
+export class MessageLog implements NetworkTrace {
   readonly rows: Row[] = [];
   readonly #moment: Moment;
   readonly #contents: Contents;
@@ -66,22 +64,9 @@ export class MessageLog implements NetworkTrace, Mail {
     row.lost = { reason, at: this.#moment.now };
   }
 
-  onPosted(message: MemberMessage, ordinal: number): void {
-    const { from, to, type } = message;
-    const flight = { from, to, type: typeNumber(type), ordinal, isCopy: false };
-    const key = keyOf(from, to, (flight.type << 25) | ordinal);
-    this.#push(key, flight, this.#contents.member(message));
-  }
-
-  onDropped(message: MemberMessage, ordinal: number): void {
-    const { from, to, type } = message;
-    const row = this.#byKey.get(keyOf(from, to, (typeNumber(type) << 25) | ordinal));
-    if (row !== undefined) row.lost = { reason: 'dropped', at: this.#moment.now };
-  }
-
   /**
    * Records a delivery; a second delivery is that of a copy. Returns null if its sending
-   * was not seen, as for the clients of a schedule.
+   * was not seen.
    */
   take(
     from: number,
@@ -152,24 +137,13 @@ export class MessageLog implements NetworkTrace, Mail {
     const { from, to, isClient } = flight.link!;
     const { type, ordinal, copy, message } = flight;
     const content = isClient ? this.#contents.client(message) : this.#contents.member(message);
-    const sent = { from, to, type, ordinal, isCopy: copy };
-    const row = this.#push(keyOf(from, to, flight.key), sent, content);
-    this.#sent.set(row.id, message);
-    return row;
-  }
-
-  #push(
-    key: string,
-    sent: { from: number; to: number; type: number; ordinal: number; isCopy: boolean },
-    content: Content,
-  ): Row {
     const row: Row = {
       id: this.rows.length,
-      from: this.#endpointLabel(sent.from),
-      to: this.#endpointLabel(sent.to),
-      type: this.#contents.types[sent.type]!,
-      ordinal: sent.ordinal,
-      isCopy: sent.isCopy,
+      from: this.#endpointLabel(from),
+      to: this.#endpointLabel(to),
+      type: this.#contents.types[type]!,
+      ordinal,
+      isCopy: copy,
       ...content,
       sentBy: this.#moment.event,
       sentAt: this.#moment.now,
@@ -178,7 +152,8 @@ export class MessageLog implements NetworkTrace, Mail {
       lost: null,
     };
     this.rows.push(row);
-    this.#byKey.set(key, row);
+    this.#byKey.set(keyOf(from, to, flight.key), row);
+    this.#sent.set(row.id, message);
     return row;
   }
 }

@@ -184,12 +184,6 @@ export class RaftNotes extends EventNotes {
 
   // --- clients and faults
 
-  /** In a schedule an operation is invoked just before the event in which a member receives it. */
-  override onInvoke(operation: ClientOperation): void {
-    const isSchedule = this.#world.plan.schedule !== undefined;
-    super.onInvoke(operation, this.moment.event + (isSchedule ? 1 : 0));
-  }
-
   onLiveness(core: readonly MemberId[]): void {
     this.recordStatuses();
     const { event, now } = this.moment;

@@ -16,7 +16,6 @@ import type { World } from '../../raft/world.ts';
 import { withFound } from '../../run/found.ts';
 import { findingsOf, type RunOptions, run } from '../../run/run.ts';
 import { subjectOfPlan } from '../../run/subject.ts';
-import { ScheduleWorld } from '../../steps/world.ts';
 import { decodeChoices } from '../../time/choices.ts';
 import { showableJson } from '../../values/show.ts';
 import { needsSkew } from '../diagnosis/clock-skew.ts';
@@ -48,7 +47,7 @@ export interface RecordingPrograms extends SimulatedPrograms {
   record(plan: Plan, options?: PlayOptions): Recorded;
 }
 
-type AnyWorld = World | ScheduleWorld | ProtocolWorld;
+type AnyWorld = World | ProtocolWorld;
 
 /** Records a run. The options are those of `run`, but no trace is made. */
 export function record(plan: Plan, options: Omit<RunOptions, 'earlyObservers'> = {}): Recorded {
@@ -173,12 +172,10 @@ class RunRecorder implements Moment {
       world.earlyObserver = notes.observer;
       this.#notes = notes;
     } else {
-      const links = () => (world instanceof ScheduleWorld ? [] : world.network.links());
-      this.#notes = new RaftNotes(this, this.#states, world, links);
+      this.#notes = new RaftNotes(this, this.#states, world, () => world.network.links());
     }
 
-    if (world instanceof ScheduleWorld) world.mail = this.#messages;
-    else world.network.trace = this.#messages;
+    world.network.trace = this.#messages;
     return [this.#notes, this.#faults, this.machines];
   }
 

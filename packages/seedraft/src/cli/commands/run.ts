@@ -27,6 +27,7 @@ import {
   recordFailure,
   runJson,
   runText,
+  seedOfShrunk,
   subjectOfConfig,
   systemOf,
   testedName,
@@ -50,7 +51,7 @@ import {
 } from '../shared/scenario-flags.ts';
 
 interface RunFlags extends ScenarioFlags, UntestedFlag {
-  readonly seed: string;
+  readonly seed?: string;
   readonly out: string;
   readonly save?: boolean;
   readonly trace?: boolean;
@@ -64,7 +65,10 @@ export function addRun(program: CliCommand): void {
       'Derives a plan from the scenario and the seed, runs it, and prints the result. A failure is saved in a run folder.',
     )
     .argument('<scenario>', 'a file, or the name of a shipped scenario')
-    .requiredOption('--seed <text>', 'any text; `fuzz` uses numbers (required)')
+    .option(
+      '--seed <text>',
+      'any text; `fuzz` uses numbers (default: the one that the file names, or 1)',
+    )
     .option('--trace', 'print every event')
     .option('--plan', 'print the plan of this seed, and do not run it')
     .option('--save', 'write a run folder even when the run passes')
@@ -88,10 +92,10 @@ export function assertNoMistake(result: RunResult): void {
   throw new UsageError(sanitizeBlock(reason!.replace(/\.?$/, '.') + notes.join('')));
 }
 
-/** Derives the plan for a scenario and a seed. */
+/** Derives the plan for a scenario and a seed, by default the first that its file names. */
 export function planFor(
   name: string,
-  seed: string,
+  seed: string | undefined,
   activeConfig: ActiveConfig,
 ): { readonly plan: Plan; readonly source: ScenarioSource } {
   const sources = findScenarios([name], activeConfig);
@@ -100,7 +104,10 @@ export function planFor(
     throw new UsageError(`${name} names ${sources.length} scenarios; choose one of: ${files}`);
   }
   const source = sources[0]!;
-  const plan = scenarioToPlan(loadScenario(source), seed, subjectOfConfig(activeConfig.config));
+  const scenario = loadScenario(source);
+  const subject = subjectOfConfig(activeConfig.config);
+  const chosen = seed ?? seedOfShrunk(source.text) ?? scenario.seeds?.[0] ?? '1';
+  const plan = scenarioToPlan(scenario, chosen, subject);
   return { plan, source };
 }
 
@@ -143,7 +150,7 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
     const { folder, note } = saved;
     const replay =
       folder === null
-        ? commandLine('run', source.file, '--seed', flags.seed, ...words)
+        ? commandLine('run', source.file, '--seed', drawn.seed, ...words)
         : commandLine('replay', folder, ...words);
     const recording = isInDebugger(plan) ? undefined : recordFailure(plan, result, own);
     const runs = [{ name: 'raw', plan, replay, recording }] as const;

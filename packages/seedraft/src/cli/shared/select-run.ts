@@ -34,7 +34,7 @@ export interface SelectRunFlags extends ScenarioFlags {
 /** Adds the <run> argument and --seed. `which` describes the seed in the help. */
 export function addRunArgument(command: CliCommand, which = 'the seed that fails'): CliCommand {
   return command
-    .argument('<run>', 'a run folder, or a scenario with --seed')
+    .argument('<run>', "a run folder, a scenario's file, or a scenario with --seed")
     .option('--seed <text>', `for a scenario: ${which}`);
 }
 
@@ -99,7 +99,8 @@ export async function selectRun(
     };
   }
 
-  if (seed === undefined || seed === '') {
+  const isScenarioFile = /\.ya?ml$/.test(name) && existsSync(name);
+  if (seed === '' || (seed === undefined && !isScenarioFile)) {
     throw new UsageError(
       `${name} is not a run folder. To ${command === 'report' ? 'draw' : command} a run of a scenario, add its seed, such as --seed 17.`,
     );

@@ -1,4 +1,4 @@
-/** Records the timed run of a protocol as steps that bring its members the same inputs. */
+/** Records the timed run of a protocol as steps. */
 
 import type { Observer } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -12,14 +12,12 @@ import type {
   ProtocolEvent,
   ProtocolInput,
 } from '../protocol/protocol.ts';
-import {
-  type ProtocolStep,
-  parseProtocolStep,
-  type RequestStep,
-} from '../protocol/schedule/step.ts';
 import type { ProtocolWorld } from '../protocol/world.ts';
 import { run } from '../run/run.ts';
+import { parseSchedule } from '../schedule/parse.ts';
+import type { RequestStep, ScheduleStep } from '../schedule/step.ts';
 import { Clock } from '../time/clock.ts';
+import { StepRecorder } from './step-recorder.ts';
 
 /** A frozen clock is written as the slowest one. */
 const FROZEN = -999_999;
@@ -33,25 +31,22 @@ export function protocolStepsOf(
   plan: Plan,
   own: Protocol,
   keepsHeal: boolean,
-): readonly ProtocolStep[] {
-  const written = plan.schedule?.map((text) => parseProtocolStep(text)!);
-  const numbered = (all: readonly ProtocolStep[]): ProtocolStep[] =>
-    all.map((step, id) => ({ ...step, id }));
-  if (written && (keepsHeal || written.at(-1)?.step !== 'heal')) return numbered(written);
+): readonly ScheduleStep[] {
+  const written = plan.schedule && parseSchedule(plan.schedule, 'protocol');
+  if (written && (keepsHeal || written.at(-1)?.step !== 'heal')) return written;
 
   const steps = written?.slice(0, -1) ?? [];
   run(plan, {
     own,
     earlyObservers: (world) => [
-      new StepRecorder(world as ProtocolWorld, steps, keepsHeal).observer,
+      new ProtocolRecorder(world as ProtocolWorld, steps, keepsHeal).observer,
     ],
   });
-  return numbered(steps);
+  return steps;
 }
 
 /** What the steps so far have made of a member. */
 interface Replayed {
-  readonly member: SimProtocolMember;
   readonly clock: Clock;
   readonly faults: Set<string>;
   /** The number of records in each write that has not been reported as durable. */
@@ -60,27 +55,26 @@ interface Replayed {
   reported: number;
 }
 
-class StepRecorder implements ProtocolObserver {
+class ProtocolRecorder extends StepRecorder<SimProtocolMember> implements ProtocolObserver {
   readonly observer: Observer = {
     onFault: () => {
-      for (const replayed of this.#members.values()) this.#followFaults(replayed);
+      for (const member of this.#world.members) this.followClock(member);
     },
   };
   readonly #world: ProtocolWorld;
-  readonly #steps: ProtocolStep[];
   readonly #members = new Map<string, Replayed>();
   readonly #modes = new Map<number, RequestStep['mode']>();
   readonly #keepsHeal: boolean;
   #now = 0;
 
-  constructor(world: ProtocolWorld, steps: ProtocolStep[], keepsHeal: boolean) {
+  constructor(world: ProtocolWorld, steps: ScheduleStep[], keepsHeal: boolean) {
+    super(world, steps);
     this.#keepsHeal = keepsHeal;
     this.#world = world;
-    this.#steps = steps;
     world.earlyObserver = this;
     for (const member of world.members) {
       const clock = new Clock(member.time.micros(0), member.time.drift);
-      this.#members.set(member.name, { member, clock, faults: new Set(), writes: [], reported: 0 });
+      this.#members.set(member.name, { clock, faults: new Set(), writes: [], reported: 0 });
     }
   }
 
@@ -89,32 +83,22 @@ class StepRecorder implements ProtocolObserver {
   }
   onComplete(): void {}
 
-  onInput(member: string, input: ProtocolInput, ordinal: number): void {
-    const replayed = this.#members.get(member)!;
-    this.#followFaults(replayed);
-    if (input.type === 'Start') {
-      if (replayed.member.boots > 1) this.#add({ step: 'restart', member });
-      this.#add({ step: 'stall', member });
-    } else if (input.type === 'Receive') {
-      // A message to oneself arrives within the step that sent it.
-      if (input.from === member) return;
-      this.#add({ step: 'deliver', from: input.from, member, type: input.message.type, ordinal });
+  onInput(member: string, input: ProtocolInput): void {
+    if (input.type === 'Start') this.addAt(this.#named(member), 'stall');
+    else if (input.type === 'Persisted') {
+      const replayed = this.#members.get(member)!;
+      replayed.reported += replayed.writes.shift()!;
     } else if (input.type === 'Request') {
       const { client, operation, f, input: given } = input.request;
-      const mode = this.#modes.get(operation);
-      this.#add({
+      this.addInput(this.#named(member), {
         step: 'request',
         member,
         client: Number(shortClientName(client).slice(1)),
         operation,
         f,
         input: given,
-        mode,
+        mode: this.#modes.get(operation),
       });
-    } else if (input.type === 'Tick') this.#add({ step: 'tick', member });
-    else {
-      replayed.reported += replayed.writes.shift()!;
-      this.#add({ step: 'persisted', member });
     }
   }
 
@@ -124,52 +108,53 @@ class StepRecorder implements ProtocolObserver {
   }
 
   onLoss(member: string, step: 'wipe' | 'bit-rot'): void {
-    this.#add({ step, member });
+    this.add({ step, member });
   }
 
   onChecked(event: ProtocolEvent): void {
     if (event.type !== 'crash') return;
     const replayed = this.#members.get(event.member)!;
-    const { written } = replayed.member.disk;
-    this.#add({ step: 'crash', member: event.member, amount: written - replayed.reported });
+    const { written } = this.#named(event.member).disk;
+    this.add({ step: 'crash', member: event.member, kept: written - replayed.reported });
     replayed.reported = written;
     replayed.writes.length = 0;
   }
 
-  #followFaults({ member: { name: member, time, struck }, clock, faults }: Replayed): void {
+  #named(name: string): SimProtocolMember {
+    return this.#world.members[this.#world.names.indexOf(name)]!;
+  }
+
+  /** Also follows the protocol's own faults. */
+  protected followClock({ name: member, time, struck }: SimProtocolMember): void {
+    const { clock, faults } = this.#members.get(member)!;
     const { now, protocol } = this.#world;
     const drift = time.frozen ? FROZEN : time.drift;
     if (drift !== clock.drift) {
       clock.setDrift(now, drift);
-      this.#add({ step: 'drift', member, amount: drift });
+      this.add({ step: 'drift', member, amount: drift });
     }
     const ahead = time.micros(now) - clock.micros(now);
     if (ahead >= 1000) {
       clock.step(now, ahead);
-      this.#add({ step: 'jump', member, amount: ahead });
+      this.add({ step: 'jump', member, amount: ahead });
     }
     for (const fault of protocol.faults ?? []) {
       const isActive = (struck.get(fault) ?? 0) > 0;
       if (isActive === faults.has(fault)) continue;
       if (!faults.delete(fault)) faults.add(fault);
-      this.#add({ step: isActive ? 'begin' : 'end', member, fault });
+      this.add({ step: isActive ? 'begin' : 'end', member, fault });
     }
   }
 
-  #add(step: ProtocolStep): void {
-    const { now, faultEpoch, clients, protocol, plan } = this.#world;
-    if (plan.schedule !== undefined && faultEpoch === 0) {
-      this.#now = now;
-      return;
-    }
-    if (this.#steps.at(-1)?.step === 'heal') return;
+  protected override add(step: ScheduleStep): void {
+    const { now, faultEpoch, clients, protocol } = this.#world;
     if (faultEpoch > 0 && this.#keepsHeal) {
       const { areReplaceable } = clients as ProtocolClients;
-      if (areReplaceable || protocol.recovers === undefined) this.#steps.push({ step: 'heal' });
+      if (areReplaceable || protocol.recovers === undefined) super.add({ step: 'heal' });
       return;
     }
-    if (now > this.#now) this.#steps.push({ step: 'wait', micros: now - this.#now });
+    if (now > this.#now) super.add({ step: 'wait', micros: now - this.#now });
     this.#now = now;
-    this.#steps.push(step);
+    super.add(step);
   }
 }
