@@ -1,11 +1,12 @@
 /**
  * Proves for a state in memory: keys are listed in order and expire in order, whatever came and
- * went before; a page or a deadline needs no pass over all keys, also just after a restart.
+ * went before; a page or a deadline needs no pass over all keys, but for the first page.
  */
 
 import * as fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import {
+  atomic,
   count,
   flush,
   type KvCommand,
@@ -53,7 +54,7 @@ describe('the order of keys', () => {
     );
   });
 
-  test('a page ranks few keys, whether the keys came in order or not', () => {
+  test('the first page ranks each key about twice, and the next one few, whether the keys came in order or not', () => {
     for (const step of [1, 7919]) {
       let ranked = 0;
       const all = Array.from({ length: 20_000 }, (_, n) => String((n * step) % 20_000));
@@ -61,7 +62,9 @@ describe('the order of keys', () => {
         ranked += 1;
         return Number(key);
       }, all);
-      expect(ranked).toBeLessThan(5 * all.length);
+      expect(ranked).toBe(0);
+      order.from(12_340, '').next();
+      expect(ranked).toBeLessThan(2.5 * all.length);
       ranked = 0;
       const [first, second] = order.from(12_345, '');
       expect([first, second]).toEqual(['12345', '12346']);
@@ -83,8 +86,9 @@ describe('a large namespace', () => {
     ['a page of keys', keys('full', 1e9, 10)],
     ['a count', count('full')],
     ['the flush of another namespace', flush('other')],
-  ])('%s visits few entries, after a restart and after keys came and went', (_, command) => {
+  ])('%s visits few entries, after keys came and went', (_, command) => {
     const counter = restarted();
+    counter.machine.apply(command, at(2));
     const changes = [put('other', 'k', 0, { ttl: 5 }), put('full', 'new', 0), remove('full', 'k7')];
     for (const change of changes) {
       counter.machine.apply(change, at(2));
@@ -95,6 +99,44 @@ describe('a large namespace', () => {
     }
     expect(counter.machine.auditCaches()).toBeNull();
   });
+
+  test('a mass expiry removes just the keys that are due, as small ones do', () => {
+    const [atOnce, inSteps] = [[2500], [900, 1800, 2500]].map((times) => {
+      const { machine } = restarted();
+      machine.setKeyIsolation(true);
+      machine.apply(put('full', 'lasting', 0), at(2));
+      machine.query(scan('full', '', 1));
+      const frozen = machine.snapshot();
+      for (const time of times) machine.onTime(time, 3);
+      expect(machine.auditCaches()).toBeNull();
+      const before = restored(drain(frozen)).query(count('full'));
+      const left = machine.query(scan('full', '', 1000));
+      return { before, left, digest: machine.digest(), next: machine.nextDeadline() };
+    });
+    expect(atOnce).toEqual(inSteps);
+    expect(atOnce).toMatchObject({ before: { count: 3001 }, next: 2501 });
+  });
+
+  test.each([[scan('full', '', 1)], [keys('full', 0, 1)]])(
+    "a transaction's pages cost no more after many steps: %s",
+    (page) => {
+      const { machine } = restarted();
+      machine.setKeyIsolation(true);
+      const first = machine.query(page.with(3, 1000));
+      const names = first.keys ?? first.items.map(({ key }) => key);
+      const steps = names.flatMap((name, n) => [
+        remove('full', name),
+        put('full', `z${n}`, n),
+        page,
+      ]);
+      const lookups = vi.spyOn(Map.prototype, 'get');
+      const { status } = machine.apply(atomic([], steps), at(2));
+      const { length } = lookups.mock.calls;
+      lookups.mockRestore();
+      expect(status).toBe('done');
+      expect(length).toBeLessThan(30 * steps.length);
+    },
+  );
 });
 
 test('the next deadline is the earliest of all namespaces, through rewrites, deletions and flushes', async () => {

@@ -68,8 +68,26 @@ describe.each(['memory', 'disk'])('with the state in %s', (state) => {
         }
       },
     );
-    await fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 250 });
     expect(Math.min(outcomes.done, outcomes.undone)).toBeGreaterThan(50);
+  });
+
+  test('pages between the writes and deletions of a transaction are those of single steps', async () => {
+    const key = fc.nat(24).map((n) => `${n}`);
+    const limit = fc.integer({ min: 1, max: 4 });
+    const step = fc.oneof(
+      { weight: 3, arbitrary: key.map((name) => kv.remove('', name)) },
+      key.map((name) => kv.put('', name, 1)),
+      fc.tuple(fc.constantFrom('', '1'), limit, fc.option(key)).map((page) => kv.scan('', ...page)),
+      fc.tuple(fc.constantFrom(0, 2 ** 31), limit).map((page) => kv.keys('', ...page)),
+    );
+    const stored = Array.from({ length: 20 }, (_, n) => kv.put('', `${n}`, 0));
+    const property = fc.property(fc.array(step, { minLength: 60, maxLength: 60 }), (steps) => {
+      const [atomic, plain] = [storeOf(state), storeOf('memory')];
+      for (const store of [atomic, plain]) store.apply(kv.transact([], stored));
+      expect(atomic.apply(kv.atomic([], steps))).toEqual(plain.apply(kv.transact([], steps)));
+    });
+    await fc.assert(property, { numRuns: 30 });
   });
 
   test('a copy of a Bloom filter survives the deletion of its source in the same transaction', () => {

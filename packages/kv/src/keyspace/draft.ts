@@ -3,34 +3,31 @@
  * steps on top. Neither the table nor a watcher learns of a change before `commit`, so a draft that
  * is dropped leaves no trace.
  */
-import { firstFrom } from '../../../basics/src/index.ts';
 import type { KvChangeKind, KvRingChange } from '../contract/result.ts';
+import { DiskTable } from '../storage/disk-table.ts';
+import { type OrderName, RANKS, rankOfHash } from '../storage/key-order.ts';
 import {
   type Content,
-  compareHashes,
   type Entry,
   type HashedKey,
   hashOfKey,
+  type Skipped,
 } from '../storage/table.ts';
+import { DraftOrder } from './draft-order.ts';
 import type { Keys, Keyspace } from './keyspace.ts';
 
 interface DraftNamespace {
   readonly name: string;
   /** The keys that steps have written, and with undefined those that they have deleted. */
   readonly changed: Map<string, Entry | undefined>;
+  /** The entries of the table that `changed` hides. Only a table on disk needs to know. */
+  readonly hidden: Skipped;
   /** Whether a step has deleted all keys that the table has. */
   isFlushed: boolean;
   /** The number of keys that steps have added since any flush, less those that they have deleted. */
   added: number;
-  /** Computed when a step lists keys, and null again after a change. */
-  listed: Listed | null;
-}
-
-interface Listed {
-  readonly changedKeys: readonly string[];
-  /** The keys that steps have written, in the two orders. */
-  readonly inOrder: readonly Entry[];
-  readonly byHash: readonly HashedKey[];
+  /** Each is made when a step first lists keys in that order. */
+  orders: Partial<Record<OrderName, DraftOrder>>;
 }
 
 export class Draft implements Keys {
@@ -64,8 +61,7 @@ export class Draft implements Keys {
     const namespace = this.#namespace(name);
     const entry: Entry = { namespace, key, type, bytes, pages, revision: index, expires };
     if (this.find(name, key) === undefined) namespace.added += 1;
-    namespace.changed.set(key, entry);
-    namespace.listed = null;
+    this.#change(namespace, key, entry);
     this.#changes.push(() => this.#keyspace.write(kind, name, key, entry, expires, index, ring));
     return entry;
   }
@@ -73,8 +69,7 @@ export class Draft implements Keys {
   remove({ namespace: { name }, key }: Entry, index: number): void {
     const namespace = this.#namespace(name);
     namespace.added -= 1;
-    namespace.changed.set(key, undefined);
-    namespace.listed = null;
+    this.#change(namespace, key);
     this.#changes.push(() => this.#keyspace.remove(this.#keyspace.find(name, key)!, index));
   }
 
@@ -82,7 +77,7 @@ export class Draft implements Keys {
     const count = this.count(name);
     const namespace = this.#namespace(name);
     namespace.changed.clear();
-    namespace.listed = null;
+    namespace.orders = {};
     namespace.isFlushed = true;
     namespace.added = 0;
     this.#changes.push(() => this.#keyspace.flush(name, index));
@@ -98,69 +93,62 @@ export class Draft implements Keys {
   }
 
   *inOrder(name: string, prefix: string, after: string | null, limit: number): Iterable<Entry> {
-    const namespace = this.#namespace(name);
-    const { changedKeys, inOrder } = listedOf(namespace);
-    const { table } = this.#keyspace;
-    const stored = namespace.isFlushed
-      ? []
-      : table.inOrder(name, prefix, after, limit, changedKeys);
-    const isBefore = ({ key }: Entry): boolean => key < prefix || (after !== null && key <= after);
-    for (const entry of merged(namespace, stored, inOrder, isBefore, compareKeys)) {
+    const { changed, hidden } = this.#namespace(name);
+    const stored = (last = after): Iterable<Entry> =>
+      this.#keyspace.table.inOrder(name, prefix, last, limit, hidden);
+    const from = after !== null && after >= prefix ? `${after}\0` : prefix;
+    const written = (key: string): Entry => changed.get(key)!;
+    for (const entry of this.#order(name, 'byText').from(0, from, stored, written)) {
       if (!entry.key.startsWith(prefix)) return;
       yield entry;
     }
   }
 
   byHash(name: string, cursor: number, limit: number): Iterable<HashedKey> {
-    const namespace = this.#namespace(name);
-    const { changed, isFlushed } = namespace;
-    const stored = isFlushed ? [] : this.#keyspace.byHash(name, cursor, limit + changed.size);
-    const { byHash } = listedOf(namespace);
-    return merged(namespace, stored, byHash, ({ hash }) => hash < cursor, compareHashes);
+    const { hidden } = this.#namespace(name);
+    const stored = (last?: string): Iterable<HashedKey> =>
+      this.#keyspace.byHash(
+        name,
+        last === undefined ? cursor : hashOfKey(last),
+        limit + hidden.rows,
+      );
+    const written = (key: string): HashedKey => ({ key, hash: hashOfKey(key) });
+    return this.#order(name, 'byHash').from(rankOfHash(cursor), '', stored, written);
+  }
+
+  #change({ name, changed, hidden, orders }: DraftNamespace, key: string, entry?: Entry): void {
+    const { table } = this.#keyspace;
+    if (table instanceof DiskTable && !changed.has(key) && table.get(name, key) !== undefined) {
+      hidden.rows += 1;
+      hidden.bytes += table.bytesOf(name, [key]);
+    }
+    const wasWritten = changed.get(key) !== undefined;
+    changed.set(key, entry);
+    if (wasWritten === (entry !== undefined)) return;
+    orders.byText?.setWritten(key, !wasWritten);
+    orders.byHash?.setWritten(key, !wasWritten);
+  }
+
+  #order(name: string, order: OrderName): DraftOrder {
+    const { changed, isFlushed, orders } = this.#namespace(name);
+    const isOnDisk = this.#keyspace.table instanceof DiskTable;
+    orders[order] ??= new DraftOrder(RANKS[order], changed, { isFlushed, isOnDisk });
+    return orders[order];
   }
 
   #namespace(name: string): DraftNamespace {
     let namespace = this.#namespaces.get(name);
     if (namespace === undefined) {
-      namespace = { name, changed: new Map(), isFlushed: false, added: 0, listed: null };
+      namespace = {
+        name,
+        changed: new Map(),
+        hidden: { rows: 0, bytes: 0 },
+        isFlushed: false,
+        added: 0,
+        orders: {},
+      };
       this.#namespaces.set(name, namespace);
     }
     return namespace;
   }
-}
-
-function listedOf(namespace: DraftNamespace): Listed {
-  if (namespace.listed !== null) return namespace.listed;
-  const written = [...namespace.changed.values()].filter((entry) => entry !== undefined);
-  namespace.listed = {
-    changedKeys: [...namespace.changed.keys()],
-    inOrder: written.sort(compareKeys),
-    byHash: written.map(({ key }) => ({ key, hash: hashOfKey(key) })).sort(compareHashes),
-  };
-  return namespace.listed;
-}
-
-function compareKeys(a: Entry, b: Entry): number {
-  return a.key < b.key ? -1 : 1;
-}
-
-/**
- * Yields the stored items that no step has changed, and the written ones that are not `isBefore`
- * the start. Both lists and the result are in the order of `compare`.
- */
-function* merged<Item extends { readonly key: string }>(
-  { changed }: DraftNamespace,
-  stored: Iterable<Item>,
-  written: readonly Item[],
-  isBefore: (item: Item) => boolean,
-  compare: (a: Item, b: Item) => number,
-): Iterable<Item> {
-  let next = firstFrom(written.length, (at) => isBefore(written[at]!));
-  for (const item of stored) {
-    for (; next < written.length && compare(written[next]!, item) < 0; next += 1) {
-      yield written[next]!;
-    }
-    if (!changed.has(item.key)) yield item;
-  }
-  for (; next < written.length; next += 1) yield written[next]!;
 }

@@ -46,6 +46,7 @@ import {
   hashOfKey,
   NEVER,
   type Seed,
+  type Skipped,
   seedOf,
   type Table,
 } from './table.ts';
@@ -337,10 +338,10 @@ export class DiskTable implements Table {
     prefix: string,
     after: string | null,
     limit: number,
-    skipped: readonly string[] = [],
+    skipped: Skipped = { rows: 0, bytes: 0 },
   ): Iterable<Entry> {
     for (const narrow of this.rangesInOrder(name, prefix, after, limit)) {
-      const range = widened(narrow, skipped.length, this.bytesOf(name, skipped));
+      const range = widened(narrow, skipped.rows, skipped.bytes);
       const namespace = this.#namespace(name)!;
       const start = entryRow(namespace, '').length;
       for (const { key, value, content } of this.#rows.range(range)) {

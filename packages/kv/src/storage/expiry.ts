@@ -1,11 +1,14 @@
 /**
  * Finds the entry that expires next. Each namespace has a binary heap of its expiring entries, and
  * the queue has a heap of those namespaces, so a namespace leaves with all its deadlines at once.
- * Every item knows its place in its heap, so no step searches or sweeps one. Entries with equal
+ * Every item knows its place in its heap, so no step searches one. Entries with equal
  * times may leave in any order.
  */
 import type { Expiring, MemoryEntry, Namespace } from './memory-entry.ts';
 import { NEVER } from './table.ts';
+
+/** The `heapIndex` of an entry that `sweep` has taken out. */
+const SWEPT = -1;
 
 export class ExpiryQueue {
   readonly #namespaces: Namespace[] = [];
@@ -28,6 +31,7 @@ export class ExpiryQueue {
   }
 
   remove(entry: MemoryEntry): void {
+    if (entry.heapIndex === SWEPT) return;
     const { namespace } = entry;
     takeOut(namespace.expiring!, entry);
     if (namespace.expiring!.length === 0) this.drop(namespace);
@@ -38,6 +42,19 @@ export class ExpiryQueue {
   drop(namespace: Namespace): void {
     if (namespace.expiring !== null) takeOut(this.#namespaces, namespace);
     namespace.expiring = null;
+  }
+
+  /** Takes out and yields the entries of a namespace that are due, in no order. Read it to its end. */
+  *sweep(namespace: Namespace, time: number): Iterable<MemoryEntry> {
+    this.drop(namespace);
+    for (const entry of namespace.entries.values()) {
+      if (entry.expires === NEVER) continue;
+      if (entry.expires > time) this.add(entry);
+      else {
+        entry.heapIndex = SWEPT;
+        yield entry;
+      }
+    }
   }
 
   /** Whether the queue holds exactly these entries, and none before its first deadline. */

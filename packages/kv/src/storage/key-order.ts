@@ -1,19 +1,21 @@
 /**
  * A set of keys that can be read in order from any point: by a rank, such as a hash, and then by
- * UTF-16 units. The keys are in buckets, each for one range of that order. A bucket is sorted only
- * when it is read, so a write costs less than half of an insertion into a B-tree, and no call
- * handles more buckets than it needs. Removed keys leave their bucket several at a time, since
- * finding one key in a bucket costs nearly as much as finding them all.
+ * UTF-16 units. The keys are in buckets, each for one range of that order. A bucket is split and
+ * sorted only when it is read, as in a quicksort that skips the parts which nobody needs. So the
+ * first page costs about two comparisons for each key, and later ones ever fewer. Removed keys leave
+ * their bucket several at a time, since finding one key in a bucket costs nearly as much as finding
+ * them all.
  */
 import { firstFrom } from '../../../basics/src/index.ts';
+import { hashOfKey } from './table.ts';
 
-/** A larger bucket is split. A smaller one joins its neighbour. */
+/** A larger bucket is split before it is read. A smaller one joins its neighbour. */
 const MAX_KEYS = 256;
 const MIN_KEYS = 32;
 /** The share of a bucket's keys that may be removed ones, whose memory is not counted. */
 const MAX_REMOVED_SHARE = 1 / 8;
-/** A bucket is split at the median of this many of its keys. */
-const SAMPLES = 7;
+/** Makes a hash a signed 32-bit integer, which V8 handles without a box. */
+const HASH_OFFSET = 0x8000_0000;
 
 interface RankedKey {
   readonly rank: number;
@@ -31,19 +33,21 @@ interface Bucket extends RankedKey {
 export class KeyOrder {
   readonly #rankOf: (key: string) => number;
   /** The first bucket also holds the keys before its start. */
-  readonly #buckets: Bucket[] = [{ rank: 0, key: '', keys: [], removed: null, isSorted: true }];
+  readonly #buckets: Bucket[];
 
   constructor(rankOf: (key: string) => number, keys: Iterable<string>) {
     this.#rankOf = rankOf;
-    for (const key of keys) this.add(key);
+    this.#buckets = [{ rank: 0, key: '', keys: [...keys], removed: null, isSorted: false }];
   }
 
   /** The key must be absent. */
   add(key: string): void {
-    const at = this.#indexOf(this.#rankOf(key), key);
-    const bucket = this.#buckets[at]!;
-    bucket.isSorted = false;
-    if (bucket.keys.push(key) > MAX_KEYS) this.#split(at);
+    const rank = this.#rankOf(key);
+    const bucket = this.#buckets[this.#indexOf(rank, key)]!;
+    const { keys, removed } = bucket;
+    bucket.isSorted &&= keys.length < MAX_KEYS && removed?.includes(key) !== true;
+    if (bucket.isSorted) keys.splice(this.#placeIn(keys, rank, key), 0, key);
+    else keys.push(key);
   }
 
   /** The key must be present. */
@@ -57,13 +61,15 @@ export class KeyOrder {
   }
 
   /** Yields the keys from this rank and key on. The set must not change meanwhile. */
-  *from(rank: number, key: string): Iterable<string> {
-    const first = this.#indexOf(rank, key);
-    const keys = this.#sorted(this.#buckets[first]!);
-    const isEarlier = (one: string): boolean => isBefore(this.#rankOf(one), one, rank, key);
-    yield* keys.slice(firstFrom(keys.length, (at) => isEarlier(keys[at]!)));
-    for (let at = first + 1; at < this.#buckets.length; at += 1) {
-      yield* this.#sorted(this.#buckets[at]!);
+  *from(rank: number, key: string): Generator<string, undefined> {
+    let at = this.#indexOf(rank, key);
+    while (this.#splitIfLarge(at)) at = this.#indexOf(rank, key);
+    const keys = this.#sorted(at);
+    for (let place = this.#placeIn(keys, rank, key); place < keys.length; place += 1)
+      yield keys[place]!;
+    for (at += 1; at < this.#buckets.length; at += 1) {
+      while (this.#splitIfLarge(at));
+      yield* this.#sorted(at);
     }
   }
 
@@ -88,7 +94,13 @@ export class KeyOrder {
     });
   }
 
-  #sorted(bucket: Bucket): readonly string[] {
+  /** The position of the first of these sorted keys that is not before this rank and key. */
+  #placeIn(keys: readonly string[], rank: number, key: string): number {
+    return firstFrom(keys.length, (at) => isBefore(this.#rankOf(keys[at]!), keys[at]!, rank, key));
+  }
+
+  #sorted(at: number): readonly string[] {
+    const bucket = this.#buckets[at]!;
     const keys = purge(bucket);
     if (!bucket.isSorted) bucket.keys = this.#ranked(keys).map(({ key }) => key);
     bucket.isSorted = true;
@@ -102,21 +114,22 @@ export class KeyOrder {
       .sort((a, b) => a.rank - b.rank || (a.key < b.key ? -1 : 1));
   }
 
-  #split(at: number): void {
+  /** Splits a bucket at the median of a sample. Returns false if it is small enough. */
+  #splitIfLarge(at: number): boolean {
     const bucket = this.#buckets[at]!;
     const keys = purge(bucket);
+    if (keys.length <= MAX_KEYS) return false;
     const { isSorted } = bucket;
-    const samples = Array.from(
-      { length: SAMPLES },
-      (_, sample) => keys[Math.floor(((sample + 0.5) * keys.length) / SAMPLES)]!,
-    );
-    const { rank, key } = this.#ranked(samples)[SAMPLES >> 1]!;
+    const length = Math.floor(Math.sqrt(keys.length));
+    const samples = Array.from({ length }, (_, sample) => keys[sample * length]!);
+    const { rank, key } = this.#ranked(samples)[length >> 1]!;
     const lower: string[] = [];
     const upper: string[] = [];
     for (const one of keys) (isBefore(this.#rankOf(one), one, rank, key) ? lower : upper).push(one);
     // A copy has no spare capacity.
     bucket.keys = lower.slice();
     this.#buckets.splice(at + 1, 0, { rank, key, keys: upper.slice(), removed: null, isSorted });
+    return true;
   }
 
   /** Joins a bucket and the next one. */
@@ -125,9 +138,17 @@ export class KeyOrder {
     const next = this.#buckets.splice(at + 1, 1)[0]!;
     bucket.keys = purge(bucket).concat(keysOf(next));
     bucket.isSorted &&= next.isSorted;
-    if (bucket.keys.length > MAX_KEYS) this.#split(at);
   }
 }
+
+/** The two orders in which keys are listed: that of scans, and that of cursors. */
+export const RANKS = {
+  byText: (): number => 0,
+  byHash: (key: string): number => rankOfHash(hashOfKey(key)),
+};
+export type OrderName = keyof typeof RANKS;
+
+export const rankOfHash = (hash: number): number => (hash - HASH_OFFSET) | 0;
 
 /** The keys of a bucket without the removed ones, in the same order. */
 function keysOf({ keys, removed }: Bucket): string[] {
@@ -148,6 +169,6 @@ function purge(bucket: Bucket): string[] {
   return bucket.keys;
 }
 
-function isBefore(rank: number, key: string, otherRank: number, otherKey: string): boolean {
+export function isBefore(rank: number, key: string, otherRank: number, otherKey: string): boolean {
   return rank < otherRank || (rank === otherRank && key < otherKey);
 }

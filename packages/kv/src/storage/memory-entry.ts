@@ -11,19 +11,14 @@ export interface Expiring {
   heapIndex: number;
 }
 
-/** The keys of a namespace in the order of scans, and in that of cursors. */
-export interface Orders {
-  readonly byText: KeyOrder;
-  readonly byHash: KeyOrder;
-}
-
 export interface Namespace extends Seed, Expiring {
   readonly name: string;
   readonly entries: Map<string, MemoryEntry>;
   /** Position in the order of creation. */
   readonly position: number;
-  /** Null while the namespace is small, until its keys are listed. */
-  orders: Orders | null;
+  /** The keys in the order of scans, and in that of cursors. Each is null until it is read. */
+  byText: KeyOrder | null;
+  byHash: KeyOrder | null;
   /** The namespace's share of digest and size, so that it can be dropped in constant time. */
   hi: number;
   lo: number;

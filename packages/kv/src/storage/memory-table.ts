@@ -1,6 +1,7 @@
 /**
  * The table in memory: a Map for each namespace, so that a write is one Map operation. Scans and
- * cursors read two orders of its keys, which change only when a key is added or removed.
+ * cursors read two orders of its keys. Each exists from its first read on, and changes only when a
+ * key is added or removed.
  *
  * Apart from `heapIndex`, an entry never changes: a put creates a new one. So freezing a
  * version costs nothing: it walks the live maps and takes the entries that are older than itself,
@@ -13,14 +14,13 @@
  */
 import { Deletions } from './deletions.ts';
 import { ExpiryQueue } from './expiry.ts';
-import { KeyOrder } from './key-order.ts';
+import { KeyOrder, type OrderName, RANKS, rankOfHash } from './key-order.ts';
 import {
   bytesBesideHeapOf,
   heapBytesOf,
   heapBytesOfNamespace,
   MemoryEntry,
   type Namespace,
-  type Orders,
 } from './memory-entry.ts';
 import {
   addsUp,
@@ -34,10 +34,13 @@ import {
 
 /** A few namespaces belong to the fixed memory of a member, so a small state has the size of its keys. */
 const UNCOUNTED_NAMESPACE_BYTES = 8192;
-/** From this many keys on, a namespace has its orders before anybody lists its keys. */
-const MIN_ORDERED_KEYS = 256;
 /** With fewer keys, the orders would take more memory than the size of the keys allows for. */
 const MIN_KEYS_TO_KEEP_ORDERS = 8;
+/**
+ * Once this many keys have expired at once, and this share of a namespace, one pass over that
+ * namespace costs less than finding each further key in the queue and in the orders.
+ */
+const MASS_EXPIRY = { keys: 1000, share: 1 / 32 };
 
 export class MemoryTable implements Table {
   readonly deletions = new Deletions();
@@ -91,7 +94,10 @@ export class MemoryTable implements Table {
       this.#generation,
     );
     namespace.entries.set(key, entry);
-    if (old === undefined) addToOrders(namespace, key);
+    if (old === undefined) {
+      namespace.byText?.add(key);
+      namespace.byHash?.add(key);
+    }
     this.#account(entry, 1);
     if (expires !== NEVER) this.#expiry.add(entry);
     return entry;
@@ -104,9 +110,9 @@ export class MemoryTable implements Table {
     }
     this.#displace(entry);
     namespace.entries.delete(key);
-    namespace.orders?.byText.remove(key);
-    namespace.orders?.byHash.remove(key);
-    if (namespace.entries.size < MIN_KEYS_TO_KEEP_ORDERS) namespace.orders = null;
+    namespace.byText?.remove(key);
+    namespace.byHash?.remove(key);
+    if (namespace.entries.size < MIN_KEYS_TO_KEEP_ORDERS) dropOrders(namespace);
     if (namespace.entries.size === 0) this.#close(namespace);
   }
 
@@ -132,7 +138,7 @@ export class MemoryTable implements Table {
     const namespace = this.#namespaces.get(name);
     if (namespace === undefined) return;
     const from = after !== null && after > prefix ? after : prefix;
-    for (const key of ordersOf(namespace).byText.from(0, from)) {
+    for (const key of orderOf(namespace, 'byText').from(0, from)) {
       if (!key.startsWith(prefix)) return;
       if (key !== after) yield namespace.entries.get(key)!;
     }
@@ -141,7 +147,7 @@ export class MemoryTable implements Table {
   *byHash(name: string, cursor: number): Iterable<HashedKey> {
     const namespace = this.#namespaces.get(name);
     if (namespace === undefined) return;
-    for (const key of ordersOf(namespace).byHash.from(cursor - HASH_OFFSET, '')) {
+    for (const key of orderOf(namespace, 'byHash').from(rankOfHash(cursor), '')) {
       yield { key, hash: hashOfKey(key) };
     }
   }
@@ -151,12 +157,15 @@ export class MemoryTable implements Table {
   }
 
   *due(time: number): Iterable<MemoryEntry> {
-    for (
-      let due = this.#expiry.first();
-      due !== null && due.expires <= time;
-      due = this.#expiry.first()
-    ) {
-      yield due;
+    for (let count = 1; ; count += 1) {
+      const due = this.#expiry.first();
+      if (due === null || due.expires > time) return;
+      const { namespace } = due;
+      if (count > MASS_EXPIRY.keys && count > MASS_EXPIRY.share * namespace.entries.size) {
+        dropOrders(namespace);
+        yield* this.#expiry.sweep(namespace, time);
+        count = 0;
+      } else yield due;
     }
   }
 
@@ -178,8 +187,8 @@ export class MemoryTable implements Table {
   audit(): string | null {
     const expiring: MemoryEntry[] = [];
     for (const namespace of this.#namespaces.values()) {
-      const { name, entries, orders } = namespace;
-      if (orders !== null && !(orders.byText.holds(entries) && orders.byHash.holds(entries)))
+      const { name, entries, byText, byHash } = namespace;
+      if (byText?.holds(entries) === false || byHash?.holds(entries) === false)
         return `the order of the keys of ${JSON.stringify(name)}`;
       const shares = Array.from(entries.values(), (entry) => {
         if (entry.expires !== NEVER) expiring.push(entry);
@@ -200,7 +209,8 @@ export class MemoryTable implements Table {
       entries,
       position,
       ...seedOf(name),
-      orders: null,
+      byText: null,
+      byHash: null,
       hi: 0,
       lo: 0,
       size: 0,
@@ -243,26 +253,15 @@ export class MemoryTable implements Table {
   }
 }
 
-/** Makes a hash a signed 32-bit integer, which V8 handles without a box. */
-const HASH_OFFSET = 0x8000_0000;
-const rankByHash = (key: string): number => (hashOfKey(key) - HASH_OFFSET) | 0;
-const sameRank = (): number => 0;
-
-function ordersOf(namespace: Namespace): Orders {
-  const orders = namespace.orders ?? {
-    byText: new KeyOrder(sameRank, namespace.entries.keys()),
-    byHash: new KeyOrder(rankByHash, namespace.entries.keys()),
-  };
-  if (namespace.entries.size >= MIN_KEYS_TO_KEEP_ORDERS) namespace.orders = orders;
-  return orders;
+function orderOf(namespace: Namespace, name: OrderName): KeyOrder {
+  const order = namespace[name] ?? new KeyOrder(RANKS[name], namespace.entries.keys());
+  if (namespace.entries.size >= MIN_KEYS_TO_KEEP_ORDERS) namespace[name] = order;
+  return order;
 }
 
-/** Call it after the key was added to the map. */
-function addToOrders(namespace: Namespace, key: string): void {
-  const { orders, entries } = namespace;
-  orders?.byText.add(key);
-  orders?.byHash.add(key);
-  if (entries.size >= MIN_ORDERED_KEYS) ordersOf(namespace);
+function dropOrders(namespace: Namespace): void {
+  namespace.byText = null;
+  namespace.byHash = null;
 }
 
 /** A frozen version, read entry by entry, in no defined order. */

@@ -40,6 +40,12 @@ export interface HashedKey {
   readonly hash: number;
 }
 
+/** The entries that a caller will skip: their number, and at least their bytes on disk. */
+export interface Skipped {
+  rows: number;
+  bytes: number;
+}
+
 export interface Table {
   /** Approximate bytes in memory or on disk. */
   readonly size: number;
@@ -58,14 +64,14 @@ export interface Table {
   count(namespace: string): number;
   /**
    * The entries that begin with `prefix` and come after the key `after`, in order of UTF-16 units.
-   * Yields at least `limit + 1` if that many exist, besides the keys that the caller will skip.
+   * Yields at least `limit + 1` if that many exist, besides those that the caller will skip.
    */
   inOrder(
     namespace: string,
     prefix: string,
     after: string | null,
     limit: number,
-    skipped?: readonly string[],
+    skipped?: Skipped,
   ): Iterable<Entry>;
   /**
    * The keys in order of their hashes, from the hash `cursor` on. Yields the keys of at least
@@ -115,10 +121,6 @@ export function seedOf(namespace: string): Seed {
 
 export function hashOfKey(key: string): number {
   return hash.reset().text(key).lo;
-}
-
-export function compareHashes(a: HashedKey, b: HashedKey): number {
-  return a.hash - b.hash || (a.key < b.key ? -1 : 1);
 }
 
 /** Hashes an entry. The result is valid until the next hash is computed. */
