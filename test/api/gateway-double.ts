@@ -48,6 +48,10 @@ export class GatewayDouble implements Gateway {
     return () => {};
   }
 
+  clusterTimeNow(): number {
+    return 0;
+  }
+
   /** Returns the status of member 1 in the cluster `here`. */
   status(): MemberStatus {
     const own = this.members.find(({ id }) => id === 1)!;

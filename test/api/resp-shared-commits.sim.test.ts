@@ -67,7 +67,13 @@ beforeEach(async () => {
   vi.spyOn(performance, 'now').mockImplementation(() => now);
   status = { ...new GatewayDouble(request, [member(1, 'a')]).status(), level: 6 };
   const none = () => () => {};
-  const gateway = new MemberGateway({ request, status: () => status, watch: none, onChange: none });
+  const gateway = new MemberGateway({
+    request,
+    status: () => status,
+    clusterTimeNow: () => 0,
+    watch: none,
+    onChange: none,
+  });
   api = await openApi({ protocol: 'redis', listen: { host: '127.0.0.1', port: 0 }, gateway });
   [peer] = await connected(1);
   await peer.ask(...counting('warm'));

@@ -73,6 +73,20 @@ test('EXPIRE with a condition and a time in the past deletes the key at once', a
   await expectAll([[['EVAL', script, '1', 'past'], '+10 01 01 10 01 01 10 01 10 10 \r\n']]);
 });
 
+test('PTTL counts down between entries, and logs none', async () => {
+  await expectAll([[['SET', 'counted', 'v', 'EX', '100'], OK]]);
+  const leader = await cluster.nodes.leader();
+  const { lastIndex } = leader.status();
+  const seen = new Set<string>();
+  await cluster.nodes.until('it has counted down', async () => {
+    for (let n = 0; n < 20; n += 1) seen.add(await peer.ask('PTTL', 'counted'));
+    return seen.size >= 20;
+  });
+  // The leader logs the time once a second.
+  expect(leader.status().lastIndex - lastIndex).toBeLessThan(seen.size / 2);
+  await expectAll([[['DEL', 'counted'], ':1\r\n']]);
+});
+
 test('TTLs count down without writes, and keys expire', async () => {
   await expectAll([
     [['SET', 'short', 'v', 'EX', '100'], OK],

@@ -36,6 +36,11 @@ export interface Gateway {
   /** The current state of this member: members, leader, term, indexes. */
   status(options?: { readonly digest?: boolean }): MemberStatus;
   /**
+   * This member's estimate of the cluster time, in ms. It runs on between entries. On a follower it
+   * lags by the time that the latest entry took to arrive.
+   */
+  clusterTimeNow(): number;
+  /**
    * Calls `notify` with each role that this member takes, and again with its role when the members
    * change, until the returned function is called. `notify` runs in the middle of a Raft step, and
    * must not throw.
@@ -44,7 +49,8 @@ export interface Gateway {
 }
 
 /** What a gateway needs from a member. A RunningNode provides it. */
-export interface GatewayHost extends Pick<Gateway, 'watch' | 'status' | 'onChange'> {
+export interface GatewayHost
+  extends Pick<Gateway, 'watch' | 'status' | 'clusterTimeNow' | 'onChange'> {
   /** Resolves when the member has stopped. No request is retried after that. */
   readonly stopped?: Promise<unknown>;
   request(request: ClientRequest): Promise<ClientReply>;

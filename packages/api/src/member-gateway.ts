@@ -79,6 +79,10 @@ export class MemberGateway implements Gateway {
     return this.#host.status(options);
   }
 
+  clusterTimeNow(): number {
+    return this.#host.clusterTimeNow();
+  }
+
   watch(
     query: unknown,
     notify: (index: number, change: unknown) => void,

@@ -327,6 +327,10 @@ export class Member implements RunningNode {
     return this.#replica.whyWrong !== null;
   }
 
+  clusterTimeNow(): number {
+    return this.#replica.clusterTimeAt(this.#environment.clock.now());
+  }
+
   // --- connections
 
   sinceSlowTransfer(): number {

@@ -46,6 +46,8 @@ export interface RunningNode {
   readonly isStateWrong: boolean;
   /** The ms since a slow transfer to or from this member last made progress, or Infinity. */
   sinceSlowTransfer?(): number;
+  /** @internal See `Gateway.clusterTimeNow`. */
+  clusterTimeNow(): number;
   metrics(): Promise<NodeMetrics>;
   /**
    * Cuts this member off from the others, or reconnects it. Clients are still answered. For tests

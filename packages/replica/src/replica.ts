@@ -125,6 +125,11 @@ export class Replica {
     return this.#state.time.now;
   }
 
+  /** The estimated cluster time when the local clock reads `at`, in ms. */
+  clusterTimeAt(at: number): number {
+    return Math.max(this.clusterTime, this.#state.time.stamp(at));
+  }
+
   /**
    * The number of peer messages refused because their sender's id is bound to another incarnation
    * (MEMBER_WIPED).

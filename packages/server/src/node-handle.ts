@@ -344,6 +344,11 @@ export class NodeHandle implements RunningNode {
     return { ...this.#node.status(...options) };
   }
 
+  /** @internal */
+  clusterTimeNow(): number {
+    return this.#node.clusterTimeNow();
+  }
+
   request(...args: Parameters<RunningNode['request']>): ReturnType<RunningNode['request']> {
     return this.#node.request(...args);
   }

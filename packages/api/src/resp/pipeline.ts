@@ -218,8 +218,7 @@ export class Pipeline {
       if (!(reply instanceof Failure)) {
         this.#sink.write(replyFor(plan, reply.slice(from, at)), version);
       } else {
-        const isQuery = isCommandError && plan.kind === 'write' && plan.isReadOnly;
-        const isAnswered = plan.kind === 'answer' || isLocal(plan) || isQuery;
+        const isAnswered = plan.kind === 'answer' || isLocal(plan);
         if (!isAnswered) this.#sink.write(reply, version);
         else if (!(await this.#read([step]))) return false;
       }

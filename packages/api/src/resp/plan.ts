@@ -11,7 +11,8 @@ import type { Work, WorkExecutor } from './optimistic/work.ts';
 
 /**
  * Converts results, in the order of the commands, to a reply. Throws a Failure for an error reply.
- * The results reflect the log at least up to `index`, which is 0 inside a transaction or script.
+ * The results reflect the log at least up to `index`, which is 0 unless they are answers to queries:
+ * inside a transaction or script, and between the writes of a pipeline.
  */
 export type ToReply = (results: readonly KvResult[], index: number) => Reply;
 
@@ -24,8 +25,6 @@ export type BatchablePlan =
   | (RequestPlanBase & {
       readonly kind: 'write';
       readonly commands: readonly KvCommand[];
-      /** If the entry is refused, as during a pause, the commands are sent as queries. */
-      readonly isReadOnly?: boolean;
     })
   /**
    * Reads. They are sent as queries, or as commands inside a transaction or between the writes of a

@@ -44,6 +44,10 @@ export class LateMember implements GatewayHost {
     return this.#node?.status() ?? this.#unjoined;
   }
 
+  clusterTimeNow(): number {
+    return this.#node?.clusterTimeNow() ?? 0;
+  }
+
   sinceSlowTransfer(): number {
     return this.#node?.sinceSlowTransfer?.() ?? Infinity;
   }

@@ -174,19 +174,19 @@ function conditionOf(args: Arguments): KvExpireWhen | 'set and earlier' | undefi
   return only === undefined ? undefined : CONDITIONS[only];
 }
 
-/**
- * Defines TTL or PTTL. They go through the log, because the remaining time depends on cluster time,
- * which advances only with writes.
- */
+/** Defines TTL or PTTL. */
 function ttlCommand(summary: string, convert: (ms: number) => number): RedisCommand {
-  return onKey('read', 2, summary, ([, key], { namespace }) => ({
-    ...write([describe(namespace, keyOf(key!))], ([result]) => {
+  return onKey('read', 2, summary, ([, key], { namespace, server }) =>
+    read([describe(namespace, keyOf(key!))], ([result], index) => {
       const found = expectResult(result, 'described', 'missing');
       if (found.status === 'missing') return -2;
-      return found.remaining === null ? -1 : convert(found.remaining);
+      if (found.expires === null) return -1;
+      // A command has the time of its entry or script. A query has that of the last entry, which
+      // may be a second old.
+      if (index === 0) return convert(found.remaining!);
+      return convert(Math.max(0, found.expires - server.context.gateway.clusterTimeNow()));
     }),
-    isReadOnly: true,
-  }));
+  );
 }
 
 function planPersist([, key]: Arguments, { namespace }: RedisSession): Plan {

@@ -20,7 +20,7 @@ const READ_AHEAD = 7;
 
 export class LaterWorks {
   readonly #reads: MemberReads;
-  readonly #time: number | null;
+  readonly #time: number;
   #msLeft: number;
 
   constructor(reads: MemberReads, first: Run) {
@@ -67,7 +67,7 @@ export class LaterWorks {
       // A listing would lack the keys that the earlier works have written.
       if (state.namespaceReads.guards().length > 0) return null;
       if (missing === null) return reply === undefined ? null : { state, reply, duration };
-      if (missing.time || missing.queries.length > 0) return null;
+      if (missing.queries.length > 0) return null;
       keys = missing.keys;
     }
     return null;

@@ -49,8 +49,6 @@ export interface ReadKey extends KeyRef {
 export interface MissingData {
   readonly keys: readonly KeyRef[];
   readonly queries: readonly KvQuery[];
-  /** True if the script needs cluster time, for the remaining time of a key. */
-  readonly time: boolean;
 }
 
 /** What was read from the member. */
@@ -62,8 +60,8 @@ export interface ReadData {
 }
 
 export interface RunOptions {
-  /** Cluster time in ms, or null if it is unknown. */
-  readonly time: number | null;
+  /** Cluster time, in ms. */
+  readonly time: number;
   /** The replies to TIME in earlier runs, in order. A run appends those beyond them. */
   readonly timeReplies: Reply[];
   readonly mayGuess: boolean;
@@ -102,9 +100,7 @@ export class TransactionState {
   readonly #found = new Map<string, ReadKey>();
   readonly #read: ReadData;
   readonly #options: RunOptions;
-  /** Cluster time, ms. Remaining times do not depend on it, so 0 is used while it is unknown. */
-  readonly #time: number;
-  readonly #missing = { keys: [] as KeyRef[], queries: [] as KvQuery[], time: false };
+  readonly #missing = { keys: [] as KeyRef[], queries: [] as KvQuery[] };
   /** Keys in a loop mostly have values of one form, so the last one that was read is the guess. */
   #guess: Pick<ReadKey, 'known' | 'item'> = { known: null, item: null };
   /** For each absent key that the script has created and deleted, the step that created it. */
@@ -117,7 +113,6 @@ export class TransactionState {
   constructor(read: ReadData, declared: readonly KeyRef[], options: RunOptions) {
     this.#read = read;
     this.#options = options;
-    this.#time = options.time ?? 0;
     for (const ref of declared) this.#use(ref);
   }
 
@@ -130,15 +125,15 @@ export class TransactionState {
     return timeReplies[this.#timeCalls++]!;
   }
 
-  /** The cluster time of this run, or null if it is unknown. */
-  get time(): number | null {
+  /** The cluster time of this run. */
+  get time(): number {
     return this.#options.time;
   }
 
   /** The data that this run lacked. Unless it is null, the run's result must be discarded. */
   get missing(): MissingData | null {
-    const { keys, queries, time } = this.#missing;
-    return keys.length > 0 || queries.length > 0 || time ? this.#missing : null;
+    const { keys, queries } = this.#missing;
+    return keys.length > 0 || queries.length > 0 ? this.#missing : null;
   }
 
   /**
@@ -168,14 +163,7 @@ export class TransactionState {
         result.code === 'TOO_LARGE' &&
         commands[at]![0].startsWith('get'),
     );
-    const isTimeAsked = results.some(
-      (result, at) =>
-        (result.status === 'described' && result.expires !== null) ||
-        (commands[at]![0] === 'expire' && commands[at]!.length > 4),
-    );
-    if (!isTimeAsked || this.#options.time !== null) return results;
-    this.#missing.time = true;
-    return undefined;
+    return results;
   }
 
   /** Brings the key into the machine, with a guessed value if it was not read. */
@@ -200,7 +188,7 @@ export class TransactionState {
     if (command[0] === 'delete' || command[0] === 'deleteMany')
       for (const ref of keysOf(command)) this.#noteDeletion(this.#found.get(keyId(ref))!);
     const index = this.#keepsValue(command) ? EXPIRY_CHANGED : WRITTEN;
-    return this.#machine.apply(command, { index, time: this.#time, sessionId: 0 });
+    return this.#machine.apply(command, { index, time: this.time, sessionId: 0 });
   }
 
   /** WATCH must notice a key that exists only in the middle of a script. */
@@ -294,7 +282,7 @@ export class TransactionState {
     { expires }: KvDescribed,
     item: KvItem | null,
   ): TransactionCommand {
-    const ttl = expires === null ? null : Math.max(1, expires - this.#time);
+    const ttl = expires === null ? null : Math.max(1, expires - this.time);
     if (item === null) return ttl === null ? persist(namespace, key) : expire(namespace, key, ttl);
 
     const isKept = known !== null && known.expires === expires && expires !== null;
@@ -308,7 +296,7 @@ export class TransactionState {
     if (known === null) return;
 
     const { type, revision, expires } = known;
-    const context = { index: revision, time: this.#time, sessionId: 0 };
+    const context = { index: revision, time: this.time, sessionId: 0 };
     if (type === 'value') this.#machine.apply(put(namespace, key, item!.value), context);
     // No command that scripts can use reads the contents, only the type.
     else if (type === 'hyperloglog') this.#machine.apply(hllAdd(namespace, key, []), context);
@@ -317,7 +305,7 @@ export class TransactionState {
       this.#machine.apply(bloomReserve(namespace, key, { capacity: 1, error: 0.5 }), context);
     }
     if (expires === null) return;
-    this.#machine.apply(expire(namespace, key, Math.max(1, expires - this.#time)), context);
+    this.#machine.apply(expire(namespace, key, Math.max(1, expires - this.time)), context);
   }
 }
 

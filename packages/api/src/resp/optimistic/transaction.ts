@@ -10,7 +10,6 @@
  * lock, and it does so within its own time limit.
  */
 import {
-  count,
   type KvGuard,
   type KvTransact,
   MAX_LIST_LENGTH,
@@ -23,7 +22,6 @@ import { Failure, NULL_ARRAY, type Reply } from '../codec/reply.ts';
 import { ask } from '../kv/ask.ts';
 import { ClusterFailure } from '../kv/gateway-failure.ts';
 import { expectResult } from '../kv/results.ts';
-import { ClusterClock } from './cluster-clock.ts';
 import { ALL_KEYS, ClusterLocks } from './cluster-locks.ts';
 import { Commit, type Run } from './commit.ts';
 import { type Claim, KeyQueues } from './key-queues.ts';
@@ -62,7 +60,6 @@ const TOO_MANY_KEYS = `ERR the script exceeded its limit of ${MAX_LIST_LENGTH} k
 
 export class OptimisticTransaction implements WorkExecutor {
   readonly #gateway: Gateway;
-  readonly #clock: ClusterClock;
   readonly #queues = new KeyQueues<Request>((request) => void this.#serve(request));
   readonly clusterLocks: ClusterLocks;
   readonly #busy = new Set<TimeLimit>();
@@ -71,7 +68,6 @@ export class OptimisticTransaction implements WorkExecutor {
 
   constructor(gateway: Gateway) {
     this.#gateway = gateway;
-    this.#clock = new ClusterClock(gateway);
     this.clusterLocks = new ClusterLocks(gateway);
   }
 
@@ -208,7 +204,6 @@ export class OptimisticTransaction implements WorkExecutor {
     const command = transact([...work.guards, ...guards, ...ofNamespaces], steps);
     try {
       const result = await ask(this.#gateway, { type: 'Command', command });
-      this.#clock.update();
       const end = expectResult(result, 'done', 'unmet');
       if (end.status === 'done') return { replies };
       return end.guard < work.guards.length ? { replies: [NULL_ARRAY] } : conflictAt(end.guard);
@@ -229,7 +224,7 @@ export class OptimisticTransaction implements WorkExecutor {
 
     for (let runs = 1; ; runs += 1) {
       const state = new TransactionState(reads, work.keys, {
-        time: this.#clock.now,
+        time: this.#gateway.clusterTimeNow(),
         timeReplies,
         mayGuess,
         isLate,
@@ -253,10 +248,6 @@ export class OptimisticTransaction implements WorkExecutor {
       if (missing === null) continue;
       if (state.keyIds.length - missing.keys.length > MAX_LIST_LENGTH) {
         throw new Failure(TOO_MANY_KEYS);
-      }
-      if (missing.time) {
-        await ask(this.#gateway, { type: 'Command', command: count('') });
-        this.#clock.update();
       }
       await reads.readKeys(missing.keys);
       for (const query of missing.queries) await reads.readQuery(query);
