@@ -9,7 +9,6 @@ import {
   isBuiltInSystem,
   isUsersSystem,
   type Plan,
-  type Protocol,
   RunFindings,
   type RunOptions,
   type RunResult,
@@ -23,6 +22,7 @@ import {
   shrinkSchedule,
   soughtBy,
   startOf,
+  subjectOfPlan,
   type UserSystem,
   withEveryCheck,
   withFound,
@@ -209,7 +209,8 @@ function smallestInTime(
   const oracle = sameFailureAs(failure, { own });
   const onPlan = (best: Plan, planEvents: number): void =>
     onSmaller({ plan: best, planEvents, timed: undefined });
-  const protocol = plan.workload.kind === 'protocol' ? (own as Protocol) : null;
+  const subject = subjectOfPlan(plan, own);
+  const protocol = subject.kind === 'protocol' ? subject.protocol : null;
   if (protocol !== null && plan.schedule !== undefined) {
     const { events } = run(plan, { own });
     const onBest = (best: Plan): void => onPlan(best, events);
