@@ -17,8 +17,8 @@ export interface Invocation extends ProtocolOutcome {
 }
 
 export interface ProtocolObserver {
-  /** Called before a member's step. `ordinal` counts a message among its type on its link. */
-  onInput?(member: string, input: ProtocolInput, ordinal: number): void;
+  /** Called before a member's step. */
+  onInput?(member: string, input: ProtocolInput): void;
   /** Called when a disk has lost all its records, or one. */
   onLoss?(member: string, kind: 'wipe' | 'bit-rot'): void;
   /** Called after a member's step, before its effects are executed. */

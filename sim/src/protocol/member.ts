@@ -5,7 +5,7 @@
  */
 
 import type { Flight } from '../engine/link.ts';
-import { Process, type ProcessWorld } from '../engine/process.ts';
+import { Process } from '../engine/process.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import type { Waiting } from '../engine/turn.ts';
 import type { MemberView } from '../plan/observer.ts';
@@ -62,28 +62,6 @@ export class DiskFailed extends Error {
   }
 }
 
-type MemberWorld = ProcessWorld &
-  Pick<
-    ProtocolWorld,
-    | 'checked'
-    | 'completed'
-    | 'date'
-    | 'earlyObserver'
-    | 'mayGoDown'
-    | 'isBreakpoint'
-    | 'log'
-    | 'names'
-    | 'network'
-    | 'nextRequestId'
-    | 'plan'
-    | 'protocol'
-    | 'ran'
-    | 'reached'
-    | 'roster'
-    | 'scheduleDisk'
-    | 'uses'
-  >;
-
 export class SimProtocolMember extends Process implements MemberView {
   /** Fields that only Raft members use. */
   readonly replica = null;
@@ -100,7 +78,7 @@ export class SimProtocolMember extends Process implements MemberView {
    * environment, and survive a restart.
    */
   readonly struck = new Map<string, number>();
-  readonly #world: MemberWorld;
+  readonly #world: ProtocolWorld;
   readonly #stepName: string;
   readonly #requests = new Map<number, Submission>();
   readonly #streams = new Map<string, Stream>();
@@ -112,7 +90,7 @@ export class SimProtocolMember extends Process implements MemberView {
   #deadline = Infinity;
   #writes = 0;
 
-  constructor(world: MemberWorld, id: number, name: string, time: Clock) {
+  constructor(world: ProtocolWorld, id: number, name: string, time: Clock) {
     super(world, id, name, time);
     this.#world = world;
     this.#stepName = `step() of ${name}`;
@@ -182,7 +160,7 @@ export class SimProtocolMember extends Process implements MemberView {
     if (world.date > 0)
       this.#ids = new IdCounter(this.id - 1, this.#ids?.reserved ?? 0, this.clock());
     const start = { type: 'Start', at: this.clock() } as const;
-    world.earlyObserver?.onInput?.(this.name, start, 0);
+    world.earlyObserver?.onInput?.(this.name, start);
     this.instance = this.#guarded(`member() of ${this.name}`, () => {
       const member = protocol.member(ports);
       if (typeof member?.step === 'function' && typeof member.state === 'function')
@@ -211,10 +189,7 @@ export class SimProtocolMember extends Process implements MemberView {
         const flight = item as Flight;
         const message = asReceived(flight.message as ProtocolMessage);
         this.#world.network.recycle(flight);
-        this.#step(
-          { type: 'Receive', at, from: this.#world.names[from - 1]!, message },
-          flight.ordinal,
-        );
+        this.#step({ type: 'Receive', at, from: this.#world.names[from - 1]!, message });
         return;
       }
       case EventKind.ClientRequest: {
@@ -263,18 +238,18 @@ export class SimProtocolMember extends Process implements MemberView {
    * Gives the member one input, and then all messages that it sends to itself as a result. This is
    * a single event of the run, so a schedule needs no `deliver` step for those messages.
    */
-  #step(input: ProtocolInput, ordinal = 0): void {
+  #step(input: ProtocolInput): void {
     const outbox = this.#outbox!;
-    this.#stepOnce(outbox, input, ordinal);
+    this.#stepOnce(outbox, input);
     for (let own = outbox.nextToSelf(input.at); own !== null; own = outbox.nextToSelf(input.at)) {
       this.#world.network.countDelivered(handledBy(own));
-      this.#stepOnce(outbox, own, 0);
+      this.#stepOnce(outbox, own);
     }
   }
 
-  #stepOnce(outbox: Outbox, input: ProtocolInput, ordinal: number): void {
+  #stepOnce(outbox: Outbox, input: ProtocolInput): void {
     const world = this.#world;
-    if (input.type !== 'Start') world.earlyObserver?.onInput?.(this.name, input, ordinal);
+    if (input.type !== 'Start') world.earlyObserver?.onInput?.(this.name, input);
     this.#input = input;
     const effects = this.#guarded(this.#stepName, this.#callStep, input);
     world.ran(this, input, effects);

@@ -8,14 +8,15 @@ import type { DiskHost } from '../disk/disk.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
-import type { MemberWorld, SimMember } from './member.ts';
+import type { SimMember } from './member.ts';
+import type { World } from './world.ts';
 
 export class DiskEvents implements DiskHost {
   readonly #member: SimMember;
-  readonly #world: MemberWorld;
+  readonly #world: World;
   readonly #streams = new Map<string, Stream>();
 
-  constructor(member: SimMember, world: MemberWorld) {
+  constructor(member: SimMember, world: World) {
     this.#member = member;
     this.#world = world;
   }

@@ -5,18 +5,19 @@ import type { Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
 import { msg } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
-import type { MemberWorld, SimMember } from './member.ts';
+import type { SimMember } from './member.ts';
+import type { World } from './world.ts';
 
 export class MemberHandlerTime implements HandlerTime {
   readonly #member: SimMember;
-  readonly #world: MemberWorld;
+  readonly #world: World;
   /** In this period the member has only run handlers, and has had no tick. */
   #busySince: Micros = 0;
   #busyUntil: Micros = 0;
   /** After handlers have taken time, the member may pause them until this time of its clock. */
   #pausedUntil: number | null = null;
 
-  constructor(member: SimMember, world: MemberWorld) {
+  constructor(member: SimMember, world: World) {
     this.#member = member;
     this.#world = world;
   }

@@ -4,7 +4,8 @@ import { type About, OwnCommands } from '../../../packages/replica/src/index.ts'
 import { CLOCK_READ, type ClockReading, type MachineHost } from '../machine/application.ts';
 import { allVoters } from '../properties/quorum.ts';
 import { MemberHandlerTime } from './handler-time.ts';
-import type { MemberWorld, SimMember } from './member.ts';
+import type { SimMember } from './member.ts';
+import type { World } from './world.ts';
 
 interface Timer {
   /** On the member's clock, in ms. */
@@ -16,7 +17,7 @@ export class MemberHost implements MachineHost {
   readonly name: string;
   readonly time: MemberHandlerTime;
   readonly #member: SimMember;
-  readonly #world: MemberWorld;
+  readonly #world: World;
   readonly #epoch: number;
   readonly #bootedAt: number;
   /** In the order in which they are due. */
@@ -25,7 +26,7 @@ export class MemberHost implements MachineHost {
   /** The members from which an announcement has arrived. */
   readonly #heard = new Set<MemberId>();
 
-  constructor(member: SimMember, world: MemberWorld) {
+  constructor(member: SimMember, world: World) {
     this.name = member.name;
     this.time = new MemberHandlerTime(member, world);
     this.#member = member;

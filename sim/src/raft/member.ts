@@ -36,8 +36,7 @@ import { MemberConnections, type Submission } from '../clients/connection.ts';
 import type { Disk } from '../disk/disk.ts';
 import type { HandlerFault } from '../engine/fault.ts';
 import type { Flight, Part } from '../engine/link.ts';
-import type { Network } from '../engine/network.ts';
-import { Process, type ProcessWorld } from '../engine/process.ts';
+import { Process } from '../engine/process.ts';
 import { isMessage, isRequest, type Waiting } from '../engine/turn.ts';
 import type { HostedMachine } from '../machine/application.ts';
 import { closeMachine } from '../machine/checked-class.ts';
@@ -54,7 +53,6 @@ import { DiskFaults } from './disk-faults.ts';
 import { MemberHost } from './member-host.ts';
 import { Stopping } from './stopping.ts';
 import { StoredPromises } from './stored-promises.ts';
-import type { Versions } from './versions.ts';
 import type { World } from './world.ts';
 
 /** An operator's request to this member. */
@@ -67,25 +65,8 @@ export interface Order {
 
 type ClientsRequest = AskedRequest & { readonly request: ClientRequest };
 
-/** The member's interface to its world: one with time (world.ts), or one without (steps/). */
-export type MemberWorld = ProcessWorld &
-  Pick<
-    World,
-    | 'answered'
-    | 'committed'
-    | 'completed'
-    | 'hosting'
-    | 'nextRequestId'
-    | 'observers'
-    | 'plan'
-    | 'scheduleDisk'
-  > &
-  Partial<Pick<World, 'note' | 'roster' | 'rules'>> & {
-    readonly network: Pick<Network, 'sendPeer' | 'sendReply'> & Partial<Pick<Network, 'discard'>>;
-  };
-
 export class SimMember extends Process implements MemberView, Transport, Tracer {
-  readonly #world: MemberWorld;
+  readonly #world: World;
   incarnation = '';
   disk: Disk | null = null;
   readonly diskEvents: DiskEvents;
@@ -126,7 +107,6 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   /** True if it runs the newest version from its next boot on. */
   isUpgraded = false;
   startedAt: Micros = 0;
-  versions: Versions | null = null;
   readonly promises = new StoredPromises();
   /** By id: the boot of each peer that this member has last heard from. */
   readonly #peerBoots: number[] = [];
@@ -137,7 +117,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
     this.#world.network.sendReply(this.id, submitted.submission.client, submitted),
   );
 
-  constructor(world: MemberWorld, id: MemberId, name: string, time: Clock) {
+  constructor(world: World, id: MemberId, name: string, time: Clock) {
     super(world, id, name, time);
     this.#world = world;
     this.settings = world.plan.raft;
@@ -208,7 +188,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
     this.busyUntil = this.#world.now;
     for (const observer of this.#world.observers.boot) observer.onBoot(this, recovered);
     this.rearm();
-    this.versions?.connect(this);
+    this.#world.roster.versions.connect(this);
     this.checks.afterBoot();
   }
 
@@ -270,7 +250,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
 
   /** Simulated members have no connections, so the first message of a boot stands for one. */
   #noteConnection(replica: Replica, at: number, from: MemberId): void {
-    const boots = this.#world.roster?.member(from).boots ?? 0;
+    const boots = this.#world.roster.member(from).boots;
     if (this.#peerBoots[from] === boots) return;
     this.#peerBoots[from] = boots;
     replica.peerConnected(at, from);
@@ -477,7 +457,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   }
 
   discard(): void {
-    this.#world.network.discard?.(this.id);
+    this.#world.network.discard(this.id);
   }
 
   reply(requestId: number, reply: ClientReply): void {
@@ -497,7 +477,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
     this.#connections.broadcastChanges();
     if (effects.commits.length > 0) this.#world.committed(effects.commits);
     this.checks.onStep(message, effects);
-    this.versions?.noteProposals(message, this.raft!.configuration);
+    this.#world.roster.versions.noteProposals(message, this.raft!.configuration);
     const watching = this.#world.observers.step;
     for (let n = 0; n < watching.length; n += 1) watching[n]?.onStep(this, message, effects);
     this.#world.hosting -= 1;

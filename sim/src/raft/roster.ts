@@ -24,7 +24,6 @@ import {
   type StateMachine,
 } from '../../../packages/replica/src/index.ts';
 import type { Disk, DiskOptions } from '../disk/disk.ts';
-import type { Network } from '../engine/network.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import type { CrashFate, DiskFault } from '../plan/observer.ts';
 import { memberLimits, newestLevel, settingsAt } from '../plan/settings.ts';
@@ -39,7 +38,7 @@ import { bootstrapConfiguration, bootstrapMember, incarnationOf } from './bootst
 import { CheckedRows } from './checkers/checked-rows.ts';
 import { CheckedStore } from './checkers/checked-store.ts';
 import { GUARD_CODES, guardsOf } from './guards.ts';
-import { type MemberWorld, SimMember } from './member.ts';
+import { SimMember } from './member.ts';
 import type { Rollout } from './rollout.ts';
 import { Versions } from './versions.ts';
 import type { World } from './world.ts';
@@ -69,18 +68,11 @@ const DAMAGING: ReadonlySet<DiskFault['kind']> = new Set([
   'lost-store',
 ]);
 
-/** The roster's interface to its world. */
-export type RosterWorld = MemberWorld &
-  Pick<World, 'note' | 'plan' | 'reportFault'> & {
-    readonly network: Pick<Network, 'addMember'>;
-    readonly atlas: Pick<World['atlas'], 'impair' | 'impaired' | 'permits' | 'recovered'>;
-  };
-
 export class Roster {
   readonly members: SimMember[] = [];
   /** The planned members, in force from index 0. */
   readonly bootstrap: Configuration;
-  readonly #world: RosterWorld;
+  readonly #world: World;
   readonly createMachine: () => StateMachine;
   /** Set before the start if members begin on an earlier version of the machine. */
   rollout: Rollout | null = null;
@@ -90,13 +82,9 @@ export class Roster {
   readonly #disk: (options: DiskOptions) => Disk;
   readonly #byId: (SimMember | undefined)[] = [];
   readonly #clockOrigin: Micros;
-  readonly #versions: Versions;
+  readonly versions: Versions;
 
-  constructor(
-    world: RosterWorld,
-    machine: () => StateMachine,
-    disk: (options: DiskOptions) => Disk,
-  ) {
+  constructor(world: World, machine: () => StateMachine, disk: (options: DiskOptions) => Disk) {
     this.#world = world;
     this.createMachine = machine;
     this.#disk = disk;
@@ -106,7 +94,7 @@ export class Roster {
     for (const { clock } of world.plan.members) earliest = Math.min(earliest, clock.offset);
     this.#clockOrigin = -earliest;
     this.bootstrap = bootstrapConfiguration(world.plan, world.randomness);
-    this.#versions = new Versions(world, this.members);
+    this.versions = new Versions(world, this.members);
   }
 
   /** Boots the planned members. */
@@ -144,7 +132,6 @@ export class Roster {
 
   #add(id: MemberId, name: string, clock: Clock): SimMember {
     const member = new SimMember(this.#world, id, name, clock);
-    member.versions = this.#versions;
     this.members.push(member);
     this.#byId[id] = member;
     this.#world.network.addMember(id);
@@ -351,7 +338,7 @@ export class Roster {
     }
     if (GUARD_CODES.includes(thrown.code)) return false;
     if (this.rollout?.excuses(member, thrown)) return true;
-    if (!this.#versions.isOutdated(member, thrown)) return member.diskFaultState.allowsStop;
+    if (!this.versions.isOutdated(member, thrown)) return member.diskFaultState.allowsStop;
     member.isUpgraded = true;
     return true;
   }
@@ -368,7 +355,7 @@ export class Roster {
   #halt(member: SimMember, how: CrashFate): void {
     member.stopped();
     member.disk?.crash(how);
-    this.#versions.disconnect(member);
+    this.versions.disconnect(member);
   }
 
   /**

@@ -4,7 +4,8 @@
  */
 import type { StopStep } from '../../../packages/replica/src/index.ts';
 import { StopRules } from './checkers/stop-rules.ts';
-import type { MemberWorld, SimMember } from './member.ts';
+import type { SimMember } from './member.ts';
+import type { World } from './world.ts';
 
 /** The time limit of a stop, in longest election timeouts. */
 const STOP_TIMEOUTS = 8;
@@ -14,11 +15,11 @@ export class Stopping {
   /** True from the step `drain` on. New requests of clients are refused. */
   isDraining = false;
   readonly #member: SimMember;
-  readonly #world: MemberWorld;
+  readonly #world: World;
   readonly #limit: number;
   #hasDrained = false;
 
-  constructor(member: SimMember, world: MemberWorld) {
+  constructor(member: SimMember, world: World) {
     this.#member = member;
     this.#world = world;
     this.#limit = STOP_TIMEOUTS * member.settings.electionTimeoutMax;
@@ -30,7 +31,7 @@ export class Stopping {
     const world = this.#world;
     const onStep = (step: StopStep): void => {
       world.hosting += 1;
-      world.note?.(`stop:${step}`);
+      world.note(`stop:${step}`);
       this.rules.onStopStep(step);
       if (step === 'drain') this.isDraining = true;
       else if (step === 'close') exit();

@@ -7,7 +7,7 @@ import type { MessageStep } from './step.ts';
  * A sent message. `id` identifies the step that sent it. `position` is its index among that step's
  * messages of the same type on the same link.
  */
-export interface Letter extends NonNullable<MessageStep['source']> {
+interface Letter extends NonNullable<MessageStep['source']> {
   readonly flight: Flight;
   /** Its position among all messages. */
   readonly number: number;

@@ -21,8 +21,9 @@ import type { ChangesByIndex } from '../../properties/watch-oracle.ts';
 import { EventKind } from '../../time/choices.ts';
 import { msg } from '../../violations/text.ts';
 import { Violation, violated } from '../../violations/violation.ts';
-import type { MemberWorld, Order, SimMember } from '../member.ts';
+import type { Order, SimMember } from '../member.ts';
 import type { MemberHost } from '../member-host.ts';
+import type { World } from '../world.ts';
 import { checkFloor } from './floor.ts';
 import { GuardedChanges } from './guarded-changes.ts';
 import { checkHandshakeFrames } from './handshake.ts';
@@ -39,7 +40,7 @@ import { WrongState } from './wrong-state.ts';
 
 export class MemberChecks {
   readonly #member: SimMember;
-  readonly #world: MemberWorld;
+  readonly #world: World;
   readonly #connections: MemberConnections;
   /** The member's open requests, by their ids. */
   readonly #requests: ReadonlyMap<number, Submission | Order>;
@@ -61,7 +62,7 @@ export class MemberChecks {
 
   constructor(
     member: SimMember,
-    world: MemberWorld,
+    world: World,
     connections: MemberConnections,
     requests: ReadonlyMap<number, Submission | Order>,
   ) {
@@ -106,7 +107,7 @@ export class MemberChecks {
     this.hasSnapshotFailed = false;
     const isMoving = recovered.rows !== undefined && !member.rows?.isUsed;
     this.indexOfMove = isMoving ? member.raft!.log.lastIndex : 0;
-    this.#limits = new Limits(member, this.#world.roster?.members ?? [], plan);
+    this.#limits = new Limits(member, this.#world.roster.members, plan);
     this.#snapshotAudit = new SnapshotAudit(member, plan);
     this.#stateAudit = isOn('S22') ? new StateAudit(member) : null;
     this.#guardedChanges = new GuardedChanges(member, isOn('S23'));

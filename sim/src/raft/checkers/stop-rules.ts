@@ -7,12 +7,13 @@ import type { StopStep } from '../../../../packages/replica/src/index.ts';
 import type { CheckId } from '../../violations/checks.ts';
 import { msg, ref, type Text } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
-import type { MemberWorld, SimMember } from '../member.ts';
+import type { SimMember } from '../member.ts';
+import type { World } from '../world.ts';
 
 /** Checks one stop. Times are on the member's clock. */
 export class StopRules {
   readonly #member: SimMember;
-  readonly #world: MemberWorld;
+  readonly #world: World;
   readonly #since: number;
   readonly #limit: number;
   readonly #ledAtStart: boolean;
@@ -22,7 +23,7 @@ export class StopRules {
   #isDrained = false;
   #isClosed = false;
 
-  constructor(member: SimMember, world: MemberWorld, limit: number) {
+  constructor(member: SimMember, world: World, limit: number) {
     this.#member = member;
     this.#world = world;
     this.#since = member.clock();
@@ -127,7 +128,7 @@ export class StopRules {
   #checkArchive(): void {
     const member = this.#member;
     const isWarned = Boolean(member.replica!.archiveStatus(0)?.pendingEntries);
-    if (isWarned ? !this.#hasTime : !this.#world.roster?.archive?.lacksLastEntry(member)) return;
+    if (isWarned ? !this.#hasTime : !this.#world.roster.archive?.lacksLastEntry(member)) return;
     this.#fail(
       'S23.stop-archive',
       msg`${member} stops after ${this.#elapsed} ms, although the archive lacks entries that it has applied`,

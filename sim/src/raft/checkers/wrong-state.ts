@@ -21,7 +21,8 @@ import type { Evidence } from '../../engine/fault.ts';
 import { BOUNDS, type CheckId } from '../../violations/checks.ts';
 import { msg, ref, type Text } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
-import type { MemberWorld, SimMember } from '../member.ts';
+import type { SimMember } from '../member.ts';
+import type { World } from '../world.ts';
 
 type StateDigest = Extract<MemberMessage, { type: 'StateDigest' }>;
 
@@ -57,7 +58,7 @@ export class WrongState {
   /** Whether a fault has ever given the member evidence of that kind. */
   readonly hasSeen = { corrupt: false, disputed: false, outvoted: false };
   readonly #member: SimMember;
-  readonly #world: MemberWorld;
+  readonly #world: World;
   /** The fault that changes the digests which the member hears. */
   #digestFault: Evidence | null = null;
   #descent: Descent = { salt: 0 };
@@ -73,7 +74,7 @@ export class WrongState {
   #ownIndex: Index = -1;
   #otherIndex: Index = -2;
 
-  constructor(member: SimMember, world: MemberWorld) {
+  constructor(member: SimMember, world: World) {
     this.#member = member;
     this.#world = world;
   }
@@ -133,7 +134,7 @@ export class WrongState {
       return { ...salted(message, salt), ...check };
     }
 
-    const apart = this.salt ^ (this.#world.roster?.member(from).checks.wrongState.salt ?? 0);
+    const apart = this.salt ^ this.#world.roster.member(from).checks.wrongState.salt;
     if (apart !== 0) {
       rows?.wanted();
       this.hasSeen.disputed = true;
@@ -142,15 +143,15 @@ export class WrongState {
     }
 
     // In memory, builds with other levels stand for versions of a class with other digests.
-    const otherLevel = this.#world.roster?.member(from).level ?? level;
+    const otherLevel = this.#world.roster.member(from).level;
     if (otherLevel === level || this.#world.plan.state !== undefined) return message;
-    this.#world.note?.('digest:other-class');
+    this.#world.note('digest:other-class');
     return { ...salted(message, otherLevel), version: (version ^ otherLevel) >>> 0 };
   }
 
   onChunk({ from, snapshot }: InstallSnapshot): void {
-    const sender = this.#world.roster?.member(from).checks.wrongState;
-    if (sender) this.#offered = { index: snapshot.lastIncludedIndex, descent: sender.#descent };
+    const sender = this.#world.roster.member(from).checks.wrongState;
+    this.#offered = { index: snapshot.lastIncludedIndex, descent: sender.#descent };
   }
 
   onSendChunk({ to }: InstallSnapshot): void {
@@ -163,7 +164,7 @@ export class WrongState {
 
   onSend(message: StateDigest): void {
     if (message.isAccepted) this.#onAcceptance();
-    if (hasHashedSnapshot(message)) this.#world.note?.('digest:snapshot');
+    if (hasHashedSnapshot(message)) this.#world.note('digest:snapshot');
     // The rows have passed a later check.
     if (message.check !== undefined && message.check !== 'failed') this.#isCorrupt = false;
     this.#noteDigest(message);

@@ -12,8 +12,7 @@ import type {
   SnapshotMetadata,
 } from '../../../../packages/core/src/index.ts';
 import type { ReadMode, RecoveredMember } from '../../../../packages/replica/src/index.ts';
-import type { Link } from '../../engine/link.ts';
-import type { ClientOperation, MemberView, WorldView } from '../../plan/observer.ts';
+import type { ClientOperation, MemberView } from '../../plan/observer.ts';
 import {
   formatBoot,
   formatEvent,
@@ -22,6 +21,7 @@ import {
   formatReply,
   formatSnapshot,
 } from '../../raft/trace.ts';
+import type { World } from '../../raft/world.ts';
 import type { Micros } from '../../time/clock.ts';
 import { formatRuns, joined, runsOf } from '../format/log-runs.ts';
 import type { Action, EventNumber, LogRun, MemberState } from '../format/recording.ts';
@@ -42,16 +42,14 @@ interface PendingWrite {
 
 export class RaftNotes extends EventNotes {
   readonly #states: StateLog;
-  readonly #world: WorldView;
+  readonly #world: World;
   readonly #writes = new Map<MemberId, PendingWrite[]>();
-  readonly #links: () => Iterable<Link>;
   readonly #outsiders = new OutsiderLog();
 
-  constructor(moment: Moment, states: StateLog, world: WorldView, links: () => Iterable<Link>) {
+  constructor(moment: Moment, states: StateLog, world: World) {
     super(moment);
     this.#states = states;
     this.#world = world;
-    this.#links = links;
   }
 
   // --- life of members
@@ -187,7 +185,7 @@ export class RaftNotes extends EventNotes {
   onLiveness(core: readonly MemberId[]): void {
     this.recordStatuses();
     const { event, now } = this.moment;
-    this.#outsiders.begin(this.#world.members, core, [...this.#links()]);
+    this.#outsiders.begin(this.#world.members, core, [...this.#world.network.links()]);
     const { outsiders } = this.#outsiders;
     this.liveness = { at: now, event: event + 1, core: core.map((id) => `n${id}`), outsiders };
   }

@@ -172,7 +172,7 @@ class RunRecorder implements Moment {
       world.earlyObserver = notes.observer;
       this.#notes = notes;
     } else {
-      this.#notes = new RaftNotes(this, this.#states, world, () => world.network.links());
+      this.#notes = new RaftNotes(this, this.#states, world);
     }
 
     world.network.trace = this.#messages;
