@@ -34,7 +34,7 @@ export interface SelectRunFlags extends ScenarioFlags {
 /** Adds the <run> argument and --seed. `which` describes the seed in the help. */
 export function addRunArgument(command: CliCommand, which = 'the seed that fails'): CliCommand {
   return command
-    .argument('<run>', "a run folder, a scenario's file, or a scenario with --seed")
+    .argument('<run>', "a run folder, a schedule's file, or a scenario with --seed")
     .option('--seed <text>', `for a scenario: ${which}`);
 }
 
@@ -99,8 +99,11 @@ export async function selectRun(
     };
   }
 
-  const isScenarioFile = /\.ya?ml$/.test(name) && existsSync(name);
-  if (seed === '' || (seed === undefined && !isScenarioFile)) {
+  const isSchedule = (): boolean =>
+    /\.ya?ml$/.test(name) &&
+    existsSync(name) &&
+    planFor(name, undefined, activeConfig).plan.schedule !== undefined;
+  if (seed === '' || (seed === undefined && !isSchedule())) {
     throw new UsageError(
       `${name} is not a run folder. To ${command === 'report' ? 'draw' : command} a run of a scenario, add its seed, such as --seed 17.`,
     );
