@@ -5,7 +5,7 @@ import type { Outbox } from './outbox.ts';
 
 export class Acceptor {
   readonly #out: Outbox;
-  readonly #accepted: Proposal[] = [];
+  readonly accepted: Proposal[] = [];
   promised: number;
   /** Until the lease ends, this acceptor helps no other member to become the leader. */
   #lease = { holder: '', until: 0 };
@@ -15,7 +15,7 @@ export class Acceptor {
     this.#out = out;
     this.promised = (records.get('promised') as number | undefined) ?? 0;
     for (const [key, proposal] of records as ReadonlyMap<string, Proposal>) {
-      if (key.startsWith('accepted ')) this.#accepted[proposal.slot] = proposal;
+      if (key.startsWith('accepted ')) this.accepted[proposal.slot] = proposal;
     }
   }
 
@@ -34,14 +34,14 @@ export class Acceptor {
     if (at < this.#promisesFrom) return;
     if (at < this.#lease.until && from !== this.#lease.holder) return;
     if (!this.#admits(from, ballot)) return;
-    const accepted = this.#accepted.slice(slot).filter(Boolean);
+    const accepted = this.accepted.slice(slot).filter(Boolean);
     this.#out.sendWhenDurable(from, { type: 'Promise', ballot, accepted });
   }
 
   onAccept(from: string, { ballot, slot, command }: Of<'Accept'>): void {
     if (!this.#admits(from, ballot)) return;
-    this.#accepted[slot] = { slot, ballot, command };
-    this.#out.write(`accepted ${slot}`, this.#accepted[slot]);
+    this.accepted[slot] = { slot, ballot, command };
+    this.#out.write(`accepted ${slot}`, this.accepted[slot]);
     this.#out.sendWhenDurable(from, { type: 'Accepted', ballot, slot });
   }
 

@@ -8,14 +8,12 @@ export const BATCH = 200;
 
 export class Learner {
   readonly #out: Outbox;
-  readonly #chosen: Command[] = [];
+  readonly chosen: Command[] = [];
   /** A client has one open operation, and its numbers rise, so the last one reveals a retry. */
   readonly #lastOperation = new Map<string, number>();
   /** The request that waits for each operation. */
   readonly waiting = new Map<number, number>();
   readonly values = new Map<string, string>();
-  /** The operation in each applied slot, or null for a no-op. */
-  readonly log: (number | null)[] = [];
   /** The first slot that is not applied. */
   applied = 0;
   #asked = { slot: -1, at: 0 };
@@ -23,15 +21,15 @@ export class Learner {
   constructor({ records }: MemberPorts, out: Outbox) {
     this.#out = out;
     for (let slot = 0; records.has(`chosen ${slot}`); slot += 1) {
-      this.#chosen.push((records.get(`chosen ${slot}`) as { command: Command }).command);
+      this.chosen.push((records.get(`chosen ${slot}`) as { command: Command }).command);
     }
     this.#apply();
   }
 
   /** Nobody waits for the write, since the acceptors can tell again what was chosen. */
   learn(slot: number, command: Command): void {
-    if (slot in this.#chosen) return;
-    this.#chosen[slot] = command;
+    if (slot in this.chosen) return;
+    this.chosen[slot] = command;
     this.#out.write(`chosen ${slot}`, { command });
     this.#apply();
   }
@@ -46,14 +44,13 @@ export class Learner {
   }
 
   tell(to: string, slot: number): void {
-    const commands = this.#chosen.slice(slot, Math.min(this.applied, slot + BATCH));
+    const commands = this.chosen.slice(slot, Math.min(this.applied, slot + BATCH));
     if (commands.length > 0) this.#out.send(to, { type: 'Chosen', slot, commands });
   }
 
   #apply(): void {
-    for (; this.applied in this.#chosen; this.applied += 1) {
-      const command = this.#chosen[this.applied];
-      this.log.push(command?.operation ?? null);
+    for (; this.applied in this.chosen; this.applied += 1) {
+      const command = this.chosen[this.applied];
       if (!command) continue;
       const { client, operation, f, key, value } = command;
       if (operation > (this.#lastOperation.get(client) ?? 0)) {

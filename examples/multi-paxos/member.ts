@@ -2,7 +2,7 @@
 import type { MemberPorts, ProtocolInput, ProtocolMember, ProtocolRequest } from 'seedraft';
 import { Acceptor } from './acceptor.ts';
 import { BATCH, Learner } from './learner.ts';
-import { LEASE_MS, type Message } from './messages.ts';
+import { type Command, LEASE_MS, type Message, type Proposal } from './messages.ts';
 import { type Effects, Outbox } from './outbox.ts';
 import { Proposer } from './proposer.ts';
 
@@ -10,7 +10,8 @@ export interface State {
   readonly role: 'follower' | 'candidate' | 'leader';
   readonly promised: number;
   readonly applied: number;
-  readonly log: readonly (number | null)[];
+  readonly accepted: readonly Proposal[];
+  readonly chosen: readonly Command[];
   readonly values: ReadonlyMap<string, string>;
 }
 
@@ -39,9 +40,10 @@ export class Member implements ProtocolMember<Message, State> {
   }
 
   state(): State {
-    const { applied, log, values } = this.#learner;
+    const { promised, accepted } = this.#acceptor;
+    const { applied, chosen, values } = this.#learner;
     const role = this.#proposer?.isLeader ? 'leader' : this.#proposer ? 'candidate' : 'follower';
-    return { role, promised: this.#acceptor.promised, applied, log, values };
+    return { role, promised, applied, accepted, chosen, values };
   }
 
   step(input: ProtocolInput<Message>): Effects {

@@ -1,39 +1,29 @@
 /** The protocol's assumptions, rules and workload. `fuzz` and `protocol serve` both read this. */
-import {
-  defineConfig,
-  defineProtocol,
-  logsAgree,
-  NOTHING_TO_CHECK,
-  type ProtocolRule,
-} from 'seedraft';
+import { defineConfig, defineProtocol, logRules } from 'seedraft';
 import { kv } from 'seedraft/check';
 import { Member, type State } from './member.ts';
 import { type Command, DRIFT, type Message } from './messages.ts';
 
-function nameOf(record: unknown): string {
-  const { command } = record as { command: Command };
-  return command ? `operation ${command.operation}` : 'a no-op';
-}
+/** A chosen command, which has no ballot, or an accepted one. */
+type Entry = { readonly command: Command; readonly ballot?: number };
 
-const durability: ProtocolRule<State, Message> = {
-  name: 'durability',
-  definition: 'A chosen command is on a majority of the disks.',
-  watch: () => ({
-    check({ members }, event) {
-      if (event.type !== 'step') return NOTHING_TO_CHECK;
-      const written = Object.entries(event.effects.persist?.records ?? {});
-      const learned = written.filter(([key]) => key.startsWith('chosen '));
-      for (const [key, record] of learned) {
-        const [slot, command] = [key.slice('chosen '.length), nameOf(record)];
-        const accepted = members.map(({ records }) => records.get(`accepted ${slot}`));
-        const { length } = accepted.filter((one) => one && nameOf(one) === command);
-        if (length > members.length / 2) continue;
-        return `${event.member} learns ${command} in slot ${slot}, but it is on ${length} of ${members.length} disks`;
-      }
-      return learned.length > 0 || NOTHING_TO_CHECK;
-    },
+const invariants = logRules<State, Message, Entry>(
+  ({ role, promised, applied, accepted, chosen }) => ({
+    term: promised,
+    leads: role === 'leader',
+    log: (slot) => (slot in chosen ? { command: chosen[slot]! } : accepted[slot]),
+    first: 0,
+    commit: applied - 1,
+    durable: (records) => ({
+      term: records.get('promised'),
+      log: (slot) => records.get(`accepted ${slot}`),
+    }),
+    entryTerm: ({ ballot }) => ballot,
+    entryValue: ({ command }) => command?.operation ?? null,
+    messageTerm: (one) => (one.type === 'Promise' || one.type === 'Accepted' ? one.ballot : null),
+    isVote: ({ type }) => type === 'Promise',
   }),
-};
+);
 
 export default defineConfig({
   protocol: defineProtocol<Message, State>({
@@ -55,7 +45,7 @@ export default defineConfig({
     moments: ['elected', 'proposals recovered', 'leader outbid'],
     member: (ports) => new Member(ports),
     leads: ({ role }) => role === 'leader',
-    rules: [logsAgree(({ log }) => log), durability],
+    rules: [invariants],
     workload: () => ({
       next(draw) {
         const key = draw.pick(['a', 'b', 'c']);

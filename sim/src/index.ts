@@ -174,6 +174,13 @@ export type { Invocation } from './protocol/early-observer.ts';
 export { memberFailure } from './protocol/effects.ts';
 export { classesFor } from './protocol/fault-classes.ts';
 export { CLIENT_IDS, counterOfDate, ID_STEP, IdCounter } from './protocol/ids.ts';
+export type { LogMember } from './protocol/log-rules/description.ts';
+export {
+  LOG_RULES,
+  type LogRulesOptions,
+  logRules,
+  logRulesHint,
+} from './protocol/log-rules/index.ts';
 export { logsAgree } from './protocol/logs-agree/rule.ts';
 export { validateProtocol } from './protocol/options.ts';
 export { Outbox, type OutboxHost } from './protocol/outbox.ts';

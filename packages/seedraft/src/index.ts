@@ -9,6 +9,9 @@
 
 export {
   defineProtocol,
+  type LogMember,
+  type LogRulesOptions,
+  logRules,
   logsAgree,
   type MemberPorts,
   NOTHING_TO_CHECK,

@@ -158,6 +158,8 @@ export interface ProtocolMemberView<S = unknown> {
   readonly state: S | null;
   /** The records that are durable on its disk now, even if the member has not been notified yet. */
   readonly records: ReadonlyMap<string, unknown>;
+  /** @internal Whether a fault has erased or damaged a durable record in this run. */
+  hasLostRecords?(): boolean;
 }
 
 export interface ProtocolView<S = unknown> {
@@ -214,6 +216,10 @@ export interface ProtocolWatcher<S = unknown, M extends ProtocolMessage = Protoc
    * @internal Runs the checks that `check` has deferred. Unlike `end`, it is called in every run.
    */
   finish?(): void;
+  /** @internal Of a watcher for several rules: their violations, which the caller takes out. */
+  readonly found?: Violation[];
+  /** @internal Of such a watcher: how often it has checked each of its rules. */
+  readonly checks?: Readonly<Record<string, number>>;
 }
 
 export interface ProtocolRule<S = unknown, M extends ProtocolMessage = ProtocolMessage> {
@@ -223,6 +229,10 @@ export interface ProtocolRule<S = unknown, M extends ProtocolMessage = ProtocolM
   readonly definition: string;
   /** Called once per run: the rule must keep its state in the returned object. */
   watch(): ProtocolWatcher<S, M>;
+  /** @internal The function that has made it, unless the user wrote it. */
+  readonly builtIn?: 'logsAgree' | 'logRules';
+  /** @internal If it stands for several rules: the definition of one of them. */
+  definitionOf?(name: string): string | undefined;
 }
 
 /** The next operation of a client. */

@@ -46,6 +46,8 @@ export class RecordDisk {
   #isBroken = false;
   /** How many records have been written so far. */
   written = 0;
+  /** Whether a fault has erased or damaged a durable record. */
+  hasLostRecords = false;
   /**
    * Copies of the durable, undamaged records, except for the keys in #changed, which were
    * written since the last read.
@@ -149,6 +151,7 @@ export class RecordDisk {
   }
 
   clear(): void {
+    this.hasLostRecords = true;
     for (const key of this.#durable.keys()) this.#changed.add(key);
     this.#durable.clear();
     this.#damaged.clear();
@@ -167,6 +170,7 @@ export class RecordDisk {
     const intact = [...this.#durable.keys()].filter((key) => !this.#damaged.has(key)).sort();
     if (intact.length === 0) return false;
     const key = intact[this.#host.draw('record/rot') % intact.length]!;
+    this.hasLostRecords = true;
     this.#damaged.add(key);
     this.#changed.add(key);
     return true;

@@ -33,31 +33,32 @@ export class ProtocolRules {
   readonly #rules: readonly ActiveRule[];
   readonly #view: ProtocolView;
   readonly #held = new HeldFinding();
+  readonly #only: readonly string[] | undefined;
+  /** Whether the user wrote any of the rules. */
+  readonly hasUserRule: boolean;
   #event: ProtocolEvent | null = null;
 
   constructor({ rules = [] }: Protocol, world: ViewedWorld, only: readonly string[] | undefined) {
-    this.#rules = rules
-      .filter(({ name }) => only?.includes(name) ?? true)
-      .map((rule) => {
-        const watcher = runUserCode(`watch() of the rule ${rule.name}`, () => rule.watch());
-        const title = `the rule ${rule.name}`;
-        const ask = (): unknown => watcher.check!(this.#view, this.#event!);
-        if (isWatcher(watcher)) return { name: rule.name, watcher, title, ask, checks: 0 };
-        throw new UserMistake(
-          `watch() of the rule ${rule.name} must return { check(view, event) }, { end(view) }, or both`,
-        );
-      });
+    const chosen = rules.filter(
+      (rule) => only?.some((name) => name === rule.name || rule.definitionOf?.(name)) ?? true,
+    );
+    this.#only = only;
+    this.hasUserRule = chosen.some(({ builtIn }) => builtIn === undefined);
+    this.#rules = chosen.map((rule) => {
+      const watcher = runUserCode(`watch() of the rule ${rule.name}`, () => rule.watch());
+      const title = `the rule ${rule.name}`;
+      const ask = (): unknown => watcher.check!(this.#view, this.#event!);
+      if (isWatcher(watcher)) return { name: rule.name, watcher, title, ask, checks: 0 };
+      throw new UserMistake(
+        `watch() of the rule ${rule.name} must return { check(view, event) }, { end(view) }, or both`,
+      );
+    });
 
     this.#view = new ClusterView(world);
   }
 
   get hasEnd(): boolean {
     return this.#rules.some(({ watcher }) => watcher.end !== undefined);
-  }
-
-  /** Whether the user wrote any of the rules. Only the built-in rule `logsAgree` has `finish`. */
-  get hasUserRule(): boolean {
-    return this.#rules.some(({ watcher }) => watcher.finish === undefined);
   }
 
   after(event: ProtocolEvent): void {
@@ -83,14 +84,32 @@ export class ProtocolRules {
       this.#held.hold(thrown, active.name);
       active.checks += 1;
     }
+    this.#holdFound(active.watcher);
+  }
+
+  #holdFound({ found }: ProtocolWatcher): void {
+    if (found === undefined || found.length === 0) return;
+    for (const one of found.splice(0))
+      if (this.#isChosen(one.rule) && !this.#held.isMuted(one.rule)) this.#held.hold(one, one.rule);
+  }
+
+  #isChosen(name: string): boolean {
+    return this.#only?.includes(name) ?? true;
   }
 
   finish(): void {
-    for (const { title, watcher } of this.#rules) askRule(title, () => watcher.finish?.());
+    for (const { title, watcher } of this.#rules) {
+      askRule(title, () => watcher.finish?.());
+      this.#holdFound(watcher);
+    }
+    this.#held.release();
   }
 
   checks(): Record<string, number> {
-    return Object.fromEntries(this.#rules.map(({ name, checks }) => [name, checks]));
+    const all = this.#rules.flatMap(({ name, checks, watcher }) =>
+      Object.entries(watcher.checks ?? { [name]: checks }),
+    );
+    return Object.fromEntries(all.filter(([name]) => this.#isChosen(name)));
   }
 }
 

@@ -223,7 +223,8 @@ export class ProtocolSystem implements System {
     if (broken === RECOVERS) {
       return `Once every fault is healed, a new operation is answered within ${recovers} ms.`;
     }
-    return rules.find(({ name }) => name === broken)?.definition;
+    const own = rules.find(({ name }) => name === broken)?.definition;
+    return own ?? rules.map((rule) => rule.definitionOf?.(broken ?? '')).find(Boolean);
   }
 
   supports(knob: string): boolean {

@@ -46,6 +46,10 @@ class MemberView implements ProtocolMemberView {
   get records(): ProtocolMemberView['records'] {
     return this.#member.disk.records;
   }
+
+  hasLostRecords(): boolean {
+    return this.#member.disk.hasLostRecords;
+  }
 }
 
 export class ClusterView implements ProtocolView {

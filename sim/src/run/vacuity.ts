@@ -115,7 +115,8 @@ export function expectedOf(protocol: Protocol): Expected {
   return {
     faults: [...classesFor(protocol)],
     rules: [
-      ...rules.map(({ name }) => name),
+      // Which of several built-in rules are on shows only in a run.
+      ...rules.flatMap(({ name, definitionOf }) => (definitionOf ? [] : name)),
       ...(model === undefined ? [] : [LINEARIZABILITY.id]),
       ...(recovers === undefined ? [] : [RECOVERS]),
     ],

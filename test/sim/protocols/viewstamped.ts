@@ -41,6 +41,7 @@ class Replica {
   state() {
     return {
       view: this.view,
+      log: this.log,
       commit: this.commit,
       leads: this.leads,
       isRecovering: this.isRecovering,

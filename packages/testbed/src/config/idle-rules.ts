@@ -9,8 +9,8 @@ import type { Config } from './define.ts';
 export function ruleWarnings(config: Config): string[] {
   const warnings: string[] = [];
   if ('protocol' in config) {
-    for (const { name, watch } of config.protocol.rules ?? []) {
-      if (mayFail(watch, false)) continue;
+    for (const { name, watch, builtIn } of config.protocol.rules ?? []) {
+      if (builtIn || mayFail(watch, false)) continue;
       warnings.push(
         `the rule "${name}" never throws, and so cannot fail. Write: throw violation(name, message)`,
       );

@@ -53,7 +53,8 @@ export async function conclude(ended: Ended): Promise<Publication> {
 
   if (exit === EXIT.pass || exit === EXIT.vacuity) {
     const showsAll = Boolean(flags.verbose || flags.json);
-    tally.warn([...(await uncalledNote(request, ended.sample, showsAll)), ...ended.unreached]);
+    const uncalled = await uncalledNote(request, ended.sample, showsAll);
+    tally.warn([...uncalled, ...ended.unreached, ...request.hints]);
   }
   const overview = request.isOpenEnded &&
     exit === EXIT.pass &&

@@ -2,7 +2,7 @@
 
 import { isMainThread } from 'node:worker_threads';
 import type { Expected, KnownFinding, Waivers } from '../../../../sim/src/index.ts';
-import { isFullyRandom } from '../../../../sim/src/index.ts';
+import { isFullyRandom, logRulesHint } from '../../../../sim/src/index.ts';
 import { calmTailNote } from '../campaign/calm-tail.ts';
 import { drawsFaults } from '../campaign/exercised.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
@@ -34,6 +34,8 @@ export interface Survey extends BundledConfig {
    * scenarios, each gets too few seeds for that.
    */
   readonly swarms: readonly (string | null)[];
+  /** What would find more bugs. Shown only if nothing fails. */
+  readonly hints: readonly string[];
   readonly hasOnlyBareCores: boolean;
   readonly hasProtocol: boolean;
   readonly suggestsMachine: boolean;
@@ -66,6 +68,7 @@ export async function survey({
     swarms: scenarios.map(({ file }, index) =>
       drawsFaults(parsed[index]!) && (scenarios.length === 1 || !isShipped(file)) ? file : null,
     ),
+    hints: config && 'protocol' in config ? logRulesHint(config.protocol) : [],
     hasOnlyBareCores: parsed.every(({ bare }) => bare),
     hasProtocol: subject.kind === 'protocol',
     suggestsMachine: names.length === 0 && prefersSwarm(config),

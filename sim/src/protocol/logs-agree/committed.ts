@@ -37,7 +37,7 @@ export class Committed {
  * Compares an entry with a result of `copyOf`. Ignores classes, undefined fields, and the order of
  * fields and of the items in a Map or a Set.
  */
-function hasValue(value: unknown, copy: unknown): boolean {
+export function hasValue(value: unknown, copy: unknown): boolean {
   if (typeof value !== 'object' || value === null)
     return value === copy || Object.is(copyOf(value), copy);
   // `copyOf` replaces a cyclic reference by this marker.

@@ -22,6 +22,7 @@ export function logsAgree<S>(
   return {
     name,
     definition: 'All members commit the same entry at an index, and none changes it.',
+    builtIn: 'logsAgree',
     watch(): ProtocolWatcher<S> {
       if (typeof committed !== 'function') {
         throw new UserMistake(

@@ -51,6 +51,18 @@ export function storedLog(records, write) {
   return { log, replaceFrom };
 }
 
+const onDisks = new WeakMap();
+
+/** The log in the records of a disk. Each call reads only the changes that are new. */
+export function logOnDisk(records) {
+  const disk = onDisks.getOrInsert(records, { log: [], changes: 0 });
+  for (; records.has(`log/${disk.changes}`); disk.changes += 1) {
+    const { start, entries } = records.get(`log/${disk.changes}`);
+    disk.log.splice(start, Infinity, ...entries);
+  }
+  return disk.log;
+}
+
 /** Clients' requests that wait until the log is committed up to their entries. */
 export function waitingRequests(reply) {
   const waiting = [];

@@ -50,7 +50,7 @@ function server({ name, members, records }, actions, mistake, firstVoters) {
     lastChange() < commit && (termAt(commit) === term || mistake === 'changes members too early');
 
   return {
-    state: () => ({ role, term, commit, log }),
+    state: () => ({ role, term, commit, log, voters: voters() }),
     Start: () => wakeIn(150, 300),
     Tick() {
       if (role === 'leader') return heartbeat();

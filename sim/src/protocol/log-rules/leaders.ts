@@ -1,0 +1,52 @@
+/** Rules for protocols whose leader has the whole log before it leads. Paxos breaks them. */
+import { lossText } from './entries.ts';
+import { type Commit, entryText } from './ledger.ts';
+import type { Finding, LogRule } from './log-rule.ts';
+import type { TrackedMember } from './member.ts';
+
+/** A log that has these newest commits has the older ones too, or breaks `agreement`. */
+const NEWEST_COMMITS = 64;
+
+function lacks(member: TrackedMember, { entry, term, seen }: Commit): Finding {
+  const { name, now } = member;
+  if (!now?.leads || !(now.term >= term) || member.has(entry)) return undefined;
+  return `${name} leads in term ${now.term} without ${entryText(entry)}, which ${seen.member} has committed in term ${term}`;
+}
+
+export const leaderCompleteness: LogRule = {
+  definition: 'A leader has every entry that was committed in an earlier term.',
+  needs: ['term', 'leads', 'log', 'commit'],
+  watch: ({ ledger, members }) => ({
+    onElected: (member) =>
+      ledger
+        .newestCommits(NEWEST_COMMITS)
+        .map((commit) => lacks(member, commit))
+        .find(Boolean),
+    // A deposed leader may still commit.
+    onFirstCommit: (_, commit) => members.map((member) => lacks(member, commit)).find(Boolean),
+  }),
+};
+
+export const leaderAppendOnly: LogRule = {
+  definition: 'A leader never replaces or drops an entry of its log.',
+  needs: ['term', 'leads', 'log'],
+  watch: () => ({
+    onChange(member, change) {
+      const { before, after } = change;
+      if (!member.keptLeading || before === undefined || before.value === after?.value)
+        return undefined;
+      return `${member.name} ${lossText(change)} while it leads in term ${member.now.term}`;
+    },
+  }),
+};
+
+export const commitOwnTerm: LogRule = {
+  definition: 'A leader commits earlier entries only together with one of its own term.',
+  needs: ['term', 'leads', 'log', 'commit', 'entryTerm'],
+  watch: () => ({
+    onFirstCommit({ name, now: { leads, term, commit } }, { entry }) {
+      if (!leads || entry.index !== commit || (entry.term ?? term) === term) return undefined;
+      return `${name} leads in term ${term}, and commits ${entryText(entry)} without one of its own term`;
+    },
+  }),
+};

@@ -1,0 +1,35 @@
+/** Proves `logRules` on whole protocols: it breaks at each published bug, and passes without. */
+import { describe, expect, test } from 'vitest';
+import { DESCRIBED } from './described.ts';
+import { play, SEARCH, SWARM } from './play.ts';
+
+/** The rule that breaks first. Without `logRules`, each schedule runs on until logs differ. */
+const FIRST_BROKEN = {
+  'commits an entry of an earlier term': 'commit-own-term',
+  'truncates at every append': 'committed-stays',
+  'counts an answer of an earlier term': 'durability',
+  'changes members too early': 'leader-completeness',
+  'stores the epoch before the history': 'leader-completeness',
+  'acknowledges a leader before the history is stored': 'durability',
+  'truncates to the high watermark': 'committed-stays',
+  'ignores which epoch the leader found': 'durability',
+  'is in sync at the high watermark': 'leader-completeness',
+};
+
+describe.each(DESCRIBED)('$name', ({ create, mistakes }) => {
+  const scheduled = Object.entries(mistakes).filter(([, { schedule }]) => schedule);
+  for (const [mistake, { voters, schedule }] of scheduled)
+    test(mistake, () => {
+      const scenario = { cluster: { voters }, workload: { kind: 'protocol' }, schedule };
+      expect(play(create(mistake), scenario).rule).toBe(FIRST_BROKEN[mistake]);
+      expect(play(create(), scenario).verdict).toBe('pass');
+    });
+
+  test('passes a timed run and a search', () => {
+    for (const scenario of [SWARM, SEARCH]) {
+      const { verdict, sentence, rules } = play(create(), scenario);
+      expect(verdict, sentence).toBe('pass');
+      expect(rules.durability).toBeGreaterThan(0);
+    }
+  });
+});
