@@ -97,6 +97,27 @@ describe('a run', () => {
     expect(firstDivergence(runner, runner)?.sentence).toMatch(/states differ after it/);
   });
 
+  test('hashes a large state rarely, and still finds the event at which two runs part', () => {
+    const ballast = 'x'.repeat(20_000);
+    let reads = 0;
+    const runnerWith = (late: string) => (options: RunOptions) => {
+      const member = () => {
+        let ticks = 0;
+        return {
+          state: () => ({ ballast, read: ++reads > 0, late: ticks > 1000 && late }),
+          step: ({ at }) => ({ deadline: at + Number(++ticks > 0) }),
+        };
+      };
+      const own = { name: 'ticks', members: 3, messages: [], member };
+      return run(planOf(own, { name: 'long', workload: { for: '5s' } }), { ...options, own });
+    };
+    const { events } = runnerWith('one')({});
+    expect(events).toBeGreaterThan(12 * 1024);
+    expect(reads).toBeLessThan(3 * 5);
+    const { event } = firstDivergence(runnerWith('one'), runnerWith('other'))!;
+    expect(Math.abs(event - 3000)).toBeLessThan(100);
+  });
+
   test('draws members and only applicable faults, with no Raft settings', () => {
     const sizes = new Set<number>();
     const faults = new Set<string>();

@@ -21,6 +21,7 @@ import { Violation, violated } from '../violations/violation.ts';
 import { CLIENT_BASE, endpointRef, type Flight, type Part } from './link.ts';
 import { Network } from './network.ts';
 import type { Process, ProcessWorld } from './process.ts';
+import type { DigestRange } from './result.ts';
 import type { Wait } from './system.ts';
 import type { NetworkHost } from './topology.ts';
 import type { Wire } from './wire.ts';
@@ -69,7 +70,7 @@ export interface EngineOptions {
    * After each event in [from, to), records the digest of every process, to find where two runs
    * differ.
    */
-  readonly digests?: readonly [number, number] | undefined;
+  readonly digests?: DigestRange | undefined;
 }
 
 interface Completion {
@@ -466,9 +467,9 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
     this.#checkpoint();
   }
 
-  #noteDigest([from, to]: readonly [number, number]): void {
+  #noteDigest([from, to, every = 1]: DigestRange): void {
     const event = this.choices.events - 1;
-    if (event < from || event >= to) return;
+    if (event < from || event >= to || (event - from) % every !== 0) return;
     const parts: string[] = [];
     for (const process of this.members) {
       const digest = this.digestOf(process);

@@ -49,8 +49,8 @@ export interface PlayOptions {
     readonly choices?: boolean;
     readonly history?: boolean;
     readonly trace?: boolean | TraceRange;
-    /** Records every member's digest after each of these events. */
-    readonly digests?: readonly [from: number, to: number];
+    /** Records every member's digest after these events, or after each `every`th of them. */
+    readonly digests?: DigestRange;
   };
   /** Stops after this many events, without a check at the end. */
   readonly stopAt?: number;
@@ -166,6 +166,8 @@ export interface RunResult {
   readonly trace?: readonly string[];
   readonly digests?: readonly string[];
 }
+
+export type DigestRange = readonly [from: number, to: number, every?: number];
 
 export interface MissedFault extends Pick<FaultPlan, 'id' | 'fault' | 'at'> {
   /** `waiting`: for a moment that never came, such as a commit. `not due`: the run ended before. */

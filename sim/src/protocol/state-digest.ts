@@ -14,11 +14,14 @@ import { runUserCode } from '../machine/system.ts';
 import { clipped, shown } from '../values/show.ts';
 import type { ProtocolMember } from './protocol.ts';
 
+/** `bytes` is the size of the state. */
+export type StateDigest = Digest & { readonly bytes: number };
+
 /** Throws UserMistake, with the member's `name` and the field, if the state is not plain data. */
-export function digestOf(member: Pick<ProtocolMember, 'state'>, name = 'a member'): Digest {
+export function digestOf(member: Pick<ProtocolMember, 'state'>, name = 'a member'): StateDigest {
   const state = runUserCode('state()', () => member.state());
   const encoded = tryEncodeState(state, []);
-  if (encoded.ok) return hash64(encoded.bytes);
+  if (encoded.ok) return { ...hash64(encoded.bytes), bytes: encoded.bytes.length };
   throw new UserMistake(
     `what state() returned cannot be hashed, at state()${clipped(pathOfRefused(state, []), 200)} of ${name}: ${encoded.reason}. Return plain data, maps and sets`,
   );

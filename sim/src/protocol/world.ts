@@ -4,11 +4,10 @@
  * because its disk failed is restarted.
  */
 
-import type { Digest } from '../../../packages/codec/src/index.ts';
 import { Engine } from '../engine/engine.ts';
 import { endpointName } from '../engine/link.ts';
 import { logLine, withConsole } from '../engine/log-lines.ts';
-import type { Debugging } from '../engine/result.ts';
+import type { Debugging, DigestRange } from '../engine/result.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { HostUses } from '../machine/host-uses.ts';
 import type { CrashFate, MemberView, Observer, WorldView } from '../plan/observer.ts';
@@ -35,7 +34,7 @@ import type { Protocol, ProtocolEffects, ProtocolEvent, ProtocolInput } from './
 import { type Roster, rosterOf } from './roster.ts';
 import { ProtocolRules } from './rules.ts';
 import { Served } from './served.ts';
-import { digestOf } from './state-digest.ts';
+import { digestOf, type StateDigest } from './state-digest.ts';
 import type { Triggers } from './triggers.ts';
 
 export interface ProtocolWorldOptions {
@@ -43,10 +42,13 @@ export interface ProtocolWorldOptions {
   readonly protocol: Protocol;
   readonly keepChoices: boolean;
   /** The range of events after which state digests are recorded; see EngineOptions. */
-  readonly digests: readonly [number, number] | undefined;
+  readonly digests: DigestRange | undefined;
   /** The names of the rules to check, or undefined for all. */
   readonly only: readonly string[] | undefined;
 }
+
+/** Larger states are hashed less often, so that a run's cost grows only with its length. */
+const HASHED_BYTES_PER_EVENT = 8;
 
 export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldView {
   readonly protocol: Protocol;
@@ -73,7 +75,9 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   #reached: string[] = [];
   debugging: Debugging = {};
   /** Cached, because the digests of the final state are added to the run's hash twice. */
-  #finalDigests: readonly Digest[] | undefined;
+  #finalDigests: readonly StateDigest[] | undefined;
+  /** Checkpoints before this event leave the states out. */
+  #nextHashAt = 0;
   #isLogging = false;
   #requestId = 0;
 
@@ -216,11 +220,14 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   }
 
   protected mixState(final: boolean): void {
+    if (!final && this.choices.events < this.#nextHashAt) return;
     const digests =
       this.#finalDigests ??
       this.members.filter((one) => one.isRunning).map((one) => digestOf(one.instance!, one.name));
     if (final) this.#finalDigests = digests;
-    for (const { hi, lo } of digests) {
+    this.#nextHashAt = this.choices.events;
+    for (const { hi, lo, bytes } of digests) {
+      this.#nextHashAt += bytes / HASHED_BYTES_PER_EVENT;
       this.choices.mix(hi);
       this.choices.mix(lo);
     }

@@ -10,6 +10,7 @@ import { createByteDisk } from '../disk/byte.ts';
 import { createObjectDisk } from '../disk/object.ts';
 import { Engine } from '../engine/engine.ts';
 import { LINK_TYPES } from '../engine/link.ts';
+import type { DigestRange } from '../engine/result.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { raftWire } from '../engine/wire.ts';
 import { Atlas } from '../faults/atlas.ts';
@@ -27,7 +28,7 @@ export interface WorldOptions {
   readonly machine: () => StateMachine;
   readonly keepChoices: boolean;
   /** The range of events after which state digests are recorded; see EngineOptions. */
-  readonly digests?: readonly [number, number] | undefined;
+  readonly digests?: DigestRange | undefined;
 }
 
 export class World extends Engine<SimMember> implements WorldView {

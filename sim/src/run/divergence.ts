@@ -96,18 +96,23 @@ function firstDifferentDigest(
   block: number,
   event: number,
 ): number | null {
-  const from = block * CHECKPOINT_EVERY;
-  const to = event < 0 ? from + CHECKPOINT_EVERY : Math.min(from + CHECKPOINT_EVERY, event);
-  if (to <= from) return null;
-  const options: RunOptions = { record: { digests: [from, to] }, stopAt: to + 1 };
-  const a = first(options).digests ?? [];
-  const b = second(options).digests ?? [];
-  for (let n = 0; n < Math.max(a.length, b.length); n += 1) {
-    // Digests are recorded at the beginning of an event, so the event before it caused the
-    // difference.
-    if (a[n] !== b[n]) return Math.max(0, from + n - 1);
-  }
-  return null;
+  const firstAmong = (from: number, to: number, every: number): number | null => {
+    if (to <= from) return null;
+    const options: RunOptions = { record: { digests: [from, to, every] }, stopAt: to + 1 };
+    const [a, b] = [first(options).digests ?? [], second(options).digests ?? []];
+    for (let n = 0; n < Math.max(a.length, b.length); n += 1)
+      if (a[n] !== b[n]) return from + n * every;
+    return null;
+  };
+  const end = Math.min((block + 1) * CHECKPOINT_EVERY, event < 0 ? Infinity : event);
+  // A checkpoint may leave large states out, so they may have differed in an earlier block.
+  const sampled = block === 0 ? null : firstAmong(0, end, CHECKPOINT_EVERY);
+  const found =
+    sampled === null
+      ? firstAmong(Math.floor((end - 1) / CHECKPOINT_EVERY) * CHECKPOINT_EVERY, end, 1)
+      : firstAmong(Math.max(0, sampled - CHECKPOINT_EVERY), sampled + 1, 1);
+  // Digests are recorded at the beginning of an event, so the event before it caused the difference.
+  return found === null ? null : Math.max(0, found - 1);
 }
 
 function describe(event: number, [a, b]: readonly [Choice[], Choice[]], inside: boolean): string {
