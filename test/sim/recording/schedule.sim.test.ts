@@ -44,12 +44,15 @@ test("the silent steps of Raft's schedule are recorded too", () => {
   expect(silentStepsBefore(recording.events.at(-1))).toEqual(['wait 5ms', 'drop n1->n3 PreVote']);
 });
 
-test('a sentence about an entry does not make another field that it mentions the cause', () => {
+test.each([
+  ['n3 lacks entry 5 in term 1', (ticks) => ({ term: ticks })],
+  ['n3 is still in term 1', (ticks) => ({ log: ['a', 'b'].slice(0, ticks + 1) })],
+])('the cause of "%s" is no field that only shares a number with it', (sentence, stateOf) => {
   const own = {
-    ...failsAtN3('n3 lacks entry 5 in term 1'),
+    ...failsAtN3(sentence),
     member(ports) {
       const { step, state } = pings().member(ports);
-      return { step, state: () => ({ term: state() }) };
+      return { step, state: () => stateOf(state()) };
     },
   };
   const { recording } = explained(own, ['tick n3', 'deliver n1->n3 Ping']);

@@ -1,4 +1,5 @@
 /** Rules about terms, votes and who may lead. */
+import { msg } from '../../violations/text.ts';
 import { durableOf } from './description.ts';
 import { type LogRule, listed, type Running } from './log-rule.ts';
 
@@ -18,14 +19,14 @@ export const termsRise: LogRule = {
         const disk = durableOf(described, view.records);
         if (!('term' in disk) || (disk.term ?? 0) >= term) return undefined;
         const stored = disk.term === undefined ? 'no term' : `term ${disk.term}`;
-        return `${name} sends ${what}, but its disk has ${stored}`;
+        return msg`${{ name }} sends ${what}, but its disk has ${stored}`;
       },
       onStep({ name, now: { term }, before }) {
         if (before !== null && term < before.term)
-          return `${name} goes back from term ${before.term} to term ${term}`;
+          return msg`${{ name }} goes back from term ${before.term} to term ${term}`;
         const sent = highest.get(name);
         if (sent === undefined || !(term < sent.term)) return undefined;
-        return `${name} is in term ${term}, although it has sent ${sent.what}`;
+        return msg`${{ name }} is in term ${term}, although it has sent ${sent.what}`;
       },
     };
   },
@@ -40,7 +41,7 @@ export const oneLeader: LogRule = {
       onElected({ name, now: { term } }) {
         const first = leaders.getOrInsert(term, name);
         if (first === name) return undefined;
-        return `${name} leads in term ${term}, in which ${first} has led before`;
+        return msg`${{ name }} leads in term ${term}, in which ${{ name: first }} has led before`;
       },
     };
   },
@@ -59,7 +60,7 @@ export const votes: LogRule = {
       onVote({ name }, { to, term }) {
         const first = castIn(term).getOrInsert(name, to);
         if (first === to) return undefined;
-        return `${name} votes for ${to} in term ${term}, in which it has voted for ${first === name ? 'itself' : first}`;
+        return msg`${{ name }} votes for ${{ name: to }} in term ${term}, in which it has voted for ${first === name ? 'itself' : first}`;
       },
       onElected({ name, now: { term, voters }, before }) {
         // The leader of the very first term may be fixed in advance.
@@ -68,7 +69,7 @@ export const votes: LogRule = {
         const votedFor = (voter: string): boolean => (all.get(voter) ?? voter) === name;
         if ([voters, before?.voters].some((one) => one?.mayElect(votedFor))) return undefined;
         const names = [...new Set([name, ...all.keys()])].filter(votedFor).sort();
-        return `${name} leads in term ${term} with the votes of ${listed(names)}, which is no quorum of ${voters}`;
+        return msg`${{ name }} leads in term ${term} with the votes of ${listed(names)}, which is no quorum of ${String(voters)}`;
       },
     };
   },

@@ -1,12 +1,16 @@
 /** The shape of one rule for a replicated log. */
+import type { Text } from '../../violations/text.ts';
 import type { Violation } from '../../violations/violation.ts';
 import type { Envelope } from '../protocol.ts';
 import type { LogMember } from './description.ts';
 import type { Commit, Entry, Ledger } from './ledger.ts';
 import type { Change, Facts, TrackedMember } from './member.ts';
 
-/** What is wrong, or nothing if the rule holds. */
-export type Finding = string | Violation | undefined;
+/**
+ * What is wrong, or nothing if the rule holds. For a string, a diagnosis looks in the members'
+ * states for the entry that it names. A `Text` is for a finding that is about no entry.
+ */
+export type Finding = string | Text | Violation | undefined;
 
 /** A member that runs, and has just been described. */
 export type Running = TrackedMember & { readonly now: Facts };

@@ -179,7 +179,7 @@ export class LogWatcher implements ProtocolWatcher {
       const found = (hooks[hook] as (member: Running, about: unknown) => Finding)(member, about);
       this.checks[name]! += 1;
       if (found === undefined) continue;
-      this.found.push(typeof found === 'string' ? new Violation(name, found) : found);
+      this.found.push(found instanceof Violation ? found : new Violation(name, found));
     }
   }
 }

@@ -18,6 +18,8 @@ interface Candidate {
 
 /** If a message has a number after one of these words, only such numbers count as list indexes. */
 const INDEX_WORDS = ['index', 'slot', 'position', 'entry', 'instance'];
+/** A number after one of these is no index. */
+const TERM_WORDS = ['term', 'ballot', 'view', 'epoch', 'round'];
 const MAX_FIELDS = 20;
 /**
  * Parts of the state are ranked by how well they match the rule's error message. A part gets this
@@ -46,6 +48,7 @@ class Search {
   readonly #sentence: string;
   readonly #members: readonly string[];
   readonly #indexes: readonly number[];
+  readonly #terms: readonly number[];
   readonly #cache: Parameters<typeof valueAt>[2] = new Map();
 
   constructor(log: ProtocolLog, sentence: string, members: readonly string[]) {
@@ -53,6 +56,7 @@ class Search {
     this.#sentence = sentence;
     this.#members = members;
     this.#indexes = INDEX_WORDS.flatMap((word) => numbersAfter(sentence.toLowerCase(), word));
+    this.#terms = TERM_WORDS.flatMap((word) => numbersAfter(sentence.toLowerCase(), word));
   }
 
   candidate(step: ProtocolStep, { path: whole, values: [before, value] }: Part): Candidate | null {
@@ -96,7 +100,8 @@ class Search {
 
   #hasIndex(index: number): boolean {
     const indexes = this.#indexes;
-    return indexes.length > 0 ? indexes.includes(index) : mentions(this.#sentence, String(index));
+    if (indexes.length > 0) return indexes.includes(index);
+    return !this.#terms.includes(index) && mentions(this.#sentence, String(index));
   }
 
   /**
