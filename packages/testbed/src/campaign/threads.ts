@@ -20,6 +20,8 @@ export class Threads {
   readonly #threads: TaskThread[] = [];
   readonly #replaced: TaskThread[] = [];
   #programs: RemotePrograms | undefined;
+  /** Called once, if a worker cannot repeat a failure that it has found. */
+  onColdRepeat: (() => void) | undefined;
 
   /** If `measures` is true, each result includes the code coverage of its run. */
   constructor(measures: boolean) {
@@ -70,6 +72,10 @@ export class Threads {
     const reply = await thread?.ask?.(errand).catch(() => null);
     if (reply && 'usage' in reply) throw new UsageError(reply.usage);
     if (reply) return reply.output as OutputOf<Name>;
+    if (name === 'save' && thread?.ask !== undefined && !this.#measures) {
+      this.onColdRepeat?.();
+      this.onColdRepeat = undefined;
+    }
     const { runErrand } = await loadErrands();
     return (await runErrand(errand, thread?.programs ?? this.#programs)) as OutputOf<Name>;
   }

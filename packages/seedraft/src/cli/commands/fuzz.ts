@@ -7,12 +7,16 @@ import type { CliCommand } from '../command.ts';
 import { MAX_FAILURES } from '../fuzz/campaign.ts';
 import { fuzz } from '../fuzz/fuzz.ts';
 import type { FuzzFlags } from '../fuzz/request.ts';
+import { remark } from '../output.ts';
 import { addScenarioFlags, addUntestedFlag, addVerboseFlag } from '../shared/scenario-flags.ts';
 import { addSteeringFlags } from '../shared/steering-flags.ts';
 import { CAMPAIGN_SECONDS } from '../shared/time.ts';
 
 /** The largest run takes a few seconds, or up to two minutes on a very slow machine. */
 const DEFAULT_UNIT_TIMEOUT = '5m';
+
+const COLD_REPEAT =
+  'note: the failure is repeated in a fresh thread, which takes longer. A worker cannot do that if the config changes a global or the environment, or loads a module at run time';
 
 export function addFuzz(program: CliCommand): void {
   program
@@ -70,6 +74,7 @@ export function addFuzz(program: CliCommand): void {
     )
     .runs((names: string[], flags: FuzzFlags) => {
       const threads = new Threads(flags.learn !== undefined);
+      threads.onColdRepeat = () => remark(COLD_REPEAT);
       return fuzz(names, flags, threads).finally(() => threads.close());
     });
 }
