@@ -66,6 +66,8 @@ async function node(words: string[], config = configWith('{}', 1)) {
     node_modules: { link: path.join(ROOT, 'node_modules') },
     'seedraft.config.js': config,
     'empty.cjs': '',
+    'node.cjs': "require('path');",
+    'named.cjs': 'if (globalThis.never) require(globalThis.never);',
     'spy.cjs': SPY,
     'tests.js': TESTS,
   });
@@ -84,6 +86,41 @@ test('one worker finds, saves and explains a failure, and formats it for the ter
   expect(stdout).toContain('\u001b[31m');
   expect(stdout).toContain('a long sentence '.repeat(2));
   expect(stdout).not.toContain('a long sentence '.repeat(4));
+});
+
+test.each([
+  ['a comment that looks like an import', "/* @license import('x') */", false],
+  ["CommonJS that requires Node's modules", "import './node.cjs';", false],
+  ['a module that is named at run time', 'globalThis.never && import(globalThis.never);', true],
+  ['CommonJS that names one', "import './named.cjs';", true],
+])(
+  'with %s in the config, it says whether the worker repeats the failure',
+  async (_, line, isCold) => {
+    const words = ['-r', './spy.cjs', BIN, 'fuzz', '--seeds', '1'];
+    const { code, stderr } = await node(words, line + configWith('{}', 1));
+    expect(code).toBe(10);
+    expect(stderr.includes('main has the simulator')).toBe(isCold);
+    expect(stderr.includes('in a fresh thread')).toBe(isCold);
+  },
+);
+
+test('a long run has its verdict printed first, and is simulated once more for its cause', async () => {
+  const config = `import { appendFileSync } from 'node:fs';
+    appendFileSync('threads', ' ');
+    let runs = 0;
+    process.on('exit', () => console.log('runs:', runs));
+    const watch = () => (runs++, { check: ({ now }) => now < 51e6 || 'it is late' });
+    export default {
+      scenarios: [{ name: 'long', workload: { for: '60s' } }],
+      protocol: {
+        name: 'ticks', members: 1, messages: ['A'],
+        member: () => ({ step: ({ at }) => ({ deadline: at + 1 }), state: () => ({}) }),
+        rules: [{ name: 'early', definition: 'It is early.', watch }],
+      },
+    };`;
+  const { stdout, stderr } = await node([BIN, 'run', 'long', '--seed', '1'], config);
+  expect(stderr).toContain('The run broke early: it is late.');
+  expect(stdout).toContain('runs: 2');
 });
 
 test.each(['{}', 'globalThis', 'process.env', 'Math', REQUIRED, UNWATCHED])(

@@ -79,7 +79,7 @@ export async function explain(
   programs?: RemotePrograms,
 ): Promise<Pick<DetailedFailure, 'picture' | 'diagnosis' | 'test'>> {
   const own = programs ?? (await untouchedSystem(bundle));
-  const recording = await inOwnTask(() => recordPlan(plan, result.rule, own));
+  const recording = await inOwnTask(() => recordPlan(plan, result, own));
   const runs = [{ name: 'raw', plan, replay, recording }] as const;
   const picture = await inOwnTask(() => drawFailure(folder, runs, result.events, own, words));
   const diagnosis = recording?.header.diagnosis;

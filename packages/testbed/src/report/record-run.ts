@@ -23,6 +23,8 @@ export interface ShownRun {
   readonly replay: string;
   /** Its recording, if there is one already. */
   readonly recording?: Recording | undefined;
+  /** The number of its events, if that is known. */
+  readonly events?: number;
 }
 
 /** Reruns and records a plan. `own` is the system of the current config. */
@@ -30,7 +32,7 @@ export function recordRun(
   shown: ShownRun,
   own: RunOptions['own'],
 ): { run: ReportedRun; result: RunResult } {
-  const { result, recording } = record(shown.plan, { own });
+  const { result, recording } = record(shown.plan, { own, events: shown.events });
   return { run: reportedRun(shown, recording), result };
 }
 
@@ -49,7 +51,7 @@ export function recordFailure(
   failed: RunResult,
   own: RunOptions['own'],
 ): Recording | undefined {
-  return recordPlan(withFound(plan, failed), failed.rule, own);
+  return recordPlan(withFound(plan, failed), failed, own);
 }
 
 /**
@@ -58,13 +60,13 @@ export function recordFailure(
  */
 export function recordPlan(
   plan: Plan,
-  rule: string | null,
+  { rule, events }: Pick<RunResult, 'rule' | 'events'>,
   own: RunOptions['own'],
 ): Recording | undefined {
   // A whole search for races is long, and its result has its findings.
   if (rule === null || plan.races === 'all') return undefined;
   try {
-    const { result, recording } = record(plan, { own });
+    const { result, recording } = record(plan, { own, events });
     return result.rule === rule ? recording : undefined;
   } catch {
     // `explain` shows the error.

@@ -49,14 +49,19 @@ export interface RecordingPrograms extends SimulatedPrograms {
 
 type AnyWorld = World | ProtocolWorld;
 
+interface RecordOptions extends Omit<RunOptions, 'earlyObservers'> {
+  /** The number of events that the run has had before. For a protocol it saves a run. */
+  readonly events?: number | undefined;
+}
+
 /** Records a run. The options are those of `run`, but no trace is made. */
-export function record(plan: Plan, options: Omit<RunOptions, 'earlyObservers'> = {}): Recorded {
+export function record(plan: Plan, options: RecordOptions = {}): Recorded {
   // Silence the handlers' logs, since the diagnosis runs the user's machine again.
   if (subjectOfPlan(plan, options.own).kind !== 'machine') return recorded(plan, options);
   return withHandlerLogs(undefined, () => recorded(plan, options));
 }
 
-function recorded(given: Plan, options: Omit<RunOptions, 'earlyObservers'>): Recorded {
+function recorded(given: Plan, { events, ...options }: RecordOptions): Recorded {
   const { own } = options;
   const withoutCluster = withoutClusterFor(given, own);
   if (withoutCluster !== undefined)
@@ -66,10 +71,12 @@ function recorded(given: Plan, options: Omit<RunOptions, 'earlyObservers'>): Rec
   const { observers: _observers, debugging: _debugging, ...plain } = options;
   // How closely a protocol's states are followed depends on the distance to the end.
   const { kind } = subjectOfPlan(given, own);
-  const runsTwice = kind === 'protocol' || given.series !== undefined;
+  const searches = given.search !== undefined && given.schedule === undefined;
+  const isKnown = kind === 'protocol' && events !== undefined && !searches;
+  const runsTwice = (kind === 'protocol' && !isKnown) || given.series !== undefined;
   const first = runsTwice ? run(given, { ...plain, record: {} }) : null;
   const plan = first === null ? given : withFound(given, first);
-  const recorder = new RunRecorder(plan, new ProtocolLog(first?.events ?? 0));
+  const recorder = new RunRecorder(plan, new ProtocolLog(first?.events ?? events ?? 0));
   if (kind === 'programs' && 'record' in own!) {
     const ran = (own as RecordingPrograms).record(plan, { sought: soughtBy(own) });
     return asJson(diagnosed(ran, plan, options, recorder));
@@ -81,6 +88,8 @@ function recorded(given: Plan, options: Omit<RunOptions, 'earlyObservers'>): Rec
     record: { ...asked, choices: true },
     earlyObservers: (world) => recorder.watch(world as AnyWorld),
   });
+  // The code has changed since.
+  if (isKnown && result.events !== events) return recorded(given, options);
   return asJson(
     diagnosed({ result, recording: recorder.recording(result) }, plan, options, recorder),
   );

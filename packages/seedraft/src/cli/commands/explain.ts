@@ -69,7 +69,11 @@ async function explainRun(name: string, flags: ExplainFlags): Promise<number> {
   const { result, recording } = await inOwnTask(() =>
     record(
       { ...plan, expect: 'pass' },
-      { record: { history: true }, own: systemOf(activeConfig.config, one.finding) },
+      {
+        record: { history: true },
+        own: systemOf(activeConfig.config, one.finding),
+        events: one.events,
+      },
     ),
   );
   compareWithRecorded(one, result);

@@ -33,7 +33,7 @@ import {
 import type { CliCommand } from '../command.ts';
 import { out, outObject } from '../output.ts';
 import { awaitDebugger, isInDebugger } from '../shared/debugging.ts';
-import { followRun } from '../shared/follow-run.ts';
+import { announceFailure, followRun } from '../shared/follow-run.ts';
 import { addScenarioFlags, addVerboseFlag, type ScenarioFlags } from '../shared/scenario-flags.ts';
 import { configForRun } from '../shared/select-run.ts';
 import { assertNoMistake } from './run.ts';
@@ -107,6 +107,7 @@ function replayWith(activeConfig: ActiveConfig, path: string, flags: ReplayFlags
   if (flags.json) outObject({ ...runJson(report), agrees, agreement: message });
   else {
     const isVerbose = flags.verbose === true;
+    announceFailure(result);
     const diagnosis = isInDebugger(kept.plan)
       ? undefined
       : recordFailure(kept.plan, result, own)?.header.diagnosis;

@@ -88,7 +88,7 @@ function folderRuns(name: string, { bundle, config, words }: ActiveConfig): Repo
     const { plan, record, otherBuild } = readRecordedRun(folder, bundle, 'report');
     const replay = commandLine('replay', shownPath(folder), ...words);
     const { run, result } = recordRun(
-      { name: runName, plan, replay },
+      { name: runName, plan, replay, events: record.events },
       systemOf(config, record.finding),
     );
     if (otherBuild !== null) {

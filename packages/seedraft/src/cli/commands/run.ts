@@ -41,7 +41,7 @@ import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { exitWith, out, outObject, warn } from '../output.ts';
 import { isInDebugger } from '../shared/debugging.ts';
-import { followRun } from '../shared/follow-run.ts';
+import { announceFailure, followRun } from '../shared/follow-run.ts';
 import {
   addScenarioFlags,
   addUntestedFlag,
@@ -152,6 +152,7 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
       folder === null
         ? commandLine('run', source.file, '--seed', drawn.seed, ...words)
         : commandLine('replay', folder, ...words);
+    if (!flags.json) announceFailure(result);
     const recording = isInDebugger(plan) ? undefined : recordFailure(plan, result, own);
     const runs = [{ name: 'raw', plan, replay, recording }] as const;
     const isDrawn = folder !== null && result.rule !== null && !isInDebugger(plan);

@@ -1,12 +1,22 @@
 /** Runs one plan for `run` and `replay`, and shows what a long run of programs does meanwhile. */
 import { runInNewContext } from 'node:vm';
-import type { Plan, RunOptions } from '../../../../../sim/src/index.ts';
+import type { Plan, RunOptions, RunResult } from '../../../../../sim/src/index.ts';
 import { sanitizeLine } from '../../../../support/src/index.ts';
 import { runWithStory } from '../../../../testbed/src/index.ts';
-import { note, out } from '../output.ts';
+import { note, out, remark } from '../output.ts';
 import { logLines } from './debugging.ts';
 
 const SLOW_SECONDS = 20;
+
+/** The diagnosis of a run with this many events takes long enough for somebody to wait. */
+const LONG_RUN_EVENTS = 50_000;
+
+/** Prints the verdict of a long run at once, since its diagnosis runs it again. */
+export function announceFailure({ rule, events, summary, sentence }: RunResult): void {
+  if (rule === null || events < LONG_RUN_EVENTS) return;
+  const [what] = (summary ?? sentence ?? '').split('\n');
+  remark(sanitizeLine(`The run broke ${rule}: ${what}. Looking for the cause...`));
+}
 
 /** Runs the plan. Trace lines that were printed during the run are omitted from the result. */
 export function followRun(

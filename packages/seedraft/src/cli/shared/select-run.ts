@@ -47,6 +47,8 @@ export interface SelectedRun {
   readonly folder: string | null;
   /** Identifies the bug that the run folder was saved for, since one run may hit several. */
   readonly finding?: FindingIdentity | undefined;
+  /** The number of events of the saved run. */
+  readonly events?: number;
   /** Set if another build recorded the folder. */
   readonly recordedElsewhere: RecordedRun | null;
 }
@@ -95,6 +97,7 @@ export async function selectRun(
       source: record.source,
       folder: name,
       finding: record.finding,
+      events: record.events,
       recordedElsewhere,
     };
   }
