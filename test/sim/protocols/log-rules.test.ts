@@ -9,10 +9,10 @@ import { pings, play } from './play.ts';
 
 const NAMES = ['n1', 'n2', 'n3'];
 
-/** `1a 2b` is a log with the value a in term 1, and b in term 2. `1+n1,n2` changes the voters. */
+/** `1a 2b` is a log with the value a in term 1, and b in term 2. `1+n1,n2` changes the voters, and `-` is no entry. */
 const logOf = (text) =>
   text.split(' ').flatMap((word) => {
-    if (word === '') return [];
+    if (word === '' || word === '-') return word === '' ? [] : [undefined];
     const [term, value] = [Number(word[0]), word.slice(1)];
     return value[0] === '+' ? { term, voters: value.slice(1).split(',') } : { term, value };
   });
@@ -21,12 +21,12 @@ const logOf = (text) =>
  * Each step is `[member, changes]`. A step may also give `send`, `disk`, which otherwise has all of
  * the member's memory, `crash`, `lost` for a fault of its disk, or `recovers`.
  */
-function findings(steps, { options = { also: 'raft' }, common = {} } = {}) {
+function findings(steps, { options = { also: 'raft' }, common = {}, start = {} } = {}) {
   const watcher = logRules((state) => state, options).watch();
   const memory = new Map(NAMES.map((name) => [name, { term: 0, log: '', commit: 0 }]));
   const members = NAMES.map((name) => ({ name, role: null, records: new Map() }));
   const read = ({ log, ...rest }) => ({ ...rest, log: logOf(log) });
-  for (const [name, changes] of [...NAMES.map((one) => [one, {}]), ...steps]) {
+  for (const [name, changes] of [...NAMES.map((one) => [one, start]), ...steps]) {
     const { send = [], disk, crash, lost, recovers, ...fields } = changes;
     const view = members.find((one) => one.name === name);
     const own = Object.assign(memory.get(name), fields);
@@ -66,10 +66,32 @@ const COMMITTED = [
   ['n2', { log: '1a' }],
   ['n1', { commit: 1 }],
 ];
+const TAIL = Array(30).fill('1z').join(' ');
 const WITH_VOTERS = { common: { voters: NAMES } };
 const IN_MEMORY = { common: { durable: undefined, quorum: 'majority' } };
 
 const BROKEN = [
+  [
+    'snapshots: n3 has a snapshot up to index 2, which no member has committed',
+    [...COMMITTED, ['n3', { commit: 2, snapshot: { index: 2 } }]],
+  ],
+  [
+    'durability: n2 loses the committed entry 1 of term 1 in its recovery, so it is in the log of n1, which is no quorum of {n1, n2, n3}',
+    [...COMMITTED, ['n2', { crash: true }], ['n2', { log: '' }]],
+    IN_MEMORY,
+  ],
+  [
+    'votes: n1 votes for n3 in term 1, in which it has voted for itself',
+    [...COMMITTED, ['n1', { crash: true }], ['n1', { ...vote('n3', 1), leads: false }]],
+  ],
+  [
+    'agreement: n3 has committed {"term":1,"value":"x"} at index 2, but n2 had committed {"term":1,"value":"b"} there',
+    [
+      ...COMMITTED,
+      ...['n2', 'n1'].map((name) => [name, { log: '1a 1b', commit: 2 }]),
+      ['n3', { first: 1, log: '- 1x', snapshot: { index: 1 }, commit: 2 }],
+    ],
+  ],
   [
     'agreement: n3 has committed {"term":1,"value":"b"} at index 1, but n1 had committed {"term":1,"value":"a"} there',
     [...COMMITTED, ['n3', { log: '1b', commit: 1 }]],
@@ -248,6 +270,40 @@ test('each rule has such a case, and its row in the manual', () => {
 
 test.each([
   ['a commit', COMMITTED],
+  ['entries with which every member begins', [], { start: { log: '0a', commit: 1 } }],
+  [
+    'compaction of a log that still names its first index',
+    [...COMMITTED, ['n1', { first: 1, log: '-', snapshot: { index: 1 } }]],
+  ],
+  [
+    'a term that falls with a lost disk',
+    [
+      ['n2', vote('n1', 9)],
+      ['n2', { crash: true, lost: true }],
+      ['n2', { term: 5 }],
+    ],
+  ],
+  [
+    'a deposed leader that installs a snapshot over its own entry',
+    [
+      ...elect('n3', 'n2', 1),
+      ['n3', { log: '1x' }],
+      ...elect('n1', 'n2', 2),
+      ...['n2', 'n1'].map((name) => [name, { log: '2a', commit: Number(name === 'n1') }]),
+      ['n3', { log: '', commit: 1, snapshot: { index: 1 } }],
+    ],
+  ],
+  [
+    'an old entry that was replaced before a later term chose it',
+    [
+      ['n3', { term: 1, log: `1a ${TAIL}` }],
+      ['n3', { term: 2, log: `1a ${TAIL.replace(/^((?:1z ){9})1z/, '$12y')}` }],
+      ...['n1', 'n2'].map((name) => [name, { term: 3, log: `1a ${TAIL}` }]),
+      ['n1', { commit: 20 }],
+      ['n3', { term: 3 }],
+    ],
+    { options: {} },
+  ],
   ['a commit that a follower hears of before the entry', [...COMMITTED, ['n3', { commit: 1 }]]],
   [
     'a term that falls at a crash, and was never sent',
@@ -369,7 +425,17 @@ describe('in a run', () => {
 
   test('only the rules whose fields are given are on, and those that are asked for', () => {
     const { rules } = ticks((term) => ({ term }), { also: ['log-matching'] });
-    expect(rules).toEqual({ 'terms-rise': expect.any(Number), 'log-matching': 0 });
+    expect(rules).toEqual({
+      logRules: rules['terms-rise'],
+      'terms-rise': expect.any(Number),
+      'log-matching': 0,
+    });
+  });
+
+  test('a rule whose cases never occur is not tested, and nor is a description for no rule', () => {
+    const { rules } = ticks(() => ({ log: [{}], commit: 0, entryTerm: ({ trem }) => trem }));
+    expect(rules).toMatchObject({ agreement: 0, 'committed-stays': 0, 'one-entry': 0 });
+    expect(ticks(() => ({ log: [] })).rules).toEqual({ logRules: 0 });
   });
 
   test('a violation has the name and definition of its rule, by which it can be left out', () => {
@@ -388,7 +454,7 @@ describe('in a run', () => {
     [() => ({ voters: [1, 2] }), 'must be names of members'],
     [() => ({ log: [1], entryTerm: () => [1, 2] }), 'must be a number'],
     [
-      () => ({ log: [1], commit: 1, durable: () => ({ entries: [] }) }),
+      (commit) => ({ log: [1, 2], commit, durable: () => ({ entries: [] }) }),
       'durable of logRules returned the unknown field entries',
     ],
     [{ term: 1 }, 'needs a function'],

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { brokenRule } from '../../../packages/testbed/src/rules.ts';
 import { defineScenario, record, relevantPast, scenarioToPlan } from '../../../sim/src/index.ts';
-import { silentStepsBefore } from '../../../sim/src/recording/explanation/scheduled.ts';
+import { silentStepsAfter } from '../../../sim/src/recording/explanation/scheduled.ts';
 import { FAMOUS } from '../protocols/famous/index.ts';
 import { pings, planOf, watching } from '../protocols/play.ts';
 
@@ -33,15 +33,21 @@ const failsAtN3 = (sentence) => pings(watching((_, event) => !isPingTo('n3', eve
 test('a step is shown even if no message links it to the failure, or if it causes no event', () => {
   const schedule = ['deliver n1->n2 Ping', 'wait 5ms', 'stall n2', 'deliver n1->n3 Ping'];
   expect(explained(failsAtN3('n3 is pinged'), schedule).whys.slice(-2)).toEqual([
-    'n2 receives Ping from n1',
-    '(after "wait 5ms", "stall n2") here the rule is broken: n3 receives Ping from n1',
+    'n2 receives Ping from n1; then "wait 5ms", "stall n2"',
+    'here the rule is broken: n3 receives Ping from n1',
   ]);
+});
+
+test('so is a step after the last event', () => {
+  const rules = [{ name: 'end', definition: '', watch: () => ({ end: () => 'n3 has nothing' }) }];
+  const quiet = pings({ rules, member: () => ({ state: () => 0, step() {} }) });
+  expect(explained(quiet, ['stall n3', 'heal']).whys.at(-1)).toContain('then "stall n3", "heal"');
 });
 
 test("the silent steps of Raft's schedule are recorded too", () => {
   const schedule = ['tick n1', 'wait 5ms', 'drop n1->n3 PreVote', 'deliver n1->n2 PreVote'];
   const { recording } = record(scenarioToPlan(defineScenario({ name: 'raft', schedule }), '1'));
-  expect(silentStepsBefore(recording.events.at(-1))).toEqual(['wait 5ms', 'drop n1->n3 PreVote']);
+  expect(silentStepsAfter(recording.events.at(-2))).toEqual(['wait 5ms', 'drop n1->n3 PreVote']);
 });
 
 test.each([

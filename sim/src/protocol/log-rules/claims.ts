@@ -2,6 +2,7 @@
  * The first value that any member has had under each key. What only one member had does not outlast
  * its crash: it may never have left that member's memory, and otherwise it is claimed again.
  */
+import { NOTHING_TO_CHECK } from '../protocol.ts';
 
 export interface Claim<V> {
   readonly value: V;
@@ -24,8 +25,9 @@ export class Claims<K, V> {
     return this.#first.getOrInsert(key, { value, member });
   }
 
-  forget(member: string): undefined {
+  forget(member: string): typeof NOTHING_TO_CHECK {
     for (const key of this.#private.get(member) ?? []) this.#first.delete(key);
     this.#private.delete(member);
+    return NOTHING_TO_CHECK;
   }
 }

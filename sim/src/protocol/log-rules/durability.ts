@@ -1,4 +1,5 @@
 /** The rule that a committed entry is on a quorum: of disks, or without `durable` of memories. */
+import { NOTHING_TO_CHECK } from '../protocol.ts';
 import { durableOf, type LogContents, type LogMember } from './description.ts';
 import { type Commit, entryText } from './ledger.ts';
 import {
@@ -38,6 +39,8 @@ class Durability implements Hooks {
 
   onFirstCommit(member: Running, commit: Commit): Finding {
     const { name, steps, now, before } = member;
+    // Members may begin with the same committed entries, and the others have not started yet.
+    if (member.isNew) return NOTHING_TO_CHECK;
     if (this.#disksOf.member !== name || this.#disksOf.steps !== steps) this.#disks.clear();
     this.#disksOf = { member: name, steps };
     // An acknowledgement counts even if its sender has lost its memory since.
@@ -54,7 +57,7 @@ class Durability implements Hooks {
   }
 
   onPersisted(member: Running): Finding {
-    if (member.described!.durable === undefined) return undefined;
+    if (member.described!.durable === undefined) return NOTHING_TO_CHECK;
     const { ledger } = this.#cluster;
     const next = this.#nextOld.get(member) ?? 0;
     this.#nextOld.set(member, next >= ledger.committed ? 0 : next + 1);
@@ -67,7 +70,7 @@ class Durability implements Hooks {
     if (described.durable !== undefined)
       return this.#recount(member, this.#cluster.ledger.newestCommits(NEWEST.crash), 'at a crash');
     this.#forgotten.getOrInsert(member, []).push(described);
-    return undefined;
+    return NOTHING_TO_CHECK;
   }
 
   onRecovered(member: Running): Finding {
@@ -92,7 +95,7 @@ class Durability implements Hooks {
       if (isQuorum(count.voters, holders) || isQuorum(voters, holders)) continue;
       return `${member.name} loses the committed ${entryText(commit.entry)} ${when}, so ${whereText(member, holders, count.voters)}`;
     }
-    return undefined;
+    return commits.length > 0 ? undefined : NOTHING_TO_CHECK;
   }
 
   #holds(member: TrackedMember, { entry }: Commit): boolean {

@@ -1,5 +1,6 @@
 /** Rules about terms, votes and who may lead. */
 import { msg } from '../../violations/text.ts';
+import { NOTHING_TO_CHECK } from '../protocol.ts';
 import { durableOf } from './description.ts';
 import { type LogRule, listed, type Running } from './log-rule.ts';
 
@@ -21,7 +22,8 @@ export const termsRise: LogRule = {
         const stored = disk.term === undefined ? 'no term' : `term ${disk.term}`;
         return msg`${{ name }} sends ${what}, but its disk has ${stored}`;
       },
-      onStep({ name, now: { term }, before }) {
+      onStep({ name, view, now: { term }, before }) {
+        if (before === null && view.hasLostRecords?.()) highest.delete(name);
         if (before !== null && term < before.term)
           return msg`${{ name }} goes back from term ${before.term} to term ${term}`;
         const sent = highest.get(name);
@@ -63,12 +65,13 @@ export const votes: LogRule = {
         return msg`${{ name }} votes for ${{ name: to }} in term ${term}, in which it has voted for ${first === name ? 'itself' : first}`;
       },
       onElected({ name, now: { term, voters }, before }) {
-        // The leader of the very first term may be fixed in advance.
-        if (!(term > ledger.lowestTerm)) return undefined;
         const all = castIn(term);
-        const votedFor = (voter: string): boolean => (all.get(voter) ?? voter) === name;
+        all.getOrInsert(name, name);
+        // The leader of the very first term may be fixed in advance.
+        if (!(term > ledger.lowestTerm)) return NOTHING_TO_CHECK;
+        const votedFor = (voter: string): boolean => all.get(voter) === name;
         if ([voters, before?.voters].some((one) => one?.mayElect(votedFor))) return undefined;
-        const names = [...new Set([name, ...all.keys()])].filter(votedFor).sort();
+        const names = [...all.keys()].filter(votedFor).sort();
         return msg`${{ name }} leads in term ${term} with the votes of ${listed(names)}, which is no quorum of ${String(voters)}`;
       },
     };
@@ -106,19 +109,20 @@ export const upToDateVotes: LogRule = {
       onStep(member) {
         const { name, now, before } = member;
         if (now.leads) led.add(now.term);
-        if (now.term === before?.term) return undefined;
+        if (now.term === before?.term) return NOTHING_TO_CHECK;
         const [key, end] = [`${name} ${now.term}`, endOf(member)];
         // A candidate that restarts may have lost entries that it has claimed.
         const first = ends.get(key);
         if (first === undefined || end === null || (first && isNewer(end, first)))
           ends.set(key, end);
-        return undefined;
+        return NOTHING_TO_CHECK;
       },
       onVote(member, { to, term }) {
         // A vote waits for the disk, and meanwhile a leader may have changed the voter's log.
-        if (led.has(term) || member.now.term !== term) return undefined;
+        if (led.has(term) || member.now.term !== term) return NOTHING_TO_CHECK;
         const [own, other] = [endOf(member), ends.get(`${to} ${term}`)];
-        if (!own || !other || !isNewer(own, other)) return undefined;
+        if (!own || !other) return NOTHING_TO_CHECK;
+        if (!isNewer(own, other)) return undefined;
         return `${member.name} votes for ${to} in term ${term}, although its own log ${endText(own)}, and that of ${to} ${endText(other)}`;
       },
     };

@@ -3,13 +3,15 @@ import { copyOf } from '../../values/copy.ts';
 import { shown } from '../../values/show.ts';
 import { LogsDiffer, type SeenEntry } from '../../violations/conflict.ts';
 import { hasValue } from '../logs-agree/committed.ts';
+import { NOTHING_TO_CHECK } from '../protocol.ts';
 import { Claims } from './claims.ts';
+import { firstOf } from './description.ts';
 import { type Entry, entryText, valueText } from './ledger.ts';
-import type { Finding, LogRule, Running } from './log-rule.ts';
+import type { LogRule, Running } from './log-rule.ts';
 import type { Change } from './member.ts';
 
 export function seenAt({ name, steps, now }: Running, { index, value }: Entry): SeenEntry {
-  const place = Array.isArray(now.described.log) ? index - now.first : index;
+  const place = Array.isArray(now.described.log) ? index - firstOf(now.described) : index;
   return { member: name, steps, place, value: value.copy };
 }
 
@@ -37,18 +39,17 @@ export const committedStays: LogRule = {
   needs: ['log', 'commit'],
   watch: ({ ledger }) => ({
     onChange(member, change) {
-      const { index, before, after } = change;
+      const { index, before, after, isLate } = change;
+      if (ledger.commits.size === 0) return NOTHING_TO_CHECK;
       const commit = ledger.commits.get(index);
       if (commit === undefined || before?.value !== commit.entry.value) return undefined;
       if (after?.value === before.value) return undefined;
       // A deposed leader may still overwrite what a later one has committed. Without terms in the
       // entries, an equal one in the commit's own term may be a client's earlier attempt.
       const { term } = member.now;
-      const isBound =
-        index <= member.before!.commit ||
-        term > commit.highestTerm ||
-        (term === commit.highestTerm && before.term !== undefined);
-      if (!isBound) return undefined;
+      const isOfLaterTerm =
+        term > commit.highestTerm || (term === commit.highestTerm && before.term !== undefined);
+      if (index > member.before!.commit && (isLate || !isOfLaterTerm)) return undefined;
       const who = commit.seen.member === member.name ? 'it' : commit.seen.member;
       return `${member.name} ${lossText(change)}, which ${who} has committed`;
     },
@@ -61,6 +62,7 @@ export const ownTermStays: LogRule = {
   watch: ({ ledger }) => ({
     onChange({ name, now: { term } }, change) {
       const { index, before, after } = change;
+      if ((before ?? after)!.term === undefined) return NOTHING_TO_CHECK;
       if (before?.term !== term) return undefined;
       // Paxos replaces a proposal by a later one, or by the chosen value.
       const isChosen = after?.value === ledger.commits.get(index)?.entry.value;
@@ -77,7 +79,7 @@ export const oneEntry: LogRule = {
     const claims = new Claims<Entry, Entry>();
     return {
       onChange({ name }, { index, after }) {
-        if (after?.term === undefined) return undefined;
+        if (after?.term === undefined) return NOTHING_TO_CHECK;
         const oldestOfTerm = ledger.entriesAt(index).find(({ term }) => term === after.term)!;
         const { value: first, member } = claims.add(oldestOfTerm, after, name);
         if (first === after) return undefined;
@@ -95,7 +97,7 @@ export const logMatching: LogRule = {
   needs: ['log', 'entryTerm'],
   watch() {
     const previousTerms = new Claims<Entry, number>();
-    function follows(member: Running, index: number): Finding {
+    function follows(member: Running, index: number): string | undefined {
       const [entry, term] = [member.entryAt(index), member.termAt(index - 1)];
       if (entry?.term === undefined || term === undefined) return undefined;
       const first = previousTerms.add(entry, term, member.name);
@@ -103,8 +105,11 @@ export const logMatching: LogRule = {
       return `${member.name} has ${entryText(entry)} after one of term ${term}, but ${first.member} had it after one of term ${first.value}`;
     }
     return {
-      onChange: (member, { index }) => follows(member, index) ?? follows(member, index + 1),
-      onCompaction: (member) => follows(member, member.now.first),
+      onChange: (member, { index, after }) =>
+        after?.term === undefined
+          ? NOTHING_TO_CHECK
+          : (follows(member, index) ?? follows(member, index + 1)),
+      onCompaction: (member) => follows(member, member.now.first) ?? NOTHING_TO_CHECK,
       onForgetting: ({ name }) => previousTerms.forget(name),
     };
   },
@@ -125,7 +130,7 @@ export const snapshots: LogRule = {
         const earlier = before?.snapshot?.index ?? 0;
         if (index < earlier && member.last < earlier)
           return `${name} goes back from a snapshot up to index ${earlier} to one up to ${index}`;
-        if (index <= 0) return undefined;
+        if (index <= 0) return NOTHING_TO_CHECK;
 
         const has = `${name} has a snapshot up to index ${index}`;
         if (index > ledger.committed) return `${has}, which no member has committed`;

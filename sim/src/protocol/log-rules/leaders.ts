@@ -1,4 +1,5 @@
 /** Rules for protocols whose leader has the whole log before it leads. Paxos breaks them. */
+import { NOTHING_TO_CHECK } from '../protocol.ts';
 import { lossText } from './entries.ts';
 import { type Commit, entryText } from './ledger.ts';
 import type { Finding, LogRule } from './log-rule.ts';
@@ -32,9 +33,9 @@ export const leaderAppendOnly: LogRule = {
   needs: ['term', 'leads', 'log'],
   watch: () => ({
     onChange(member, change) {
-      const { before, after } = change;
-      if (!member.keptLeading || before === undefined || before.value === after?.value)
-        return undefined;
+      const { before, after, isLate } = change;
+      if (!member.keptLeading || isLate) return NOTHING_TO_CHECK;
+      if (before === undefined || before.value === after?.value) return undefined;
       return `${member.name} ${lossText(change)} while it leads in term ${member.now.term}`;
     },
   }),
@@ -45,7 +46,8 @@ export const commitOwnTerm: LogRule = {
   needs: ['term', 'leads', 'log', 'commit', 'entryTerm'],
   watch: () => ({
     onFirstCommit({ name, now: { leads, term, commit } }, { entry }) {
-      if (!leads || entry.index !== commit || (entry.term ?? term) === term) return undefined;
+      if (!leads || entry.index !== commit || entry.term === undefined) return NOTHING_TO_CHECK;
+      if (entry.term === term) return undefined;
       return `${name} leads in term ${term}, and commits ${entryText(entry)} without one of its own term`;
     },
   }),

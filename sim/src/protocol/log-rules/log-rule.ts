@@ -1,7 +1,7 @@
 /** The shape of one rule for a replicated log. */
 import type { Text } from '../../violations/text.ts';
 import type { Violation } from '../../violations/violation.ts';
-import type { Envelope } from '../protocol.ts';
+import type { Envelope, NOTHING_TO_CHECK } from '../protocol.ts';
 import type { LogMember } from './description.ts';
 import type { Commit, Entry, Ledger } from './ledger.ts';
 import type { Change, Facts, TrackedMember } from './member.ts';
@@ -10,7 +10,7 @@ import type { Change, Facts, TrackedMember } from './member.ts';
  * What is wrong, or nothing if the rule holds. For a string, a diagnosis looks in the members'
  * states for the entry that it names. A `Text` is for a finding that is about no entry.
  */
-export type Finding = string | Text | Violation | undefined;
+export type Finding = string | Text | Violation | undefined | typeof NOTHING_TO_CHECK;
 
 /** A member that runs, and has just been described. */
 export type Running = TrackedMember & { readonly now: Facts };
@@ -20,7 +20,7 @@ export interface Sent extends Envelope {
   readonly term: number;
 }
 
-/** After a step they are called in this order. Each call counts as a check of the rule. */
+/** After a step they are called in this order. */
 export interface Hooks {
   onFirstCommit?(member: Running, commit: Commit): Finding;
   /** The member takes this index for committed. It lacks an entry only if nobody committed one. */
@@ -36,7 +36,7 @@ export interface Hooks {
   onPersisted?(member: Running): Finding;
   /** It has crashed, or is described as null from now on. `now` still has its last step. */
   onForgetting?(member: Running): Finding;
-  /** It is described again, after it was running and described as null. */
+  /** It is described again, after a restart or after it was described as null. */
   onRecovered?(member: Running): Finding;
 }
 

@@ -36,6 +36,8 @@ export interface Change {
   readonly index: number;
   readonly before: Entry | undefined;
   readonly after: Entry | undefined;
+  /** It was found among old entries, or inside one, and may be of an earlier step. */
+  readonly isLate: boolean;
 }
 
 const PER_STEP = { newest: 8, old: 2 } as const;
@@ -52,6 +54,8 @@ export class TrackedMember {
   before: Facts | null = null;
   /** Its latest description, which outlasts a crash. */
   described: LogMember | null = null;
+  /** Whether that description is its first one in the run. */
+  isNew = false;
   /** The last index of its log. */
   last = -Infinity;
   /** Its entries up to this index have been reported as committed. */
@@ -109,6 +113,10 @@ export class TrackedMember {
     const { term = Number.NaN, leads = false, commit = -Infinity, snapshot } = described;
     const { voters } = described;
     const quorum = described.quorum === 'majority' ? undefined : described.quorum;
+    const [first, compacted] = [firstOf(described), compactedOf(described)];
+    // A log that counts from 0 says so in `first`, also once its oldest entries are gone.
+    const isGone = first <= compacted && entryAt(described, first) === undefined;
+    this.isNew = this.described === null;
     this.described = described;
     this.before = this.now;
     this.now = {
@@ -116,8 +124,8 @@ export class TrackedMember {
       term,
       leads,
       commit,
-      first: firstOf(described),
-      compacted: compactedOf(described),
+      first: isGone ? compacted + 1 : first,
+      compacted,
       snapshot: snapshot ? { index: snapshot.index, term: snapshot.term } : null,
       voters:
         voters === undefined && quorum === undefined
@@ -172,7 +180,7 @@ export class TrackedMember {
 
     if (after?.value !== before?.value) this.reported = Math.min(this.reported, index - 1);
     if (before?.voters !== undefined || after?.voters !== undefined) this.#noteVoters(index, after);
-    this.#changes.push({ index, before, after });
+    this.#changes.push({ index, before, after, isLate: byValue });
     return true;
   }
 

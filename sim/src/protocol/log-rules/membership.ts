@@ -1,4 +1,5 @@
 /** Rules for protocols in which an entry changes the voters as soon as it is appended. */
+import { NOTHING_TO_CHECK } from '../protocol.ts';
 import { type Entry, entryText } from './ledger.ts';
 import type { LogRule } from './log-rule.ts';
 
@@ -13,13 +14,13 @@ export const votersInUse: LogRule = {
     return {
       onFirstCommit(_, { entry }) {
         if (entry.voters !== undefined) committed.push(entry);
-        return undefined;
+        return NOTHING_TO_CHECK;
       },
       onStep({ name, now, voterEntries }) {
         const used = String(now.voters);
         const own = voterEntries.at(-1);
         const isInLog = own !== undefined && own.index >= now.first;
-        if (!isInLog && ledger.hasGaps) return undefined;
+        if (!isInLog && ledger.hasGaps) return NOTHING_TO_CHECK;
         const newest = isInLog ? own : committed.findLast(({ index }) => index < now.first);
         if (newest !== undefined) {
           if (newest.voters === used) return undefined;
@@ -27,7 +28,7 @@ export const votersInUse: LogRule = {
         }
         if (!begun.has(name)) initial.add(used);
         begun.add(name);
-        if (initial.has(used)) return undefined;
+        if (initial.has(used)) return NOTHING_TO_CHECK;
         return `${name} uses the voters ${used}, but its log has no entry that names them`;
       },
     };
@@ -39,7 +40,7 @@ export const oneChange: LogRule = {
   needs: ['leads', 'log', 'commit', 'entryVoters'],
   watch: ({ ledger }) => ({
     onChange(member, { index, after }) {
-      if (after?.voters === undefined || !member.keptLeading) return undefined;
+      if (after?.voters === undefined || !member.keptLeading) return NOTHING_TO_CHECK;
       const previous = member.voterEntries.findLast((entry) => entry.index < index);
       if (previous === undefined || previous.index <= ledger.committed) return undefined;
       return `${member.name} changes the voters in ${entryText(after)}, but the change in ${entryText(previous)} is not committed`;

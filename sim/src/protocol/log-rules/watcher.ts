@@ -20,8 +20,11 @@ type Listener = { readonly name: string; readonly hooks: Hooks };
 
 export class LogWatcher implements ProtocolWatcher {
   readonly found: Violation[] = [];
-  /** Lists only the rules that are on, or were asked for. Others do not count as untested. */
-  readonly checks: Record<string, number> = {};
+  /**
+   * Lists only the rules that are on, or were asked for, so that others do not count as untested.
+   * `logRules` counts the steps at which any was on.
+   */
+  readonly checks: Record<string, number> & { logRules: number } = { logRules: 0 };
   readonly #describe: Describe;
   readonly #ledger = new Ledger();
   readonly #members: TrackedMember[] = [];
@@ -30,12 +33,14 @@ export class LogWatcher implements ProtocolWatcher {
   readonly #waiting: Map<string, LogRule>;
   /** The fields that descriptions have had. */
   readonly #fields = new Set<string>();
-  /** The members that run, and are described as null. */
-  readonly #recovering = new Set<TrackedMember>();
+  /** Otherwise any learner may be the first to commit an entry, and compact it at once. */
+  readonly #onlyLeadersCommit: boolean;
+  #isAnyOn = false;
 
   constructor(describe: Describe, rules: ReadonlyMap<string, LogRule>, asked: readonly string[]) {
     this.#describe = describe;
     this.#waiting = new Map(rules);
+    this.#onlyLeadersCommit = rules.has('leader-completeness');
     for (const name of asked) this.checks[name] = 0;
   }
 
@@ -45,10 +50,7 @@ export class LogWatcher implements ProtocolWatcher {
       this.#members.push(...members.map((view) => new TrackedMember(view, members, this.#ledger)));
     const member = this.#members.find(({ name }) => name === event.member)!;
     if (event.type === 'step') this.#afterStep(member, event);
-    else {
-      this.#recovering.delete(member);
-      this.#forget(member);
-    }
+    else this.#forget(member);
     return NOTHING_TO_CHECK;
   }
 
@@ -64,13 +66,13 @@ export class LogWatcher implements ProtocolWatcher {
     tracked.steps += 1;
     const given = this.#describe(tracked.view.state, tracked.view);
     if (given === null) {
-      this.#recovering.add(tracked);
       this.#forget(tracked);
       return;
     }
 
     const described = checkedMember(given);
     this.#switchOn(described);
+    if (this.#isAnyOn) this.checks.logRules += 1;
     const now = tracked.describe(described);
     const member = tracked as Running;
     const { before } = member;
@@ -86,7 +88,7 @@ export class LogWatcher implements ProtocolWatcher {
     if (now.leads && !member.keptLeading) this.#tell('onElected', member);
     this.#tell('onStep', member);
     if (input.type === 'Persisted') this.#tell('onPersisted', member);
-    if (this.#recovering.delete(member)) this.#tell('onRecovered', member);
+    if (before === null) this.#tell('onRecovered', member);
   }
 
   #forget(member: TrackedMember): void {
@@ -103,6 +105,7 @@ export class LogWatcher implements ProtocolWatcher {
     for (const [name, rule] of this.#waiting) {
       if (!rule.needs.every((need) => [need].flat().some((key) => fields.has(key)))) continue;
       this.#waiting.delete(name);
+      this.#isAnyOn = true;
       this.checks[name] ??= 0;
       const hooks = rule.watch({ ledger: this.#ledger, members: this.#members });
       for (const hook of HOOKS) {
@@ -117,7 +120,8 @@ export class LogWatcher implements ProtocolWatcher {
     const changes = described.log === undefined ? [] : member.readLog(isWhole);
     if (described.log !== undefined) this.#readCommits(member);
     const ledger = this.#ledger;
-    if (Math.min(commit, compacted) > ledger.committed) {
+    const mayBeFirst = !this.#onlyLeadersCommit || described.leads !== false || member.isNew;
+    if (mayBeFirst && Math.min(commit, compacted) > ledger.committed) {
       ledger.committed = Math.min(commit, compacted);
       ledger.hasGaps ||= ledger.committed > 0;
     }
@@ -131,6 +135,8 @@ export class LogWatcher implements ProtocolWatcher {
     const seenFrom = member.keptLeading ? Math.min(first, member.before!.first) : first;
     member.reported = Math.min(member.reported, commit);
     for (let index = Math.max(member.reported + 1, seenFrom); index <= commit; index += 1) {
+      // A deposed leader may have installed a snapshot over its entries.
+      if (index < first && index <= ledger.committed) continue;
       const entry = member.entryAt(index);
       if (entry === undefined && index < first) index = first - 1;
       else if (entry === undefined) {
@@ -177,6 +183,7 @@ export class LogWatcher implements ProtocolWatcher {
   ): void {
     for (const { name, hooks } of this.#listeners[hook] ?? NO_LISTENERS) {
       const found = (hooks[hook] as (member: Running, about: unknown) => Finding)(member, about);
+      if (found === NOTHING_TO_CHECK) continue;
       this.checks[name]! += 1;
       if (found === undefined) continue;
       this.found.push(found instanceof Violation ? found : new Violation(name, found));

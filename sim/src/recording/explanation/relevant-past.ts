@@ -17,7 +17,7 @@ import type { EventReasons } from './event-reasons.ts';
 import { ProtocolReasons } from './protocol-reasons.ts';
 import { RaftReasons } from './raft-reasons.ts';
 import { decisive, minor, type Reason } from './reason.ts';
-import { isFirstBoot, scheduledEvents, silentStepsBefore } from './scheduled.ts';
+import { isOfAStep, scheduledEvents, silentStepsAfter } from './scheduled.ts';
 import { StoreReasons } from './store-reasons.ts';
 
 export interface RelevantStep {
@@ -64,8 +64,9 @@ export function relevantPast(recording: Recording, limit?: number): RelevantPast
     : new Map<EventNumber, Reason>();
   for (const { event, why } of steps) {
     const known = reasons.get(event)?.why;
-    // The history of a protocol's state is told apart, and would repeat the event's changes.
-    const isRepeated = known !== undefined && protocol !== undefined && subject !== null;
+    // The history of the subject is told apart, and would repeat the event's changes.
+    const isToldApart = protocol !== undefined || (!isComplete && scheduled.has(event));
+    const isRepeated = known !== undefined && subject !== null && isToldApart;
     const reason = decisive(isRepeated ? known : [known ?? [], why].flat().join('; '));
     // The earliest steps are the first to be left out, and a fault comes before its effects.
     const isFault =
@@ -87,9 +88,9 @@ export function relevantPast(recording: Recording, limit?: number): RelevantPast
   const kept = new Map(heaviest(reasons, LIMIT).steps.map((step) => [step.event, step]));
   for (const [event, { why, weight }] of reasons) {
     if (!scheduled.has(event)) continue;
-    const silent = silentStepsBefore(recording.events[event]!).map((step) => `"${step}"`);
-    const after = silent.length === 0 ? '' : `(after ${silent.join(', ')}) `;
-    kept.set(event, { event, why: after + why, weight });
+    const silent = silentStepsAfter(recording.events[event]!).map((step) => `"${step}"`);
+    const then = silent.length === 0 ? '' : `; then ${silent.join(', ')}`;
+    kept.set(event, { event, why: why + then, weight });
   }
   return { steps: [...kept.values()].sort(byEvent), leftOut: reasons.size - kept.size };
 }
@@ -127,7 +128,7 @@ function causesOf(
   const end = isJudgedAtEnd ? `${step}the last event; the rule is checked after it` : broken;
   const steps = folded(found, reasons, scheduled).set(violation, decisive(end));
   const others = recording.events
-    .filter((event) => scheduled.has(event.number) && !isFirstBoot(event))
+    .filter((event) => scheduled.has(event.number) && isOfAStep(event))
     .map(({ number, what }) => [number, minor(what.trimEnd())] as const);
   const context = contextOf(recording, [...steps.keys(), ...scheduled]);
   return new Map([...others, ...context, ...steps]);

@@ -210,7 +210,7 @@ export type Action = AnyAction &
     | { readonly type: 'invoke' | 'complete'; readonly operation: number }
     /** An effect is committed, or a run of it begins or ends. `effect` is the start of its key. */
     | { readonly type: 'effect'; readonly effect: string }
-    /** A step of a schedule that came just before this event, and has caused none itself. */
+    /** A step of a schedule that came just after this event, and has caused none itself. */
     | { readonly type: 'step'; readonly step: string }
     // Of a user's protocol:
     | { readonly type: 'start' | 'log' | 'moment' }

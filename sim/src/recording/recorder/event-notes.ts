@@ -59,8 +59,7 @@ export class EventNotes implements Observer {
   }
 
   onSilentStep(step: string): void {
-    const line = `after the step ${step}`;
-    this.at(this.moment.event + 1).push({ type: 'step', member: null, line, step });
+    this.did({ type: 'step', member: null, line: `then the step ${step}`, step });
   }
 
   onEnd(): void {
