@@ -8,7 +8,14 @@ import path from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { program } from '../../packages/programs/src/define.ts';
 import { validatePrograms } from '../../packages/programs/src/index.ts';
-import { planToScenario, readScenario, scenarioToPlan, subjectOf } from '../../sim/src/index.ts';
+import {
+  planToScenario,
+  readScenario,
+  record,
+  run,
+  scenarioToPlan,
+  subjectOf,
+} from '../../sim/src/index.ts';
 import { assertStruck } from '../tools/struck.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { plannerOf } from './recorded.ts';
@@ -139,14 +146,14 @@ describe('without a client', () => {
   const rule = "always: { 'few ticks': ({ log }) => log.length < 15 }";
 
   test('a program works by itself, under faults that begin at once', async () => {
-    const { play, planOf } = await configOf(`app: ${app('ticking')}`, rule);
+    const { play, planOf, system } = await configOf(`app: ${app('ticking')}`, rule);
     expect((await play({ workload })).result.rule).toBe('few ticks');
     const { result } = await play({ workload, faults: [{ at: '1s', crash: 'app-1' }] });
     expect([result.verdict, result.warnings]).toEqual(['pass', undefined]);
 
-    expect((await play({ faults: [{ 'client-storm': 2 }] })).result.reason).toContain(
-      'needs a client',
-    );
+    const storm = planOf({ faults: [{ 'client-storm': 2 }] });
+    for (const { reason } of [run(storm, { own: system }), record(storm, { own: system }).result])
+      expect(reason).toContain("add client: './client.ts'");
     const drawn = Array.from({ length: 40 }, (_, seed) => planOf({ swarm: 'all' }, seed).faults);
     expect(drawn.flat().filter(({ fault }) => fault.startsWith('client'))).toEqual([]);
   });

@@ -178,6 +178,19 @@ export function refusalOfClass(word: string): string | null {
   return fault && refusalOf(offerHere(), fault);
 }
 
+/** Fewer voters tolerate no failure, so no drawn fault leaves fewer. */
+export const MIN_VOTERS = 3;
+
+/** Returns why a change of members among these classes could never strike, or null. */
+export function whyNoTarget(classes: readonly string[], members: number): string | null {
+  const has = (...words: string[]): boolean => words.some((word) => classes.includes(word));
+  const shrinking = classes.find((word) => word === 'demote' || word === 'remove');
+  if (shrinking !== undefined && members <= MIN_VOTERS && !has('add', 'churn'))
+    return `${shrinking} needs more than ${MIN_VOTERS} voters; give --members ${MIN_VOTERS + 2}, or list add too`;
+  if (has('promote') && !has('add', 'demote')) return 'promote needs a learner; list add too';
+  return null;
+}
+
 /**
  * Periods without faults, in microseconds: at the beginning so that the cluster can start, and at
  * the end so that the effects of the last fault can be observed.

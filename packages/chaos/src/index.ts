@@ -1,6 +1,12 @@
 /** What other packages import. */
 export { CHAOS_APIS, type ChaosApi } from './apis.ts';
-export { CHAOS_CLASSES, DEFAULT_CLASSES, drawSchedule, refusalOfClass } from './classes.ts';
+export {
+  CHAOS_CLASSES,
+  DEFAULT_CLASSES,
+  drawSchedule,
+  refusalOfClass,
+  whyNoTarget,
+} from './classes.ts';
 export { ChaosFolder } from './folder.ts';
 export { type ChaosMachine, chaosMachineOf } from './machine.ts';
 export { type ChaosReport, chaosJson, chaosProgress, chaosText } from './report.ts';

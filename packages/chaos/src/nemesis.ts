@@ -14,7 +14,7 @@ import {
   resolveTarget,
 } from '../../../sim/src/index.ts';
 import { timerDelay } from '../../basics/src/index.ts';
-import type { ChaosFault } from './classes.ts';
+import { type ChaosFault, MIN_VOTERS } from './classes.ts';
 import type { ChaosCluster } from './cluster.ts';
 import type { ChaosMember } from './member.ts';
 import type { ChaosWorld } from './world.ts';
@@ -22,11 +22,7 @@ import type { ChaosWorld } from './world.ts';
 type Parameters = Readonly<Record<string, unknown>>;
 type Inject = (world: ChaosWorld, parameters: Parameters, draw: Draw) => Injected | null;
 
-/**
- * Fewer voters tolerate no failure, and more are slow on one machine. Membership changes by the
- * nemesis stay within these limits.
- */
-const MIN_VOTERS = 3;
+/** More voters are slow on one machine. */
 const MAX_VOTERS = 7;
 
 function chooseTarget(world: ChaosWorld, word: unknown, draw: Draw): ChaosMember | null {

@@ -35,6 +35,8 @@ export type Need = keyof typeof NEEDS;
 export interface Needy {
   readonly name: string;
   readonly needs: readonly Need[];
+  /** The parameter that a scenario writes after the fault's name. */
+  readonly main?: string | undefined;
   /** What a parameter, a parameter's value or a variant with this name needs besides. */
   readonly needsWith?: Readonly<Record<string, readonly Need[]>>;
 }
@@ -77,8 +79,8 @@ export function refusalOf(
     const ofKey = unmet(offer, fault, key);
     if (ofKey !== undefined) return refusal(`${whole} with ${key}`, ofKey, key);
     const ofValue = unmet(offer, fault, String(value));
-    if (ofValue !== undefined)
-      return refusal(`${whole} with ${key}: ${value}`, ofValue, 'the fault');
+    const removal = key === fault.main ? 'the fault' : key;
+    if (ofValue !== undefined) return refusal(`${whole} with ${key}: ${value}`, ofValue, removal);
   }
   return null;
 }

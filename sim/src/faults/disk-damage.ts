@@ -12,7 +12,7 @@ import type { DiskFault, MemberView } from '../plan/observer.ts';
 import type { Draw } from '../time/random.ts';
 import { duration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
-import { crashFor, isRunning, restartIfDown } from './crash.ts';
+import { isRunning, restartIfDown } from './crash.ts';
 import { type Defined, defineFault } from './define.ts';
 import { resolve, target } from './target.ts';
 
@@ -68,7 +68,9 @@ export function injectDamage(
   if (restart === undefined) return { ...described(damage) };
 
   const crash = (): void => {
-    if (isRunning(victim)) crashFor(world, victim, 'kept', restart);
+    if (isRunning(victim)) world.crash(victim.id, 'kept');
+    // A member that is down already reads the damage only if it is restarted too.
+    world.after(restart, () => restartIfDown(world, victim));
   };
   if (settle === 0) crash();
   else world.after(settle, crash);

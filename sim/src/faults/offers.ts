@@ -28,6 +28,7 @@ export const BARE_CORES: Offer = {
 export const PROTOCOL: Offer = {
   name: 'a protocol',
   has: [...SIMULATED, 'protocol', 'types', 'clients', 'files', 'loss', 'signals'],
+  remedies: { replacements: 'write amnesia to erase a disk' },
 };
 
 const OPTIONAL_IN_PROGRAMS: Offer['remedies'] = {

@@ -3,6 +3,7 @@
  * others. test/programs/proofs and test/chaos/offer.system.test.ts let them strike the other two.
  */
 import { describe, expect, test } from 'vitest';
+import { whyNoTarget } from '../../../packages/chaos/src/classes.ts';
 import { PROCESSES } from '../../../packages/chaos/src/offer.ts';
 import { NEEDS } from '../../../sim/src/engine/needs.ts';
 import { BARE_CORES, PROGRAMS, PROTOCOL } from '../../../sim/src/faults/offers.ts';
@@ -76,12 +77,39 @@ test.each([
     'the fault failover needs a database with a replica, which this run of programs lacks; add postgres() or redis() with replica: true to the programs, or remove the fault',
   ],
   [BARE_CORES, { wipe: {} }, 'bare cores lacks; remove "bare: true", or remove the fault'],
-  [PROTOCOL, { crash: { when: 'candidate' } }, "crash with when: candidate needs Raft's elections"],
+  [
+    PROTOCOL,
+    { crash: { when: 'candidate' } },
+    'elections, which this run of a protocol lacks; remove when',
+  ],
+  [PROTOCOL, { wipe: {} }, 'write amnesia to erase a disk'],
   [PROGRAMS, { partition: { types: ['A'] } }, 'this run of programs lacks; remove types'],
   [PROCESSES, { partition: { clients: true } }, 'fuzz instead of chaos, or remove clients'],
 ])('refusal %#', (offer, line, message) => {
   const [[name, parameters]] = Object.entries(line);
   expect(refusalOf(offer, faultNamed(name), parameters)).toContain(message);
+});
+
+test('damage restarts its member also if that was down already', () => {
+  const faults = [
+    { at: '900ms', crash: 'n2' },
+    { at: '1s', 'bit-rot': 'n2', restart: '200ms' },
+  ];
+  const scenario = defineScenario({ name: 'down', workload: { for: '2s' }, faults });
+  const boots = [];
+  const observers = (world) => [{ onBoot: ({ name }) => boots.push(`${name} ${world.now}`) }];
+  run(scenarioToPlan(scenario, '1'), { observers });
+  expect(boots).toContain('n2 1200000');
+});
+
+test('chaos refuses a change of members that could never strike', () => {
+  expect(whyNoTarget(['remove'], 3)).toContain('give --members 5');
+  expect(whyNoTarget(['promote'], 5)).toContain('list add too');
+  for (const [classes, members] of [
+    [['remove'], 5],
+    [['add', 'promote', 'demote'], 3],
+  ])
+    expect(whyNoTarget(classes, members)).toBeNull();
 });
 
 test('other words for a fault mean that fault in a scenario', () => {

@@ -15,7 +15,7 @@ import { ProtocolWorld } from '../../protocol/world.ts';
 import type { World } from '../../raft/world.ts';
 import { withFound } from '../../run/found.ts';
 import { findingsOf, type RunOptions, run } from '../../run/run.ts';
-import { subjectOfPlan } from '../../run/subject.ts';
+import { subjectOfPlan, whyUnfit } from '../../run/subject.ts';
 import { decodeChoices } from '../../time/choices.ts';
 import { showableJson } from '../../values/show.ts';
 import { needsSkew } from '../diagnosis/clock-skew.ts';
@@ -70,14 +70,16 @@ function recorded(given: Plan, { events, ...options }: RecordOptions): Recorded 
     ) as Recorded;
   const { observers: _observers, debugging: _debugging, ...plain } = options;
   // How closely a protocol's states are followed depends on the distance to the end.
-  const { kind } = subjectOfPlan(given, own);
+  const subject = subjectOfPlan(given, own);
+  const { kind } = subject;
   const searches = given.search !== undefined && given.schedule === undefined;
   const isKnown = kind === 'protocol' && events !== undefined && !searches;
   const runsTwice = (kind === 'protocol' && !isKnown) || given.series !== undefined;
   const first = runsTwice ? run(given, { ...plain, record: {} }) : null;
   const plan = first === null ? given : withFound(given, first);
   const recorder = new RunRecorder(plan, new ProtocolLog(first?.events ?? events ?? 0));
-  if (kind === 'programs' && 'record' in own!) {
+  // `run` refuses a plan that does not fit.
+  if (kind === 'programs' && 'record' in own! && whyUnfit(subject, plan) === null) {
     const ran = (own as RecordingPrograms).record(plan, { sought: soughtBy(own) });
     return asJson(diagnosed(ran, plan, options, recorder));
   }

@@ -31,6 +31,7 @@ import {
   SLOW_CLASS,
   SLOW_SUMMARY,
   SLOW_WORDS,
+  whyNoTarget,
 } from '../../../../chaos/src/index.ts';
 import type { LoadedMachine } from '../../../../server/src/index.ts';
 import {
@@ -235,6 +236,8 @@ function randomRun(seed: string, flags: ChaosFlags, hasTables: boolean): ChaosIn
   });
   const plan = chaosPlan(scenario, seed);
   const classes = parseClasses(flags.faults, hasTables);
+  const unready = whyNoTarget(classes, plan.members.length);
+  if (unready !== null) throw new UsageError(`--faults: ${unready}.`);
   const scheduled = classes.filter((word) => !SLOW_WORDS.includes(word));
   const faults = drawSchedule(seed, scheduled, plan.duration, every * 1000);
   return {
