@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { Redis } from 'ioredis';
+import { connect } from 'seedraft/client';
+import { namespaceOf } from '../../../packages/api/src/resp/session.ts';
 import { freePorts } from '../../node/free-ports.ts';
 import { until } from '../../tools/until.ts';
 import { secondsOfTree } from '../campaigns/cpu-time.ts';
@@ -21,7 +23,7 @@ import {
   type Size,
   scaled,
 } from './feature.ts';
-import { killAll, startOurs } from './our-cluster.ts';
+import { killAll, PATIENT, startOurs } from './our-cluster.ts';
 
 const KEYS = 50_000;
 const VALUE_BYTES = 100;
@@ -84,7 +86,7 @@ async function startRedis({ folder }: Settings): Promise<Side> {
 type Call = (redis: Redis, key: () => string) => Promise<unknown>;
 
 export async function redisGroup(settings: Settings): Promise<Group> {
-  const cluster = await startOurs(settings, ['redis']);
+  const cluster = await startOurs(settings, ['redis'], ['--lease-reads']);
   const ours = sideAt(cluster.portOf('redis'), cluster);
   const isInstalled = spawnSync('redis-server', ['--version']).status === 0;
   const peer = isInstalled ? await startRedis(settings) : null;
@@ -142,10 +144,19 @@ export async function redisGroup(settings: Settings): Promise<Group> {
         fill(0, size * scaled(settings, SKETCH_ELEMENTS), (all) => redis.pfadd('sketch', ...all)),
     });
 
+  // As in Redis, such a read asks no replica. Only the native client has this mode.
+  const native = await connect({ endpoints: [cluster.leader.client], timeouts: PATIENT });
+  const store = native.kv(namespaceOf(0));
+  const getWithLease: Call = async (redis, key) =>
+    assert.ok(
+      await (ours.clients.includes(redis) ? store.get(key(), { mode: 'lease' }) : redis.get(key())),
+    );
+
   const page = (key: () => string): string[] => Array.from({ length: PAGE }, key);
   const cursors = new Map<Redis, string>();
   const features = [
     ...inThreeWays('GET', async (redis, key) => assert.ok(await redis.get(key()))),
+    feature('GET beside a native get with a lease, alone', getWithLease),
     ...inThreeWays('SET', (redis, key) => redis.set(key(), value)),
     ...inThreeWays('a script', (redis) => redis.eval(RATE_LIMITER, 1, 'limited', 1000)),
     feature(`MGET of ${PAGE}`, (redis, key) => redis.mget(page(key))),
@@ -168,10 +179,14 @@ export async function redisGroup(settings: Settings): Promise<Group> {
     ofLargeValue('GET', (redis) => redis.getBuffer('large'), true),
     ofLargeValue('STRLEN', (redis) => redis.strlen('large')),
     ofLargeValue('TTL', (redis) => redis.ttl('large')),
+    feature('TTL of a key that expires', (redis) => redis.ttl('expiring'), {
+      setUp: (redis) => redis.set('expiring', value, 'EX', 3600),
+    }),
     ofLargeValue('APPEND', (redis) => redis.append('large', 'x')),
     ofSketch('PFADD', (redis, key) => redis.pfadd('sketch', key())),
     ofSketch('PFCOUNT', (redis) => redis.pfcount('sketch')),
   ];
-  const stop = async (): Promise<void> => void (await Promise.all([ours.stop(), peer?.stop()]));
+  const stop = async (): Promise<void> =>
+    void (await Promise.all([native.close(), ours.stop(), peer?.stop()]));
   return { peer: peer && 'Redis', features, stop };
 }

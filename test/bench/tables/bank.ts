@@ -45,6 +45,13 @@ export interface Account {
   readonly owner: string;
 }
 
+/** The nested rows, which only the benchmark of interfaces stores. */
+export const customerOf = (id: number) => ({
+  name: `customer ${id}`,
+  account: { balance: OPENING_BALANCE, limits: { daily: 1000 } },
+  tags: ['private', 'new'],
+});
+
 const accounts = () => table<number, Account>();
 
 export default defineMachine({
@@ -52,6 +59,7 @@ export default defineMachine({
   version,
   state: () => ({
     accounts: version === 1 ? accounts() : accounts().index('owner', ({ owner }) => owner),
+    customers: table<number, ReturnType<typeof customerOf>>(),
   }),
   migrate:
     version === 1 ? {} : { accounts: (row: Account) => ({ ...row, balance: unit * row.balance }) },
@@ -62,6 +70,12 @@ export default defineMachine({
         for (let id = from; id < from + count; id += 1) {
           accounts.set(id, { balance: unit * OPENING_BALANCE, owner: `owner ${id}` });
         }
+      },
+    },
+    enrol: {
+      input: z.object({ from: z.int(), count: z.int() }),
+      run({ customers }, { from, count }) {
+        for (let id = from; id < from + count; id += 1) customers.set(id, customerOf(id));
       },
     },
     transfer: {
@@ -86,6 +100,16 @@ export default defineMachine({
         return {
           count: rows.length,
           sum: rows.reduce((sum, { balance }) => sum + balance / unit, 0),
+        };
+      },
+    },
+    nestedPage: {
+      input: z.int(),
+      run({ customers }, from) {
+        const rows = [...customers.values({ from, limit: 2000 })];
+        return {
+          count: rows.length,
+          sum: rows.reduce((sum, { account }) => sum + account.balance, 0),
         };
       },
     },

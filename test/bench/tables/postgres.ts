@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import path from 'node:path';
 import { freePorts } from '../../node/free-ports.ts';
 import { secondsOfTree } from '../campaigns/cpu-time.ts';
-import { OPENING_BALANCE } from './bank.ts';
+import { customerOf, OPENING_BALANCE } from './bank.ts';
 import { CALLERS } from './members.ts';
 
 interface Connection {
@@ -65,6 +65,13 @@ export async function startPostgres(folder: string, accounts: number) {
     await admin.query('VACUUM ANALYZE');
   }
   await openAccounts(0, accounts);
+  await admin.query('CREATE TABLE customers (id int PRIMARY KEY, customer jsonb)');
+  async function enrol(from: number, before: number): Promise<void> {
+    await admin.query(
+      `INSERT INTO customers SELECT n, '${JSON.stringify(customerOf(0))}'::jsonb || jsonb_build_object('name', 'customer ' || n) FROM generate_series(${from}, ${before - 1}) n`,
+    );
+    await admin.query('VACUUM ANALYZE');
+  }
   for (const name of ['first', 'second']) {
     run(
       'pg_basebackup',
@@ -103,6 +110,10 @@ export async function startPostgres(folder: string, accounts: number) {
   const sumOfPage =
     'SELECT count(*), sum(balance) FROM (SELECT balance FROM accounts WHERE id >= $1 ORDER BY id LIMIT 2000) page';
   const page = (caller: number, from: number) => prepared(caller, 'page', sumOfPage, from);
+  const sumOfNested =
+    "SELECT count(*), sum((customer->'account'->'balance')::bigint) FROM (SELECT customer FROM customers WHERE id >= $1 ORDER BY id LIMIT 2000) page";
+  const nestedPage = (caller: number, from: number) =>
+    prepared(caller, 'nested', sumOfNested, from);
 
   const pidOf = (name: string): string =>
     readFileSync(path.join(folder, name, 'postmaster.pid'), 'utf8').split('\n')[0]!;
@@ -113,5 +124,16 @@ export async function startPostgres(folder: string, accounts: number) {
     await Promise.all(connections.map((one) => one.end()));
     stopServers();
   }
-  return { version, transaction, statement, balance, page, openAccounts, cpuSeconds, stop };
+  return {
+    version,
+    transaction,
+    statement,
+    balance,
+    page,
+    nestedPage,
+    openAccounts,
+    enrol,
+    cpuSeconds,
+    stop,
+  };
 }
