@@ -143,6 +143,25 @@ export const TABLES: readonly ProgramMutant[] = [
     test: SMALL_LIMITS,
   },
   {
+    id: 'CACHED-ROWS-KEPT',
+    title: 'a scan gets the cached rows of a leaf that has changed',
+    file: 'packages/machine/src/tables/rows/tree.ts',
+    find: '    if (page instanceof Leaf) this.#rows.forget(page);',
+    replace: '    if (page instanceof Leaf && page.length < 0) this.#rows.forget(page);',
+    test: DRAWN_LIMITS,
+  },
+  {
+    id: 'CURSOR-MISSES-WRITE',
+    title: 'a scan misses what its own handler writes ahead of it',
+    file: 'packages/machine/src/tables/transactions/transaction.ts',
+    find: '    this.#version += 1;',
+    replace: '    this.#version += 0;',
+    test: {
+      file: 'test/machine/tables/scans.test.ts',
+      name: 'a scan sees what its own handler writes ahead of it',
+    },
+  },
+  {
     id: 'TIMERS-ASLEEP',
     title: 'timers and migrations wait for the next heartbeat',
     file: 'packages/replica/src/evaluation/tables.ts',

@@ -2,9 +2,10 @@
 import { hash64 } from '../../../codec/src/index.ts';
 import { INSPECT, type InspectArguments, inspectRows } from './inspect.ts';
 import { decodeKey, encodeKey, isKey, type Key } from './rows/keys.ts';
+import type { Cell } from './transactions/cells.ts';
 import type { IndexDeclaration } from './transactions/declarations.ts';
 import { assertKey, type Range } from './transactions/range.ts';
-import type { Cell, TableRows } from './transactions/table-rows.ts';
+import type { TableRows } from './transactions/table-rows.ts';
 
 /** Has the iterator helpers, such as `filter`, if the project's `lib` declares them. */
 // biome-ignore lint/suspicious/noExplicitAny: `next().value` needs no cast, as with IterableIterator.

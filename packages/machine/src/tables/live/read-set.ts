@@ -2,10 +2,16 @@
  * Records the rows and ranges that a query reads, so that only a write to them reruns the query.
  */
 import { firstFrom } from '../../../../basics/src/index.ts';
-import { type Counted, countStep, ownerOf, type RowView } from '../rows/layout.ts';
-
-/** The names from the first (included) to the second (excluded). */
-export type NameRange = readonly [from: string, before: string];
+import {
+  type Counted,
+  countStep,
+  type ListedRow,
+  listRow,
+  listStep,
+  type NameRange,
+  ownerOf,
+  type RowView,
+} from '../rows/layout.ts';
 
 export interface ReadSet {
   readonly names: readonly string[];
@@ -32,6 +38,7 @@ export class RecordingView implements RowView {
   readonly #view: RowView;
   readonly #names = new Set<string>();
   readonly #ranges: NameRange[] = [];
+  readonly #cursors: { readonly passed: NameRange }[] = [];
 
   constructor(view: RowView) {
     this.#view = view;
@@ -57,9 +64,24 @@ export class RecordingView implements RowView {
     return counted;
   }
 
+  /** It records nothing, since only the cursor knows how many of these rows are used. */
+  listStep(from: string, before: string, isReverse: boolean, wanted: number): readonly ListedRow[] {
+    return listStep(this.#view, from, before, isReverse, wanted);
+  }
+
+  listRow(name: string): ListedRow | undefined {
+    this.#names.add(name);
+    return listRow(this.#view, name);
+  }
+
+  onCursor(cursor: { readonly passed: NameRange }): void {
+    this.#cursors.push(cursor);
+  }
+
   /** A read set larger than `maxSize` is coarsened to ranges that span all reads of a table. */
   readSet(maxSize: number): ReadSet {
-    const ranges = merged(this.#ranges, (last, from) => from <= last[1]);
+    const passed = this.#cursors.map((cursor) => cursor.passed);
+    const ranges = merged([...this.#ranges, ...passed], (last, from) => from <= last[1]);
     const isCovered = (name: string): boolean => {
       const range = ranges[firstFrom(ranges.length, (at) => ranges[at]![1] <= name)];
       return range !== undefined && range[0] <= name;

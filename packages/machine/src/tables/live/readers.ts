@@ -2,7 +2,8 @@
  * Finds the queries that have read a row. Each range is indexed by the common prefix of its two
  * bounds, which every name in the range shares. So a write is compared only with nearby ranges.
  */
-import { type NameRange, type ReadSet, sizeOf } from './read-set.ts';
+import type { NameRange } from '../rows/layout.ts';
+import { type ReadSet, sizeOf } from './read-set.ts';
 
 export class Readers<Reader> {
   /** The total number of names and ranges in all read sets. */

@@ -8,6 +8,8 @@ import {
   EMPTY,
   END,
   isLeaf,
+  type ListedRow,
+  NO_ROWS,
   nameOfLargeValue,
   ownerOf,
   type RowView,
@@ -113,6 +115,15 @@ export class AppliedRows implements RowView {
     return this.#tree.countStep(from, before, wanted);
   }
 
+  listStep(from: string, before: string, isReverse: boolean, wanted: number): readonly ListedRow[] {
+    const first = this.seek(from, before, isReverse);
+    return first === undefined ? NO_ROWS : this.#tree.list(first, from, before, isReverse, wanted);
+  }
+
+  listRow(name: string): ListedRow | undefined {
+    return this.#tree.listRow(name);
+  }
+
   put([name, value]: Write): void {
     const summary = value && summaryOf(name, value);
     const isLarge = value !== null && value.length > this.#inlineBytes;
@@ -193,6 +204,7 @@ export class AppliedRows implements RowView {
   }
 
   clearCaches(): void {
+    this.#tree.clearRowCache();
     this.#storage.clearCache?.();
   }
 

@@ -68,6 +68,50 @@ export interface RowView {
   seek(from: string, before: string, isReverse: boolean): string | undefined;
   /** A faster form of the function `countStep`. */
   countStep?(from: string, before: string, wanted: number): Counted;
+  /** A faster form of the function `listStep`. */
+  listStep?(from: string, before: string, isReverse: boolean, wanted: number): readonly ListedRow[];
+  /** A form of the function `listRow` whose result may be cached. */
+  listRow?(name: string): ListedRow | undefined;
+  /** Learns of a cursor, which may list more rows than its scan will use. */
+  onCursor?(cursor: { readonly passed: NameRange }): void;
+}
+
+/** The names from the first (included) to the second (excluded). */
+export type NameRange = readonly [from: string, before: string];
+
+/** A row that a scan has found. Scans share it for as long as it is cached (row-cache.ts). */
+export interface ListedRow {
+  readonly name: string;
+  /** It is undefined if the reader must `get` it. */
+  readonly value: Uint8Array | undefined;
+  /** What a reader has made of the value, for later readers; at first null. */
+  decoded: unknown;
+}
+
+export const NO_ROWS: readonly ListedRow[] = [];
+
+/**
+ * Lists the first rows of a range, or the last ones backwards: at most `wanted`, and at least one
+ * unless the range is empty.
+ */
+export function listStep(
+  view: RowView,
+  from: string,
+  before: string,
+  isReverse: boolean,
+  wanted: number,
+): readonly ListedRow[] {
+  if (wanted > 1 && view.listStep !== undefined)
+    return view.listStep(from, before, isReverse, wanted);
+  const name = view.seek(from, before, isReverse);
+  return name === undefined ? NO_ROWS : [{ name, value: undefined, decoded: null }];
+}
+
+/** Like `get`, for a row that scans of an index reach repeatedly. */
+export function listRow(view: RowView, name: string): ListedRow | undefined {
+  if (view.listRow !== undefined) return view.listRow(name);
+  const value = view.get(name);
+  return value && { name, value, decoded: null };
 }
 
 /** There are `count` names from the beginning of a range up to `next`, which is excluded. */

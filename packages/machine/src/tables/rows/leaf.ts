@@ -51,6 +51,12 @@ export class Leaf {
     this.length = bytes.length;
   }
 
+  get rowCount(): number {
+    let count = 0;
+    for (let at = 0; at < this.length; at = this.#next(at)) count += 1;
+    return count;
+  }
+
   isOverfull({ leafBytes }: Tuning): boolean {
     return this.length > leafBytes && this.#next(0) < this.length;
   }
@@ -98,20 +104,32 @@ export class Leaf {
 
   /** Counts the rows in a range, up to `wanted`. `before` must be greater than `this.low`. */
   count(from: string, before: string, wanted: number): Counted {
+    const offsets = this.offsetsIn(from, before);
+    if (offsets.length < wanted) return { count: offsets.length, next: before };
+    return { count: wanted, next: `${this.#nameAt(offsets[wanted - 1]!)}\0` };
+  }
+
+  /** The offsets of the rows in a range. `before` must be greater than `this.low`. */
+  offsetsIn(from: string, before: string): number[] {
     let at = from <= this.low ? 0 : this.#find(from, this.#sharedBy(from));
     const end = this.#find(before, this.#sharedBy(before));
-    let count = 0;
-    for (; at < end; at = this.#next(at)) {
-      count += 1;
-      if (count === wanted) return { count, next: `${this.#nameAt(at)}\0` };
-    }
-    return { count, next: before };
+    const offsets: number[] = [];
+    for (; at < end; at = this.#next(at)) offsets.push(at);
+    return offsets;
+  }
+
+  offsetOf(name: string): number | undefined {
+    const at = this.#find(name, this.#sharedBy(name));
+    return this.#isFound ? at : undefined;
+  }
+
+  rowAt(offset: number): readonly [name: string, held: Held] {
+    return [this.#nameAt(offset), this.#heldAt(offset)];
   }
 
   rows(): (readonly [name: string, held: Held])[] {
     const rows: (readonly [string, Held])[] = [];
-    for (let at = 0; at < this.length; at = this.#next(at))
-      rows.push([this.#nameAt(at), this.#heldAt(at)]);
+    for (let at = 0; at < this.length; at = this.#next(at)) rows.push(this.rowAt(at));
     return rows;
   }
 

@@ -5,7 +5,15 @@
 
 import { firstFrom } from '../../../../basics/src/index.ts';
 import { assertInvariant } from './invariant.ts';
-import { type Counted, countStep, type RowView, type Write } from './layout.ts';
+import {
+  type Counted,
+  countStep,
+  type ListedRow,
+  listRow,
+  listStep,
+  type RowView,
+  type Write,
+} from './layout.ts';
 import { TUNING, type Tuning } from './tuning.ts';
 
 /** A range without rows. */
@@ -97,6 +105,22 @@ export class Overlay implements RowView {
     return { count, next: below.next };
   }
 
+  /** The rows below come in steps as far as the next write, and from there one at a time. */
+  listStep(from: string, before: string, isReverse: boolean, wanted: number): readonly ListedRow[] {
+    const own = this.#writes.size === 0 ? undefined : this.#nearestWrite(from, before, isReverse);
+    if (own === undefined) return listStep(this.#below, from, before, isReverse, wanted);
+    const nearer = isReverse
+      ? listStep(this.#below, `${own}\0`, before, true, wanted)
+      : listStep(this.#below, from, own, false, wanted);
+    return nearer.length > 0 ? nearer : listStep(this, from, before, isReverse, 1);
+  }
+
+  listRow(name: string): ListedRow | undefined {
+    const write = this.#writes.size === 0 ? undefined : this.#writes.get(name);
+    if (write === undefined) return listRow(this.#below, name);
+    return write[1] === null ? undefined : { name, value: write[1], decoded: null };
+  }
+
   /**
    * Asserts that the overlay holds just these writes. `below` are the names of the rows under it.
    */
@@ -132,16 +156,19 @@ export class Overlay implements RowView {
   /** Like `seek`, but it may return a deleted row. */
   #nearest(from: string, before: string, isReverse: boolean): string | undefined {
     if (from >= before) return undefined;
-    this.#sorted ??= [...this.#writes.keys()].sort();
-    assertInvariant(this.#sorted.length === this.#writes.size, 'the overlay sorts all its writes');
-    const own = this.#sorted[isReverse ? this.#positionOf(before) - 1 : this.#positionOf(from)];
-    if (own === undefined || own < from || own >= before) {
-      return this.#below.seek(from, before, isReverse);
-    }
+    const own = this.#nearestWrite(from, before, isReverse);
+    if (own === undefined) return this.#below.seek(from, before, isReverse);
     const nearer = isReverse
       ? this.#below.seek(own, before, true)
       : this.#below.seek(from, own, false);
     return nearer ?? own;
+  }
+
+  #nearestWrite(from: string, before: string, isReverse: boolean): string | undefined {
+    this.#sorted ??= [...this.#writes.keys()].sort();
+    assertInvariant(this.#sorted.length === this.#writes.size, 'the overlay sorts all its writes');
+    const own = this.#sorted[isReverse ? this.#positionOf(before) - 1 : this.#positionOf(from)];
+    return own !== undefined && own >= from && own < before ? own : undefined;
   }
 
   #positionOf(name: string): number {

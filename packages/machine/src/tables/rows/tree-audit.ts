@@ -12,11 +12,12 @@ interface Walked {
   /** All rows in order, as the tree would return them. */
   readonly rows: (readonly [name: string, held: Held])[];
   readonly pages: Set<string>;
+  readonly leaves: Set<Leaf>;
 }
 
 /** Loads no page into the tree. */
 export function auditPages(top: Branch, stored: StoredPages): Walked {
-  const walked: Walked = { rows: [], pages: new Set() };
+  const walked: Walked = { rows: [], pages: new Set(), leaves: new Set() };
 
   function walk(parent: Branch, end: string): void {
     const { lows, children, checksums } = parent;
@@ -41,6 +42,7 @@ export function auditPages(top: Branch, stored: StoredPages): Walked {
   }
 
   function addRows(leaf: Leaf, high: string): void {
+    walked.leaves.add(leaf);
     for (const row of leaf.rows()) {
       const [name] = row;
       const follows = name > (walked.rows.at(-1)?.[0] ?? '');

@@ -10,8 +10,9 @@ import { crc32c } from '../../../../codec/src/index.ts';
 import type { Rows } from '../../../../replica/src/index.ts';
 import { Branch, type Page } from './branch.ts';
 import { assertInvariant } from './invariant.ts';
-import { type Counted, FIRST_LEAF, nameOfPage } from './layout.ts';
+import { type Counted, FIRST_LEAF, type ListedRow, nameOfPage } from './layout.ts';
 import { type Held, LEAF_CAPACITY, Leaf } from './leaf.ts';
+import { RowCache } from './row-cache.ts';
 import { auditPages, type StoredPages } from './tree-audit.ts';
 import { TUNING, type Tuning } from './tuning.ts';
 
@@ -21,11 +22,14 @@ export type Storage = Pick<Rows, 'get' | 'put' | 'delete' | 'cacheBytes'>;
 /** Estimates of memory use in bytes: the overhead of a leaf, and that of each child of a branch. */
 const LEAF_OVERHEAD = 200;
 const MEMORY_PER_CHILD = 80;
+/** The share of the cache that the rows of scans may take. The pages get what those leave. */
+const ROWS_SHARE = 1 / 3;
 
 export class Tree {
   readonly #storage: Storage;
   readonly #damaged: (name: string) => Error;
   readonly #tuning: Tuning;
+  readonly #rows: RowCache;
   /** A sentinel branch whose only child is the root. */
   #top: Branch;
   /** The number of unsaved pages. It includes all ancestors of a changed page. */
@@ -47,15 +51,20 @@ export class Tree {
     this.#tuning = tuning;
     this.#storage = storage;
     this.#damaged = damaged;
+    this.#rows = new RowCache(ROWS_SHARE * storage.cacheBytes);
     const [height, checksum] = root ?? [0, 0];
     const page = root === null ? this.#change(new Leaf(FIRST_LEAF)) : null;
     this.#top = new Branch(height + 1, [FIRST_LEAF], [checksum], [page]);
   }
 
   get(name: string): Held | undefined {
+    return this.#leafOf(name).get(name);
+  }
+
+  #leafOf(name: string): Leaf {
     let page = this.#root();
     while (page instanceof Branch) page = this.#child(page, page.positionOf(name));
-    return page.get(name);
+    return page;
   }
 
   /** Whether a leaf of the tree has this name. It loads branches only. */
@@ -84,6 +93,21 @@ export class Tree {
       if (found !== undefined) return found;
     }
     return undefined;
+  }
+
+  /** Lists the part of a range that lies in the leaf of the row `first`. See `listStep`. */
+  list(
+    first: string,
+    from: string,
+    before: string,
+    isReverse: boolean,
+    wanted: number,
+  ): readonly ListedRow[] {
+    return this.#rows.list(this.#leafOf(first), from, before, isReverse, wanted);
+  }
+
+  listRow(name: string): ListedRow | undefined {
+    return this.#rows.get(this.#leafOf(name), name);
   }
 
   /** Counts the part of a range that lies in its first leaf. */
@@ -150,11 +174,13 @@ export class Tree {
     );
     left.append(right as Leaf & Branch);
     parent.remove(at + 1);
+    if (right instanceof Leaf) this.#rows.forget(right);
     this.#storage.delete(nameOfPage(parent.height - 1, right.low));
     this.#split(parent, at);
   }
 
   #change(page: Page): Page {
+    if (page instanceof Leaf) this.#rows.forget(page);
     if (!page.isChanged) this.#changedPages += 1;
     page.isChanged = true;
     return page;
@@ -171,7 +197,14 @@ export class Tree {
 
   /** See `auditPages`. */
   audit(stored: StoredPages): ReturnType<typeof auditPages> {
-    return auditPages(this.#top, stored);
+    const walked = auditPages(this.#top, stored);
+    this.#rows.audit(walked.leaves);
+    return walked;
+  }
+
+  /** Call it after a hard stop, which may have struck while the cache of rows was changing. */
+  clearRowCache(): void {
+    this.#rows.clear();
   }
 
   #writeChildren({ height, children, checksums }: Branch): void {
@@ -188,8 +221,8 @@ export class Tree {
 
   /** Every operation begins here, so no page is evicted in the middle of one. */
   #root(): Page {
-    if (this.#memory > this.#storage.cacheBytes / 2) {
-      evictBelow(this.#top, this.#generation);
+    if (this.#memory > (this.#storage.cacheBytes - this.#rows.bytes) / 2) {
+      evictBelow(this.#top, this.#generation, this.#rows);
       this.#generation += 1;
       this.#memory = 0;
     }
@@ -219,15 +252,17 @@ export class Tree {
 }
 
 /** Evicts unchanged leaves older than `generation`, and branches that have no loaded child left. */
-function evictBelow({ children }: Branch, generation: number): boolean {
+function evictBelow({ children }: Branch, generation: number, rows: RowCache): boolean {
   let isEmpty = true;
   for (let at = 0; at < children.length; at += 1) {
     const page = children[at]!;
     if (page === null) continue;
     const isOld =
-      page instanceof Leaf ? page.generation < generation : evictBelow(page, generation);
-    if (isOld && !page.isChanged) children[at] = null;
-    else isEmpty = false;
+      page instanceof Leaf ? page.generation < generation : evictBelow(page, generation, rows);
+    if (isOld && !page.isChanged) {
+      if (page instanceof Leaf) rows.forget(page);
+      children[at] = null;
+    } else isEmpty = false;
   }
   return isEmpty;
 }

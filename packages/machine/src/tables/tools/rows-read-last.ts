@@ -2,8 +2,9 @@
 import { propertyStep } from '../../values/kinds.ts';
 import { decodeKey, isKey, type Key } from '../rows/keys.ts';
 import { stateFor } from '../state.ts';
+import type { Cell } from '../transactions/cells.ts';
 import type { TableDeclaration } from '../transactions/declarations.ts';
-import type { Cell, TableRows } from '../transactions/table-rows.ts';
+import type { TableRows } from '../transactions/table-rows.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 
 export interface ReadRow {

@@ -3,8 +3,8 @@
  */
 import { decodeOrThrow, encode, isSet } from '../../../../codec/src/index.ts';
 import { Rejection } from '../../rejection.ts';
-import { decodeWritten } from '../../values/cbor.ts';
 import { propertyStep } from '../../values/kinds.ts';
+import { Cursor } from '../rows/cursor.ts';
 import {
   AFTER,
   decodeKey,
@@ -15,8 +15,9 @@ import {
   type KeyPart,
   lengthOfKey,
 } from '../rows/keys.ts';
-import { EMPTY } from '../rows/layout.ts';
+import { EMPTY, type ListedRow } from '../rows/layout.ts';
 import { recordOf, type TableRecord } from './catalog.ts';
+import { type Cell, Cells } from './cells.ts';
 import {
   type IndexDeclaration,
   lackedUniqueIndex,
@@ -24,6 +25,7 @@ import {
   nameOfIndex,
   type TableDeclaration,
 } from './declarations.ts';
+import { DecodedRow } from './decoded-row.ts';
 import { copyKey, isSameKey, without } from './index-keys.ts';
 import {
   keyTooLong,
@@ -41,7 +43,7 @@ import {
   type Scan,
   scanOf,
 } from './range.ts';
-import { decodeStored, encodeStored, isSameBytes, type StoredRow } from './stored-row.ts';
+import { encodeStored, isSameBytes, type StoredRow } from './stored-row.ts';
 import type { Transaction } from './transaction.ts';
 
 /**
@@ -49,24 +51,10 @@ import type { Transaction } from './transaction.ts';
  */
 export class IndexNotBuilt extends Error {}
 
-export interface Cell {
-  /** The encoded key. */
+/** The row to which an index entry refers: its encoded key, and its name. */
+interface Indexed {
   readonly id: string;
-  /** The key is decoded only when an index needs it. */
-  key: Key | null;
-  readonly stored: StoredRow | undefined;
-  readonly storedBytes: number | undefined;
-  isThere: boolean;
-  /** Whether `value` holds the row. Until then the handler cannot have changed it. */
-  isDecoded: boolean;
-  value: unknown;
-  /**
-   * The row is unchanged if it encodes to these bytes. It is undefined until an old row migrates.
-   */
-  original: Uint8Array | undefined;
-  /** The row's index entries as `seek` sees them, and the keys from which they were encoded. */
-  entries: readonly string[];
-  indexKeys: readonly unknown[] | null;
+  readonly name: string;
 }
 
 export class TableRows {
@@ -74,7 +62,9 @@ export class TableRows {
   readonly #table: TableDeclaration;
   /** The table's record in the catalog. It is undefined until a leader has declared the table. */
   readonly #record: TableRecord | undefined;
-  readonly #cells = new Map<string, Cell>();
+  readonly #cells = new Cells();
+  /** Rows of a version below this one need a migration. */
+  readonly #currentVersion: number;
   /** The rows whose index keys may have changed since an index was last read. */
   readonly #movable = new Set<Cell>();
   /** The row that the background migration has reached. */
@@ -85,6 +75,7 @@ export class TableRows {
     this.#transaction = transaction;
     this.#table = table;
     this.#record = recordOf(transaction.context.catalog, table.name);
+    this.#currentVersion = this.#versionOfCurrentRows();
     if (
       this.#record === undefined &&
       table.initialRows.length > 0 &&
@@ -95,7 +86,7 @@ export class TableRows {
   }
 
   get objects(): unknown[] {
-    return Array.from(this.#cells.values(), ({ value }) => value);
+    return this.#cells.all.map(({ value }) => value);
   }
 
   get size(): number {
@@ -140,22 +131,49 @@ export class TableRows {
     if (this.#table.indexes.length > 0) this.#movable.add(cell);
   }
 
-  /** A caller that has the row's name passes it, since joining it anew takes as long as the read. */
-  cellAt(id: string, name = this.#table.layout.rows + id): Cell {
+  cellAt(id: string): Cell {
     const known = this.#cells.get(id);
     if (known !== undefined) return known;
-    const cell = this.#newCell(id, this.#transaction.read(name));
-    this.#cells.set(id, cell);
-    return cell;
+    const bytes = this.#transaction.read(this.#table.layout.rows + id);
+    return this.#cells.add(this.#newCell(id, bytes && new DecodedRow(id, bytes)));
   }
 
-  #newCell(id: string, bytes: Uint8Array | undefined): Cell {
-    const stored = bytes && decodeStored(bytes);
+  /** Like `cellAt`, for a row that a cursor has found. `isNew` says that it has no cell. */
+  #cellOf(row: ListedRow, isNew: boolean): Cell {
+    let stored = row.decoded as DecodedRow | null;
+    const id = stored?.id ?? row.name.slice(this.#table.layout.rows.length);
+    const known = isNew ? undefined : this.#cells.get(id);
+    if (known !== undefined) return known;
+    if (stored === null) {
+      const bytes = row.value ?? this.#transaction.peek(row.name);
+      if (bytes === undefined) return this.cellAt(id);
+      stored = new DecodedRow(id, bytes);
+      row.decoded = stored;
+    }
+    this.#transaction.countRead(stored.length);
+    return this.#cells.add(this.#newCell(id, stored));
+  }
+
+  /** Like `cellAt`, for the row of an index entry whose key begins at `start`. */
+  #cellOfEntry(entry: ListedRow, start: number): Cell {
+    const known = entry.decoded as Indexed | null;
+    if (known !== null) {
+      const cell = this.#cells.get(known.id);
+      if (cell !== undefined) return cell;
+      const row = this.#transaction.peekListed(known.name);
+      return row === undefined ? this.cellAt(known.id) : this.#cellOf(row, true);
+    }
+    // The row enters the cache only if a later scan finds this entry there.
+    const id = entry.name.slice(endOfKey(entry.name, start));
+    entry.decoded = { id, name: this.#table.layout.rows + id } satisfies Indexed;
+    return this.cellAt(id);
+  }
+
+  #newCell(id: string, stored: DecodedRow | undefined): Cell {
     return {
       id,
       key: null,
       stored,
-      storedBytes: bytes?.length,
       isThere: stored !== undefined,
       isDecoded: false,
       value: undefined,
@@ -178,16 +196,19 @@ export class TableRows {
   }
 
   #isEarlier({ version }: StoredRow): boolean {
-    if (this.#table.isBuiltIn) return false;
+    return version < this.#currentVersion;
+  }
+
+  #versionOfCurrentRows(): number {
+    if (this.#table.isBuiltIn) return 0;
     const { declarations, catalog } = this.#transaction.context;
-    const shape = Math.max(version, this.#record?.version ?? 0);
-    if (declarations.migrations.has(this.#table.name)) return shape < declarations.version;
-    // This version does not migrate the table, but an earlier migration may be unfinished.
-    return shape < catalog.version;
+    // If this version does not migrate the table, an earlier migration may still be unfinished.
+    const { version } = declarations.migrations.has(this.#table.name) ? declarations : catalog;
+    return (this.#record?.version ?? 0) < version ? version : 0;
   }
 
   #decode({ id, stored }: Cell): unknown {
-    const value = decodeWritten(stored!.value);
+    const value = stored!.newValue();
     if (!this.#isEarlier(stored!)) return value;
     const { name, property } = this.#table;
     const version = Math.max(stored!.version, this.#record!.version);
@@ -218,9 +239,10 @@ export class TableRows {
   /** Like the iterator of a Map, a scan sees rows that are set or deleted while it runs. */
   scan(range?: Range): Generator<Cell, undefined> {
     const { rows } = this.#table.layout;
-    return this.#cellsIn(this.#scanOf(rows, range), (name) =>
-      this.cellAt(name.slice(rows.length), name),
-    );
+    let found = 0;
+    // A scan finds no row twice. So if all cells are those that it has found, the next one is new.
+    const cellOf = (row: ListedRow): Cell => this.#cellOf(row, found++ === this.#cells.all.length);
+    return this.#cellsIn(this.#scanOf(rows, range), cellOf);
   }
 
   /**
@@ -235,12 +257,13 @@ export class TableRows {
       if (entries === undefined) visited.set(cell, cell.entries);
       return entries?.includes(name.slice(start, -cell.id.length)) === false;
     };
-    const cellOf = (name: string): Cell =>
-      this.cellAt(name.slice(endOfKey(name, start + index.prefix.length)));
+    const cellOf = (entry: ListedRow): Cell =>
+      this.#cellOfEntry(entry, start + index.prefix.length);
     const scan = this.#openIndex(index, range);
     if (isNextPage(range))
       assertNotRepeated(this.#table.layout.entries + index.prefix, range.after, this.#transaction);
-    return this.#cellsIn(scan, cellOf, hasMoved);
+    const isWritable = this.#transaction.context.mode === 'write';
+    return this.#cellsIn(scan, cellOf, isWritable ? hasMoved : undefined);
   }
 
   /** The distinct keys of an index. Each costs one read, however many rows have it. */
@@ -267,13 +290,15 @@ export class TableRows {
     const { rows } = this.#table.layout;
     const { from, before } = index ? this.#openIndex(index) : scanOf(rows);
     const found: [Key, unknown][] = [];
-    for (let low = from; found.length < limit;) {
-      const name = this.#transaction.seek(low, before, false);
+    const cursor = new Cursor(from, before, false);
+    while (found.length < limit) {
+      const name = this.#transaction.next(cursor, 1)?.name;
       if (name === undefined) break;
       const id = name.slice(index ? endOfKey(name, from.length) : from.length);
-      const cell = this.#cells.get(id) ?? this.#newCell(id, this.#transaction.peek(rows + id));
+      const cell =
+        this.#cells.get(id) ??
+        this.#newCell(id, new DecodedRow(id, this.#transaction.peek(rows + id)!));
       found.push([decodeKey(name, from.length), cell.isDecoded ? cell.value : this.#decode(cell)]);
-      low = `${name}\0`;
     }
     return found;
   }
@@ -307,17 +332,15 @@ export class TableRows {
 
   *#cellsIn(
     { from, before, isReverse, limit }: Scan,
-    cellOf: (name: string) => Cell,
+    cellOf: (row: ListedRow) => Cell,
     isSkipped?: (cell: Cell, name: string) => boolean,
   ): Generator<Cell, undefined> {
-    let [low, high] = [from, before];
+    const cursor = new Cursor(from, before, isReverse);
     for (let left = limit; left >= 1;) {
-      const name = this.#transaction.seek(low, high, isReverse);
-      if (name === undefined) return;
-      if (isReverse) high = name;
-      else low = `${name}\0`;
-      const cell = cellOf(name);
-      if (!cell.isThere || isSkipped?.(cell, name)) continue;
+      const row = this.#transaction.next(cursor, left);
+      if (row === undefined) return;
+      const cell = cellOf(row);
+      if (!cell.isThere || isSkipped?.(cell, row.name)) continue;
       left -= 1;
       yield cell;
     }
@@ -435,7 +458,7 @@ export class TableRows {
   commit(): void {
     const claimed = new Map<string, Cell>();
     // The loop runs over a copy, since checking a unique index adds further cells.
-    for (const cell of [...this.#cells.values()]) if (cell.isDecoded) this.#commit(cell, claimed);
+    for (const cell of [...this.#cells.all]) if (cell.isDecoded) this.#commit(cell, claimed);
     if (this.#added === 0) return;
     const { count } = this.#table.layout;
     this.#transaction.write(count, encode(this.size), this.#transaction.read(count)?.length);
@@ -461,7 +484,7 @@ export class TableRows {
     // Only the handler's rows and effects count towards the limit; internal counters do not.
     if (this.#table.name !== '$counters') transaction.countChangedRow();
     const row = value === undefined ? null : encodeStored({ version, value, entries });
-    transaction.write(layout.rows + id, row, cell.storedBytes);
+    transaction.write(layout.rows + id, row, stored?.length);
     for (const entry of removed) transaction.write(layout.entries + entry + id, null, 0);
     for (const entry of added) transaction.write(layout.entries + entry + id, EMPTY);
   }

@@ -5,7 +5,17 @@
  */
 
 import { decodeWritten, encodeRow } from '../../values/cbor.ts';
-import { CATALOG, countStep, EMPTY, FIELDS, type RowView, type Write } from '../rows/layout.ts';
+import type { Cursor } from '../rows/cursor.ts';
+import {
+  CATALOG,
+  countStep,
+  EMPTY,
+  FIELDS,
+  type ListedRow,
+  listRow,
+  type RowView,
+  type Write,
+} from '../rows/layout.ts';
 import { Overlay } from '../rows/overlay.ts';
 import type { Tuning } from '../rows/tuning.ts';
 import { type Catalog, encodeCatalog } from './catalog.ts';
@@ -65,6 +75,8 @@ export class Transaction {
   #rowsChanged = 0;
   #isOpen = true;
   #scratch: Overlay | null = null;
+  /** Counts the changes of `#scratch`. */
+  #version = 0;
   readonly #tables = new Map<TableDeclaration, TableRows>();
   #fields: { readonly value: Fields; readonly before: Uint8Array | undefined } | null = null;
   readonly #change = { writes: [] as Write[], bytes: 0, growth: 0 };
@@ -114,17 +126,27 @@ export class Transaction {
   /** Reads a row as it was before this transaction. */
   read(name: string): Uint8Array | undefined {
     const value = this.peek(name);
+    this.countRead(value?.length ?? 0);
+    return value;
+  }
+
+  /** Counts a row of this length towards the limits. */
+  countRead(length: number): void {
     this.rowsRead += 1;
-    this.bytesRead += value?.length ?? 0;
-    if (this.context.mode === 'inspect') return value;
+    this.bytesRead += length;
+    if (this.context.mode === 'inspect') return;
     if (this.rowsRead > limits.MAX_ROWS_READ) this.fail(limits.READS_TOO_MANY);
     if (this.bytesRead > limits.MAX_BYTES_READ) this.fail(limits.READS_TOO_MUCH);
-    return value;
   }
 
   /** Like `read`, but it does not count towards the limits. */
   peek(name: string): Uint8Array | undefined {
     return this.#guarded(() => this.context.view.get(name));
+  }
+
+  /** Like `peek`. See the function `listRow`. */
+  peekListed(name: string): ListedRow | undefined {
+    return this.#guarded(() => listRow(this.context.view, name));
   }
 
   /**
@@ -148,10 +170,22 @@ export class Transaction {
     return total;
   }
 
-  /** Shows a name to `seek`, or hides it. */
+  /** Shows a name to `seek` and to cursors, or hides it. */
   setVisible(name: string, isVisible: boolean): void {
     this.#scratch ??= new Overlay(this.context.view, this.context.tuning);
     this.#scratch.put([name, isVisible ? EMPTY : null]);
+    this.#version += 1;
+  }
+
+  /** See `Cursor.next`. */
+  next(cursor: Cursor, wanted: number): ListedRow | undefined {
+    this.assertOpen();
+    this.#assertInTime();
+    try {
+      return cursor.next(this.#scratch ?? this.context.view, this.#version, wanted);
+    } catch (thrown) {
+      return this.fail(thrown);
+    }
   }
 
   seek(from: string, before: string, isReverse: boolean): string | undefined {
