@@ -45,11 +45,22 @@ describe('with a planted bug', () => {
     expect(run(found).verdict).toBe('pass');
   });
 
-  test.each([
-    ['M20', 'S14'],
-    ['WINDOW', 'L2'],
-  ])('a failure of %s shrinks to few steps, which still break %s', (bug, rule) => {
-    const { plan, result } = find(BUGS.find(({ id }) => id === bug));
+  test('a failure to recover shrinks to fewer steps, which end with heal', () => {
+    const { plan, result } = find(BUGS.find(({ id }) => id === 'WINDOW'));
+    // Without `search`, no further seeds are tried for the regression test.
+    const { search: _, ...found } = withFound(plan, result);
+    const shrunk = lab.shrinkRun(found, result, {
+      own: undefined,
+      origin: { scenario: 'steps', seed: plan.seed },
+      budget: { runs: 60 },
+      onProgress: () => {},
+    });
+    expect([shrunk.result.rule, shrunk.plan.schedule.at(-1)]).toEqual(['L2', 'heal']);
+    expect(shrunk.plan.schedule.length).toBeLessThan(result.schedule.length);
+  });
+
+  test('a failure found by the search shrinks to few steps, and keeps its requests', () => {
+    const { plan, result } = find(BUGS.find(({ id }) => id === 'M20'));
     const shrunk = lab.shrinkRun(plan, result, {
       own: undefined,
       origin: { scenario: 'steps', seed: plan.seed },
@@ -58,7 +69,7 @@ describe('with a planted bug', () => {
     });
     expect(shrunk.plan.schedule.length).toBeLessThanOrEqual(40);
     const { scenario } = parseScenario(shrunk.artifacts.scenario);
-    expect(lab.run(scenarioToPlan(scenario, shrunk.plan.seed)).rule).toBe(rule);
+    expect(lab.run(scenarioToPlan(scenario, shrunk.plan.seed)).rule).toBe('S14');
   });
 });
 
@@ -70,11 +81,19 @@ test('a few seeds pass, and reach changes of members, reads and snapshots', () =
     'a snapshot was installed',
     'a crash lost writes under way',
   ]);
-  withSomeSeed('each of these', 1, (seed) => {
+  withSomeSeed('each of these', 7, (seed) => {
     const { rule, sentence, sometimes } = run(planOf(seed));
     expect(rule, `seed ${seed}: ${sentence}`).toBeNull();
     for (const point of missing) if (sometimes[point] > 0) missing.delete(point);
     return missing.size === 0;
+  });
+});
+
+test('a passing search has the same result with and without a replay of its schedule', () => {
+  withSomeSeed('a last run that heals', 3, (seed) => {
+    const { trace: _, ...replayed } = run(planOf(seed), { record: { trace: true } });
+    expect(run(planOf(seed))).toEqual(replayed);
+    return replayed.schedule.at(-1) === 'heal';
   });
 });
 

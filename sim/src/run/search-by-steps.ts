@@ -145,7 +145,8 @@ function shortClusterRun(
     return system;
   };
   const schedule = (): string[] => withDuplicates(system?.player.performed ?? []).map(formatStep);
-  return { result: play(plan, {}, create), schedule };
+  const result = play(plan, {}, create);
+  return { result, schedule, ...(result.verdict === 'pass' && { repeat: () => result }) };
 }
 
 function shortRun(
