@@ -119,12 +119,12 @@ test.each([
 test.each([
   [1 << 20, true],
   [30_000, false],
-])('with a cache of %i bytes, a later scan gets the same listed rows: %s', (bytes, isKept) => {
+])('with a cache of %i bytes, a later scan gets the same last row: %s', (bytes, isKept) => {
   const { alone } = filled((n) => ({ n }), bytes);
   const { rows } = layoutOf('rows');
-  const tenth = () => {
+  const last = () => {
     const cursor = new Cursor(rows, rows + AFTER, false);
-    return Array.from({ length: ROWS }, () => cursor.next(alone.machine.rows, 0, Infinity))[9];
+    return Array.from({ length: ROWS }, () => cursor.next(alone.machine.rows, 0, Infinity)).at(-1);
   };
-  expect(Object.is(tenth(), tenth())).toBe(isKept);
+  expect(Object.is(last(), last())).toBe(isKept);
 });

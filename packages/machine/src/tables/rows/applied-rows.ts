@@ -9,7 +9,6 @@ import {
   END,
   isLeaf,
   type ListedRow,
-  NO_ROWS,
   nameOfLargeValue,
   ownerOf,
   type RowView,
@@ -116,8 +115,7 @@ export class AppliedRows implements RowView {
   }
 
   listStep(from: string, before: string, isReverse: boolean, wanted: number): readonly ListedRow[] {
-    const first = this.seek(from, before, isReverse);
-    return first === undefined ? NO_ROWS : this.#tree.list(first, from, before, isReverse, wanted);
+    return this.#tree.list(from, before, isReverse, wanted);
   }
 
   listRow(name: string): ListedRow | undefined {

@@ -246,6 +246,7 @@ export class Leaf {
     const bytes = this.#bytes;
     const from = at + HEAD + uint16At(bytes, at + 1);
     const length = uint16At(bytes, at + 3);
+    if (length === 0) return EMPTY;
     if (length < IS_SUMMARY) return copyBytes(bytes, from, from + length);
     return [int32At(bytes, from), int32At(bytes, from + 4), int32At(bytes, from + 8)];
   }

@@ -10,7 +10,7 @@ import { crc32c } from '../../../../codec/src/index.ts';
 import type { Rows } from '../../../../replica/src/index.ts';
 import { Branch, type Page } from './branch.ts';
 import { assertInvariant } from './invariant.ts';
-import { type Counted, FIRST_LEAF, type ListedRow, nameOfPage } from './layout.ts';
+import { type Counted, FIRST_LEAF, type ListedRow, NO_ROWS, nameOfPage } from './layout.ts';
 import { type Held, LEAF_CAPACITY, Leaf } from './leaf.ts';
 import { RowCache } from './row-cache.ts';
 import { auditPages, type StoredPages } from './tree-audit.ts';
@@ -95,15 +95,25 @@ export class Tree {
     return undefined;
   }
 
-  /** Lists the part of a range that lies in the leaf of the row `first`. See `listStep`. */
+  /** Lists the rows of a range that lie in one leaf. See `listStep`. */
   list(
-    first: string,
     from: string,
     before: string,
     isReverse: boolean,
     wanted: number,
+    page = this.#root(),
   ): readonly ListedRow[] {
-    return this.#rows.list(this.#leafOf(first), from, before, isReverse, wanted);
+    if (page instanceof Leaf) return this.#rows.list(page, from, before, isReverse, wanted);
+    const { lows } = page;
+    for (let at = page.positionOf(isReverse ? before : from); at >= 0 && at < lows.length;) {
+      if (lows[at]! < before) {
+        const rows = this.list(from, before, isReverse, wanted, this.#child(page, at));
+        if (rows.length > 0) return rows;
+      }
+      if (isReverse ? lows[at]! <= from : lows[at]! >= before) break;
+      at += isReverse ? -1 : 1;
+    }
+    return NO_ROWS;
   }
 
   listRow(name: string): ListedRow | undefined {
