@@ -4,6 +4,7 @@ import type { Observer, WorldView } from '../plan/observer.ts';
 import type { FaultPlan, Plan } from '../plan/plan.ts';
 import type { PlannedCall, SearchDepth } from '../plan/search.ts';
 import type { Checkpoint } from '../time/choices.ts';
+import type { EntryHistory } from '../violations/broken-entry.ts';
 import type { LogConflict } from '../violations/conflict.ts';
 import type { FindingIdentity, Sought } from '../violations/identity.ts';
 import type { ImpossibleHistory } from '../violations/impossible.ts';
@@ -85,6 +86,8 @@ export interface RunResult {
    * @internal If the rule `logsAgree` was broken: the two entries that conflict, and their index.
    */
   readonly conflict?: LogConflict;
+  /** @internal If a rule of `logRules` was broken: what the members have done with the entry. */
+  readonly entryHistory?: EntryHistory;
   /** The fields of a mistake in the user's machine. */
   readonly finding?: MachineFinding;
   /** Identifies the violation. A passing run has it too if its scenario expected a violation. */

@@ -7,6 +7,7 @@ import { type Frame, fileName, framesIn } from '../../../packages/basics/src/ind
 import { isError } from '../../../packages/codec/src/index.ts';
 import type { Plan } from '../plan/plan.ts';
 import { shown } from '../values/show.ts';
+import { BrokenEntry } from '../violations/broken-entry.ts';
 import { LogsDiffer } from '../violations/conflict.ts';
 import { NotLinearizable } from '../violations/impossible.ts';
 import { BrokenMachine, identityOfFinding, MachineViolation } from '../violations/machine.ts';
@@ -26,6 +27,7 @@ export type RunOutcome = Pick<
   | 'identity'
   | 'impossible'
   | 'conflict'
+  | 'entryHistory'
   | 'sentence'
   | 'reason'
 >;
@@ -51,6 +53,7 @@ export function outcomeOfError(
       identity: finding ? identityOfFinding(check ?? rule, finding) : thrown.identity(),
       ...(thrown instanceof NotLinearizable && { impossible: thrown.impossible }),
       ...(thrown instanceof LogsDiffer && { conflict: thrown.conflict }),
+      ...(thrown instanceof BrokenEntry && { entryHistory: thrown.history }),
       sentence: message,
       reason: null,
     };

@@ -1,7 +1,8 @@
 /** Proves `logRules` on whole protocols: it breaks at each published bug, and passes without. */
 import { describe, expect, test } from 'vitest';
+import { record } from '../../../sim/src/index.ts';
 import { DESCRIBED } from './described.ts';
-import { play, SEARCH, SWARM } from './play.ts';
+import { planOf, play, SEARCH, SWARM } from './play.ts';
 
 /** The rule that breaks first. Without `logRules`, each schedule runs on until logs differ. */
 const FIRST_BROKEN = {
@@ -32,4 +33,18 @@ describe.each(DESCRIBED)('$name', ({ create, mistakes }) => {
       expect(rules.durability).toBeGreaterThan(0);
     }
   });
+});
+
+test("the cause of a failure is its entry's history", () => {
+  const { create, mistakes } = DESCRIBED.find(({ name }) => name === 'Kafka');
+  const mistake = 'is in sync at the high watermark';
+  const [own, { voters, schedule }] = [create(mistake), mistakes[mistake]];
+  const plan = planOf(own, { cluster: { voters }, workload: { kind: 'protocol' }, schedule });
+  const { subject, steps } = record(plan, { own }).recording.header.diagnosis;
+  expect([subject, ...steps.map(({ why }) => why)]).toEqual([
+    'entry 1',
+    'broker-1 is asked `append(1)`: broker-1 has entry 1 of term 2: {"epoch":2,"value":1}',
+    'broker-2 receives Records from broker-1: broker-2 has entry 1 of term 2: {"epoch":2,"value":1}',
+    'broker-1 receives Fetch from broker-2: broker-1 is the first to commit entry 1 of term 2',
+  ]);
 });

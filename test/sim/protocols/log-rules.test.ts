@@ -46,7 +46,12 @@ function findings(steps, { options = { also: 'raft' }, common = {}, start = {} }
     };
     const given = Object.entries(description).filter(([, value]) => value !== undefined);
     view.state = recovers ? null : Object.fromEntries(given);
-    const step = { type: 'step', member: name, input: { type: 'Persisted' }, effects: { send } };
+    const step = {
+      type: 'step',
+      member: name,
+      input: { type: send.length > 0 ? 'Tick' : 'Persisted' },
+      effects: { send },
+    };
     watcher.check({ members }, crash ? { type: 'crash', member: name } : step);
   }
   watcher.finish();
@@ -70,7 +75,18 @@ const TAIL = Array(30).fill('1z').join(' ');
 const WITH_VOTERS = { common: { voters: NAMES } };
 const IN_MEMORY = { common: { durable: undefined, quorum: 'majority' } };
 
+/** n1 has raised its commit index, and its own write is not durable yet. */
+const PENDING = [
+  ...COMMITTED.slice(0, 3),
+  ['n2', { log: '1a' }],
+  ['n1', { log: '1a', commit: 1, disk: { log: '' } }],
+];
+
 const BROKEN = [
+  [
+    'durability: n1 commits entry 1 of term 1, but it is on the disk of n2, which is no quorum of {n1, n2, n3}',
+    [...PENDING, ['n1', { disk: { log: '' }, send: [{ to: 'n2', message: { type: 'Commit' } }] }]],
+  ],
   [
     'snapshots: n3 has a snapshot up to index 2, which no member has committed',
     [...COMMITTED, ['n3', { commit: 2, snapshot: { index: 2 } }]],
@@ -270,6 +286,10 @@ test('each rule has such a case, and its row in the manual', () => {
 
 test.each([
   ['a commit', COMMITTED],
+  [
+    'a commit that counts a pending write of its own, while nothing is sent',
+    [...PENDING, ['n1', {}], ['n2', { commit: 1 }]],
+  ],
   ['entries with which every member begins', [], { start: { log: '0a', commit: 1 } }],
   [
     'compaction of a log that still names its first index',

@@ -47,6 +47,7 @@ export function runJson({
     summary: _m,
     impossible: _i,
     conflict: _e,
+    entryHistory: _entryHistory,
     schedule: _l,
     strikes: _f,
     seriesHash: _series,

@@ -1,8 +1,9 @@
 /** The rule that a committed entry is on a quorum: of disks, or without `durable` of memories. */
 import { NOTHING_TO_CHECK } from '../protocol.ts';
 import { durableOf, type LogContents, type LogMember } from './description.ts';
-import { type Commit, entryText } from './ledger.ts';
+import { type Commit, type Entry, entryText } from './ledger.ts';
 import {
+  atIndex,
   type Cluster,
   type Finding,
   type Hooks,
@@ -37,12 +38,21 @@ class Durability implements Hooks {
     this.#cluster = cluster;
   }
 
+  /** A member may count its own pending write, as long as all that it says waits for that write. */
+  isPremature(member: Running, entry: Entry): boolean {
+    if (!member.isQuiet || member.described!.durable === undefined) return false;
+    this.#readDisksAt(member);
+    if (this.#holds(member, { entry })) return false;
+    const holders = this.#namesOf((one) => this.#holds(one, { entry }));
+    const { voters } = member.now;
+    return !isQuorum(voters, holders) && isQuorum(voters, [...holders, member.name]);
+  }
+
   onFirstCommit(member: Running, commit: Commit): Finding {
-    const { name, steps, now, before } = member;
+    const { name, now, before } = member;
     // Members may begin with the same committed entries, and the others have not started yet.
     if (member.isNew) return NOTHING_TO_CHECK;
-    if (this.#disksOf.member !== name || this.#disksOf.steps !== steps) this.#disks.clear();
-    this.#disksOf = { member: name, steps };
+    this.#readDisksAt(member);
     // An acknowledgement counts even if its sender has lost its memory since.
     const holders = this.#namesOf(
       (one) =>
@@ -53,7 +63,10 @@ class Durability implements Hooks {
     const voters = [now.voters, before?.voters].find((one) => isQuorum(one, holders));
     this.#counts.set(commit, { holders, voters: voters ?? now.voters });
     if (voters !== undefined) return undefined;
-    return `${name} commits ${entryText(commit.entry)}, but ${whereText(member, holders, now.voters)}`;
+    return atIndex(
+      commit.entry.index,
+      `${name} commits ${entryText(commit.entry)}, but ${whereText(member, holders, now.voters)}`,
+    );
   }
 
   onPersisted(member: Running): Finding {
@@ -93,12 +106,20 @@ class Durability implements Hooks {
       // Those who are no voters any more may drop it.
       const { voters } = this.#cluster.ledger;
       if (isQuorum(count.voters, holders) || isQuorum(voters, holders)) continue;
-      return `${member.name} loses the committed ${entryText(commit.entry)} ${when}, so ${whereText(member, holders, count.voters)}`;
+      return atIndex(
+        commit.entry.index,
+        `${member.name} loses the committed ${entryText(commit.entry)} ${when}, so ${whereText(member, holders, count.voters)}`,
+      );
     }
     return commits.length > 0 ? undefined : NOTHING_TO_CHECK;
   }
 
-  #holds(member: TrackedMember, { entry }: Commit): boolean {
+  #readDisksAt({ name, steps }: TrackedMember): void {
+    if (this.#disksOf.member !== name || this.#disksOf.steps !== steps) this.#disks.clear();
+    this.#disksOf = { member: name, steps };
+  }
+
+  #holds(member: TrackedMember, { entry }: Pick<Commit, 'entry'>): boolean {
     const { described, view } = member;
     if (described?.durable === undefined) return member.has(entry);
     // The protocol allows this loss by `mayLose`, and the member may have acknowledged before it.

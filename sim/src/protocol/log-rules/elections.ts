@@ -123,7 +123,7 @@ export const upToDateVotes: LogRule = {
         const [own, other] = [endOf(member), ends.get(`${to} ${term}`)];
         if (!own || !other) return NOTHING_TO_CHECK;
         if (!isNewer(own, other)) return undefined;
-        return `${member.name} votes for ${to} in term ${term}, although its own log ${endText(own)}, and that of ${to} ${endText(other)}`;
+        return msg`${member} votes for ${{ name: to }} in term ${term}, although its own log ${endText(own)}, and that of ${to} ${endText(other)}`;
       },
     };
   },

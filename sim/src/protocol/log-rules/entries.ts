@@ -7,7 +7,7 @@ import { NOTHING_TO_CHECK } from '../protocol.ts';
 import { Claims } from './claims.ts';
 import { firstOf } from './description.ts';
 import { type Entry, entryText, valueText } from './ledger.ts';
-import type { LogRule, Running } from './log-rule.ts';
+import { atIndex, type Finding, type LogRule, type Running } from './log-rule.ts';
 import type { Change } from './member.ts';
 
 export function seenAt({ name, steps, now }: Running, { index, value }: Entry): SeenEntry {
@@ -24,7 +24,10 @@ export const agreement: LogRule = {
   watch: ({ ledger }) => ({
     onCommit(member, { index, entry }) {
       if (entry === undefined)
-        return `${member.name} commits up to index ${member.now.commit}, but has no entry ${index}`;
+        return atIndex(
+          index,
+          `${member.name} commits up to index ${member.now.commit}, but has no entry ${index}`,
+        );
       const first = ledger.commits.get(index)!;
       if (first.entry.value === entry.value) return undefined;
       const entries = [first.seen, seenAt(member, entry)] as const;
@@ -35,7 +38,7 @@ export const agreement: LogRule = {
 
 export const committedStays: LogRule = {
   definition:
-    'A running member keeps an entry that it knows to be committed, or that was committed in an earlier term.',
+    'A running member keeps an entry that it knows to be committed, or that was committed in its term or an earlier one.',
   needs: ['log', 'commit'],
   watch: ({ ledger }) => ({
     onChange(member, change) {
@@ -51,7 +54,7 @@ export const committedStays: LogRule = {
         term > commit.highestTerm || (term === commit.highestTerm && before.term !== undefined);
       if (index > member.before!.commit && (isLate || !isOfLaterTerm)) return undefined;
       const who = commit.seen.member === member.name ? 'it' : commit.seen.member;
-      return `${member.name} ${lossText(change)}, which ${who} has committed`;
+      return atIndex(index, `${member.name} ${lossText(change)}, which ${who} has committed`);
     },
   }),
 };
@@ -67,7 +70,7 @@ export const ownTermStays: LogRule = {
       // Paxos replaces a proposal by a later one, or by the chosen value.
       const isChosen = after?.value === ledger.commits.get(index)?.entry.value;
       if (after !== undefined && (isChosen || (after.term ?? term) >= term)) return undefined;
-      return `${name} ${lossText(change)}, although it is still in that term`;
+      return atIndex(index, `${name} ${lossText(change)}, although it is still in that term`);
     },
   }),
 };
@@ -84,7 +87,10 @@ export const oneEntry: LogRule = {
         const { value: first, member } = claims.add(oldestOfTerm, after, name);
         if (first === after) return undefined;
         const who = member === name ? 'it' : member;
-        return `${name} has ${valueText(after)} as ${entryText(after)}, but ${who} had ${valueText(first)} as that entry`;
+        return atIndex(
+          index,
+          `${name} has ${valueText(after)} as ${entryText(after)}, but ${who} had ${valueText(first)} as that entry`,
+        );
       },
       onForgetting: ({ name }) => claims.forget(name),
     };
@@ -97,12 +103,15 @@ export const logMatching: LogRule = {
   needs: ['log', 'entryTerm'],
   watch() {
     const previousTerms = new Claims<Entry, number>();
-    function follows(member: Running, index: number): string | undefined {
+    function follows(member: Running, index: number): Finding {
       const [entry, term] = [member.entryAt(index), member.termAt(index - 1)];
       if (entry?.term === undefined || term === undefined) return undefined;
       const first = previousTerms.add(entry, term, member.name);
       if (first.value === term) return undefined;
-      return `${member.name} has ${entryText(entry)} after one of term ${term}, but ${first.member} had it after one of term ${first.value}`;
+      return atIndex(
+        index,
+        `${member.name} has ${entryText(entry)} after one of term ${term}, but ${first.member} had it after one of term ${first.value}`,
+      );
     }
     return {
       onChange: (member, { index, after }) =>
@@ -126,24 +135,34 @@ export const snapshots: LogRule = {
         const { name, now, before } = member;
         const { index = 0, term, value } = now.described.snapshot ?? {};
         if (now.first > index + 1)
-          return `the log of ${name} begins at index ${now.first}, but its snapshot ends at ${index}`;
+          return atIndex(
+            now.first - 1,
+            `the log of ${name} begins at index ${now.first}, but its snapshot ends at ${index}`,
+          );
         const earlier = before?.snapshot?.index ?? 0;
         if (index < earlier && member.last < earlier)
-          return `${name} goes back from a snapshot up to index ${earlier} to one up to ${index}`;
+          return atIndex(
+            earlier,
+            `${name} goes back from a snapshot up to index ${earlier} to one up to ${index}`,
+          );
         if (index <= 0) return NOTHING_TO_CHECK;
 
         const has = `${name} has a snapshot up to index ${index}`;
-        if (index > ledger.committed) return `${has}, which no member has committed`;
+        if (index > ledger.committed)
+          return atIndex(index, `${has}, which no member has committed`);
         const { entry } = ledger.commits.get(index) ?? {};
         if (term !== undefined && entry?.term !== undefined && term !== entry.term)
-          return `${has} of term ${term}, but ${entryText(entry)} was committed`;
+          return atIndex(index, `${has} of term ${term}, but ${entryText(entry)} was committed`);
         if (value === undefined) return undefined;
         const first = states.getOrInsertComputed(index, () => ({
           copy: copyOf(value),
           member: name,
         }));
         if (hasValue(value, first.copy)) return undefined;
-        return `${has} with ${shown(value, 120)}, but ${first.member} had ${shown(first.copy, 120)} there`;
+        return atIndex(
+          index,
+          `${has} with ${shown(value, 120)}, but ${first.member} had ${shown(first.copy, 120)} there`,
+        );
       },
     };
   },

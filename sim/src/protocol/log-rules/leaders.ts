@@ -2,7 +2,7 @@
 import { NOTHING_TO_CHECK } from '../protocol.ts';
 import { lossText } from './entries.ts';
 import { type Commit, entryText } from './ledger.ts';
-import type { Finding, LogRule } from './log-rule.ts';
+import { atIndex, type Finding, type LogRule } from './log-rule.ts';
 import type { TrackedMember } from './member.ts';
 
 /** A log that has these newest commits has the older ones too, or breaks `agreement`. */
@@ -11,7 +11,10 @@ const NEWEST_COMMITS = 64;
 function lacks(member: TrackedMember, { entry, term, seen }: Commit): Finding {
   const { name, now } = member;
   if (!now?.leads || !(now.term >= term) || member.has(entry)) return undefined;
-  return `${name} leads in term ${now.term} without ${entryText(entry)}, which ${seen.member} has committed in term ${term}`;
+  return atIndex(
+    entry.index,
+    `${name} leads in term ${now.term} without ${entryText(entry)}, which ${seen.member} has committed in term ${term}`,
+  );
 }
 
 export const leaderCompleteness: LogRule = {
@@ -36,7 +39,10 @@ export const leaderAppendOnly: LogRule = {
       const { before, after, isLate } = change;
       if (!member.keptLeading || isLate) return NOTHING_TO_CHECK;
       if (before === undefined || before.value === after?.value) return undefined;
-      return `${member.name} ${lossText(change)} while it leads in term ${member.now.term}`;
+      return atIndex(
+        change.index,
+        `${member.name} ${lossText(change)} while it leads in term ${member.now.term}`,
+      );
     },
   }),
 };
@@ -48,7 +54,10 @@ export const commitOwnTerm: LogRule = {
     onFirstCommit({ name, now: { leads, term, commit } }, { entry }) {
       if (!leads || entry.index !== commit || entry.term === undefined) return NOTHING_TO_CHECK;
       if (entry.term === term) return undefined;
-      return `${name} leads in term ${term}, and commits ${entryText(entry)} without one of its own term`;
+      return atIndex(
+        entry.index,
+        `${name} leads in term ${term}, and commits ${entryText(entry)} without one of its own term`,
+      );
     },
   }),
 };

@@ -6,11 +6,16 @@ import type { LogMember } from './description.ts';
 import type { Commit, Entry, Ledger } from './ledger.ts';
 import type { Change, Facts, TrackedMember } from './member.ts';
 
-/**
- * What is wrong, or nothing if the rule holds. For a string, a diagnosis looks in the members'
- * states for the entry that it names. A `Text` is for a finding that is about no entry.
- */
-export type Finding = string | Text | Violation | undefined | typeof NOTHING_TO_CHECK;
+/** What is wrong with the entry at an index. */
+export interface EntryFinding {
+  readonly index: number;
+  readonly message: string;
+}
+
+export const atIndex = (index: number, message: string): EntryFinding => ({ index, message });
+
+/** What is wrong, or nothing if the rule holds. A `Text` is about no entry. */
+export type Finding = EntryFinding | Text | Violation | undefined | typeof NOTHING_TO_CHECK;
 
 /** A member that runs, and has just been described. */
 export type Running = TrackedMember & { readonly now: Facts };
@@ -22,6 +27,8 @@ export interface Sent extends Envelope {
 
 /** After a step they are called in this order. */
 export interface Hooks {
+  /** Whether the member's commit does not count yet. It is asked again after the next step. */
+  isPremature?(member: Running, entry: Entry): boolean;
   onFirstCommit?(member: Running, commit: Commit): Finding;
   /** The member takes this index for committed. It lacks an entry only if nobody committed one. */
   onCommit?(member: Running, committed: { index: number; entry: Entry | undefined }): Finding;

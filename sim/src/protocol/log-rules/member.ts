@@ -56,6 +56,8 @@ export class TrackedMember {
   described: LogMember | null = null;
   /** Whether that description is its first one in the run. */
   isNew = false;
+  /** Whether its latest step has sent nothing, apart from what had waited for a write. */
+  isQuiet = false;
   /** The last index of its log. */
   last = -Infinity;
   /** Its entries up to this index have been reported as committed. */

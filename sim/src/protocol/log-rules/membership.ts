@@ -1,7 +1,8 @@
 /** Rules for protocols in which an entry changes the voters as soon as it is appended. */
+import { msg } from '../../violations/text.ts';
 import { NOTHING_TO_CHECK } from '../protocol.ts';
 import { type Entry, entryText } from './ledger.ts';
-import type { LogRule } from './log-rule.ts';
+import { atIndex, type LogRule } from './log-rule.ts';
 
 export const votersInUse: LogRule = {
   definition: "A member's voters are those of the newest such entry in its log or snapshot.",
@@ -24,12 +25,15 @@ export const votersInUse: LogRule = {
         const newest = isInLog ? own : committed.findLast(({ index }) => index < now.first);
         if (newest !== undefined) {
           if (newest.voters === used) return undefined;
-          return `${name} uses the voters ${used}, but its ${entryText(newest)} has ${newest.voters}`;
+          return atIndex(
+            newest.index,
+            `${name} uses the voters ${used}, but its ${entryText(newest)} has ${newest.voters}`,
+          );
         }
         if (!begun.has(name)) initial.add(used);
         begun.add(name);
         if (initial.has(used)) return NOTHING_TO_CHECK;
-        return `${name} uses the voters ${used}, but its log has no entry that names them`;
+        return msg`${{ name }} uses the voters ${used}, but its log has no entry that names them`;
       },
     };
   },
@@ -42,8 +46,12 @@ export const oneChange: LogRule = {
     onChange(member, { index, after }) {
       if (after?.voters === undefined || !member.keptLeading) return NOTHING_TO_CHECK;
       const previous = member.voterEntries.findLast((entry) => entry.index < index);
-      if (previous === undefined || previous.index <= ledger.committed) return undefined;
-      return `${member.name} changes the voters in ${entryText(after)}, but the change in ${entryText(previous)} is not committed`;
+      const committed = Math.max(ledger.committed, member.now.commit);
+      if (previous === undefined || previous.index <= committed) return undefined;
+      return atIndex(
+        previous.index,
+        `${member.name} changes the voters in ${entryText(after)}, but the change in ${entryText(previous)} is not committed`,
+      );
     },
   }),
 };

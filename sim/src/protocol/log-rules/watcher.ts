@@ -1,4 +1,6 @@
 /** Describes a member after each of its steps, and tells the rules that are on what it has done. */
+import { BrokenEntry } from '../../violations/broken-entry.ts';
+import { Text } from '../../violations/text.ts';
 import { Violation } from '../../violations/violation.ts';
 import {
   NOTHING_TO_CHECK,
@@ -9,6 +11,7 @@ import {
 } from '../protocol.ts';
 import { checkedMember, checkedTerm, type LogMember } from './description.ts';
 import { seenAt } from './entries.ts';
+import { History } from './history.ts';
 import { type Entry, Ledger } from './ledger.ts';
 import type { Finding, Hooks, LogRule, Running } from './log-rule.ts';
 import { TrackedMember } from './member.ts';
@@ -27,6 +30,7 @@ export class LogWatcher implements ProtocolWatcher {
   readonly checks: Record<string, number> & { logRules: number } = { logRules: 0 };
   readonly #describe: Describe;
   readonly #ledger = new Ledger();
+  readonly #history = new History();
   readonly #members: TrackedMember[] = [];
   readonly #listeners: { [H in keyof Hooks]?: Listener[] } = {};
   /** The rules whose fields no description has had yet. */
@@ -64,6 +68,8 @@ export class LogWatcher implements ProtocolWatcher {
 
   #afterStep(tracked: TrackedMember, { input, effects }: Step): void {
     tracked.steps += 1;
+    tracked.isQuiet =
+      input.type === 'Persisted' || !(effects.send?.length || effects.replies?.length);
     const given = this.#describe(tracked.view.state, tracked.view);
     if (given === null) {
       this.#forget(tracked);
@@ -118,6 +124,7 @@ export class LogWatcher implements ProtocolWatcher {
   #readLog(member: Running, isWhole: boolean): void {
     const { described, commit, compacted } = member.now;
     const changes = described.log === undefined ? [] : member.readLog(isWhole);
+    for (const change of changes) this.#history.note(member, change);
     if (described.log !== undefined) this.#readCommits(member);
     const ledger = this.#ledger;
     const mayBeFirst = !this.#onlyLeadersCommit || described.leads !== false || member.isNew;
@@ -144,11 +151,17 @@ export class LogWatcher implements ProtocolWatcher {
         if (index > ledger.committed) this.#tell('onCommit', member, { index, entry });
         return;
       } else {
+        if (index > ledger.committed && this.#isPremature(member, entry)) return;
         if (!ledger.commits.has(index)) this.#noteCommit(member, entry);
         this.#tell('onCommit', member, { index, entry });
       }
       member.reported = index;
     }
+  }
+
+  #isPremature(member: Running, entry: Entry): boolean {
+    const listeners = this.#listeners.isPremature ?? NO_LISTENERS;
+    return listeners.some(({ hooks }) => hooks.isPremature!(member, entry));
   }
 
   #noteCommit(member: Running, entry: Entry): void {
@@ -158,6 +171,7 @@ export class LogWatcher implements ProtocolWatcher {
     const seen = seenAt(member, entry);
     const commit = { entry, seen, term: leads ? term : highestTerm, highestTerm };
     ledger.commits.set(entry.index, commit);
+    this.#history.note(member, entry);
     if (entry.index <= ledger.committed) return;
     ledger.hasGaps ||= entry.index > Math.max(ledger.committed, 0) + 1;
     ledger.committed = entry.index;
@@ -176,7 +190,7 @@ export class LogWatcher implements ProtocolWatcher {
     }
   }
 
-  #tell<H extends keyof Hooks>(
+  #tell<H extends Exclude<keyof Hooks, 'isPremature'>>(
     hook: H,
     member: Running,
     about?: Parameters<Required<Hooks>[H]>[1],
@@ -186,7 +200,9 @@ export class LogWatcher implements ProtocolWatcher {
       if (found === NOTHING_TO_CHECK) continue;
       this.checks[name]! += 1;
       if (found === undefined) continue;
-      this.found.push(found instanceof Violation ? found : new Violation(name, found));
+      if (found instanceof Violation) this.found.push(found);
+      else if (found instanceof Text) this.found.push(new Violation(name, found));
+      else this.found.push(new BrokenEntry(name, found.message, this.#history.of(found.index)));
     }
   }
 }
@@ -194,6 +210,7 @@ export class LogWatcher implements ProtocolWatcher {
 const NO_LISTENERS: readonly Listener[] = [];
 
 const HOOKS = Object.keys({
+  isPremature: 0,
   onFirstCommit: 0,
   onCommit: 0,
   onChange: 0,

@@ -5,6 +5,7 @@
 import { compare, isSame, type Path, pathText, valueAt } from '../../values/compare.ts';
 import { copyOf } from '../../values/copy.ts';
 import type { StateComparison } from '../format/recording.ts';
+import { entryHistory } from './entry-history.ts';
 import type { DiagnosisStep, Evidence, Findings } from './evidence.ts';
 import { logConflict } from './log-conflict.ts';
 import { mentionedChange } from './mentioned-change.ts';
@@ -23,8 +24,11 @@ export function protocolFailure({ protocol: log, recording, result }: Evidence):
   const failing = !isJudgedAtEnd && last?.event === violation ? last : null;
   const states = failing ? [aroundLastStep(log, failing)] : [];
   if (result.conflict) return logConflict(log, result.conflict, states);
+  if (result.entryHistory?.steps.length)
+    return { ...entryHistory(log, result.entryHistory), states };
 
-  const mentioned = result.subject ? undefined : mentionedChange(log, recording.header);
+  const isGuessed = !result.subject && !result.entryHistory;
+  const mentioned = isGuessed ? mentionedChange(log, recording.header) : undefined;
   if (mentioned === undefined) {
     return { details: failing?.changes.length ? [`${stepOf(failing, []).why}.`] : [], states };
   }

@@ -80,5 +80,7 @@ function touches({ members }: FaultBar, involved: ReadonlySet<string>): boolean 
 }
 
 function describeFault({ name, sentence: message, to }: FaultBar): string {
-  return to === null ? `${name}: ${message}` : `${name}: ${message}, until t=${seconds(to)}`;
+  // The sentence of a schedule's fault is its step.
+  const text = message.startsWith(`${name} `) ? message : `${name}: ${message}`;
+  return to === null ? text : `${text}, until t=${seconds(to)}`;
 }

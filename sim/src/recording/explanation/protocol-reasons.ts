@@ -27,6 +27,8 @@ export class ProtocolReasons extends EventReasons {
   readonly #operations: ReadonlyMap<number, RecordedOperation>;
   readonly #isSubjectKnown: boolean;
   readonly #isSchedule: boolean;
+  /** The events that are told whatever they are about. */
+  readonly #told: ReadonlySet<EventNumber>;
   readonly #sent = new Map<EventNumber, RecordedMessage[]>();
   /** Events with relevant writes. */
   readonly #wrote = new Set<EventNumber>();
@@ -40,6 +42,7 @@ export class ProtocolReasons extends EventReasons {
     super(recording);
     const { header, messages } = recording;
     this.#identifiers = new Set(header.identifiers);
+    this.#told = new Set(header.isJudgedAtEnd ? scheduled : [...scheduled, header.violation!]);
     for (const message of messages) {
       this.#sent.set(message.sentBy, [...(this.#sent.get(message.sentBy) ?? []), message]);
     }
@@ -79,14 +82,18 @@ export class ProtocolReasons extends EventReasons {
       return { ...minor(`${to} receives ${type} from ${from} again`), kind: type };
     }
 
-    const before = [
+    const before: (Reason | null)[] = [
       received === undefined ? null : this.#ofReceived(received),
       this.#ofTick(event),
       this.#ofDurable(event),
       ...did.map((action) => this.#ofOperation(action, number)),
     ];
     const sent = this.#ofSent(number);
-    if (sent === null && before.every((one) => one === null)) return null;
+    if (sent === null && !before.some(Boolean)) {
+      const input = this.#told.has(number) ? inputOf(event, received) : null;
+      if (input === null) return null;
+      before.push(minor(input));
+    }
 
     const changed = change === undefined ? null : minor(change.line);
     const content = [received, ...(this.#sent.get(number) ?? [])].map(payloadOf).join();
@@ -163,6 +170,18 @@ export class ProtocolReasons extends EventReasons {
       return { why, weight: isSafe ? Weight.normal : Weight.major };
     });
   }
+}
+
+/** Null for a fault, and for the start with which every run begins. */
+function inputOf(
+  { kind, where, causes }: RecordedEvent,
+  received?: RecordedMessage,
+): string | null {
+  if (received !== undefined)
+    return `${received.to} receives ${received.type} from ${received.from}`;
+  if (kind === 'Tick') return `the deadline of ${where} passes`;
+  if (kind === 'Persisted') return `what ${where} wrote is durable`;
+  return kind === 'Boot' && causes.length > 0 ? `${where} starts from its disk` : null;
 }
 
 const WRITE_OUTCOMES = {
