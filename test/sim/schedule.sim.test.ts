@@ -381,6 +381,7 @@ test('a run without faults violates no rule when it is replayed without time', (
 test.each([
   [['tick n4'], 'there is no member n4'],
   [['tock n1'], 'expected a step such as'],
+  [['pause n1'], 'the fault pause has no step; expected a step such as'],
   [['deliver n1->n2 ClientRequest#0'], 'Raft has no message ClientRequest'],
   [['heal', 'tick n1'], 'heal must be the last step'],
 ])('%j is refused with its location', (schedule, message) => {
@@ -388,6 +389,19 @@ test.each([
   expect(read.ok ? [] : read.problems).toMatchObject([
     { path: ['schedule', 0], message: expect.stringContaining(message) },
   ]);
+});
+
+test('a step or a schedule that the subject cannot have is refused with the cause', () => {
+  const problemOf = (kind: string): string | undefined => {
+    const read = readScenario({ name: 'wrong', workload: { kind }, schedule: ['record-rot n1'] });
+    return read.ok ? undefined : read.problems[0]?.message;
+  };
+  expect(problemOf('protocol')).toContain('record-rot needs whole members of seedraft');
+  expect(problemOf('programs')).toContain('programs cannot follow a schedule');
+  expect(run({ ...planOf([]), schedule: ['stall n1'] })).toMatchObject({
+    verdict: 'mistake',
+    reason: expect.stringContaining('stall n1: expected a step such as'),
+  });
 });
 
 test('a schedule leaves nothing to faults or to the seed', () => {

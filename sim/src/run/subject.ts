@@ -1,7 +1,7 @@
 /**
- * What is tested, as one value: its planner, its system, and what it offers to faults. `subjectOf`
- * decides it for a config, and `subjectOfPlan` for a plan, which may come from a saved run. Real
- * processes are the subject of packages/chaos.
+ * What is tested, as one value: its planner, its system, its steps, and what it offers to faults.
+ * `subjectOf` decides it for a config, and `subjectOfPlan` for a plan, which may come from a saved
+ * run. Real processes are the subject of packages/chaos.
  */
 
 import { BareSystem } from '../bare/system.ts';
@@ -20,6 +20,7 @@ import { RaftSystem } from '../raft/system.ts';
 import { clusterPlanner, type Planner, peersPlanner } from '../scenario/draw-plan.ts';
 import { planPrograms } from '../scenario/plan-programs.ts';
 import { planProtocol } from '../scenario/plan-protocol.ts';
+import { parseStep, type StepsOf, whyNoStep } from '../schedule/parse.ts';
 import { StepsSystem } from '../steps/system.ts';
 import { isUsersSystem } from '../workloads/built-in.ts';
 import { EVERYTHING, EXPECTED_OF_MACHINE, type Expected, expectedOf } from './vacuity.ts';
@@ -29,6 +30,8 @@ export type Own = UserSystem | Protocol | SimulatedPrograms;
 
 interface Common extends Planner {
   readonly offer: Offer;
+  /** Whose steps its schedules have. Null if it cannot follow one. */
+  readonly steps: StepsOf | null;
   /** What a campaign must exercise. */
   expected(): Expected;
   /** Why it cannot run a plan, apart from what it does not offer. Null if it can. */
@@ -61,6 +64,7 @@ const STORE: Subject = {
   kind: 'store',
   ...clusterPlanner(),
   offer: lacking(CLUSTER, ['tables']),
+  steps: 'raft',
   expected: () => EVERYTHING,
   refusal: tooManyVoters,
   system: (plan, options) => clusterOf(plan, undefined, options),
@@ -70,6 +74,7 @@ const BARE: Subject = {
   ...STORE,
   kind: 'bare cores',
   offer: BARE_CORES,
+  steps: null,
   refusal: (plan) =>
     isUsersSystem(plan.workload.kind)
       ? 'bare: true tests only the Raft core, so it cannot test your config: add --no-config, or remove "bare: true" from the scenario'
@@ -81,6 +86,7 @@ const ofMachine = (machine: UserSystem): Subject => ({
   kind: 'machine',
   ...clusterPlanner({ isSettling: machine.settled !== undefined, hasTables: !!machine.hasTables }),
   offer: lacking(CLUSTER, machine.hasTables ? [] : ['tables', 'switches']),
+  steps: 'raft',
   expected: () => EXPECTED_OF_MACHINE,
   refusal: (plan) => (plan.search ? NO_SEARCH : tooManyVoters(plan)),
   system: (plan, options) => clusterOf(plan, machine, options),
@@ -91,6 +97,7 @@ const ofProtocol = (protocol: Protocol): Subject => ({
   protocol,
   ...peersPlanner((scenario, seed) => planProtocol(scenario, seed, protocol)),
   offer: PROTOCOL,
+  steps: 'protocol',
   expected: () => expectedOf(protocol),
   refusal: () => null,
   system: (plan, options) => new ProtocolSystem(plan, protocol, options),
@@ -101,6 +108,7 @@ const ofPrograms = (programs: SimulatedPrograms): Subject => ({
   programs,
   ...peersPlanner((scenario, seed) => planPrograms(scenario, seed, programs)),
   offer: lacking(PROGRAMS, programs.lacks),
+  steps: null,
   // Which faults are possible depends on what the programs do.
   expected: () => ({
     faults: [],
@@ -140,12 +148,26 @@ export function subjectOfPlan({ bare, workload: { kind } }: Plan, own: Own | und
 }
 
 /** Returns why the subject cannot run the plan, with a remedy, or null if it can. */
-export function whyUnfit({ offer, refusal }: Subject, plan: Plan): string | null {
+export function whyUnfit(subject: Subject, plan: Plan): string | null {
+  const { offer, refusal } = subject;
   const ofFaults = plan.faults.map(({ fault: name, parameters }) => {
     const fault = faultNamed(name);
     return fault && refusalOf(offer, fault, parameters);
   });
-  return refusal(plan) ?? unfitKey(offer, plan) ?? ofFaults.find(Boolean) ?? null;
+  return (
+    refusal(plan) ??
+    unfitKey(offer, plan) ??
+    unfitStep(subject, plan) ??
+    ofFaults.find(Boolean) ??
+    null
+  );
+}
+
+function unfitStep({ offer, steps }: Subject, { schedule }: Plan): string | null {
+  if (schedule === undefined) return null;
+  if (steps === null) return `${offer.name} cannot follow a schedule; write faults instead`;
+  const text = schedule.find((one) => parseStep(one, steps) === null);
+  return text === undefined ? null : `${text}: ${whyNoStep(text, steps)}`;
 }
 
 function unfitKey({ has }: Offer, { date, faults, races, workload, network }: Plan): string | null {

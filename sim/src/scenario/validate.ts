@@ -9,7 +9,7 @@ import { refusalOf } from '../engine/needs.ts';
 import { faultNamed } from '../faults/index.ts';
 import { BARE_CORES } from '../faults/offers.ts';
 import { MEMBER_NAME, TRIGGER_WORDS } from '../faults/target.ts';
-import { expectedStep, parseSchedule, parseStep } from '../schedule/parse.ts';
+import { NEEDS_PROTOCOL, parseSchedule, parseStep, whyNoStep } from '../schedule/parse.ts';
 import { membersIn } from '../schedule/step.ts';
 import { DEFAULTS, endOfFaults } from './defaults.ts';
 import { takesDuration } from './expand-faults.ts';
@@ -310,15 +310,12 @@ function checkCalls({ calls, faults, swarm, schedule, races }: Scenario): Proble
 /** A schedule defines everything that happens, and only to existing members. */
 function checkSchedule({ schedule, faults, swarm, cluster, workload }: Scenario): Problem[] {
   if (schedule === undefined) return [];
+  if (workload.kind === 'programs')
+    return [problem(['schedule'], 'programs cannot follow a schedule; write faults instead')];
   const of = workload.kind === 'protocol' ? 'protocol' : 'raft';
-  const invalid = schedule.flatMap((text, index) => {
-    if (parseStep(text, of) !== null) return [];
-    const hint =
-      parseStep(text, 'protocol') === null
-        ? ''
-        : '. The steps of your own protocol need workload: { kind: protocol }';
-    return problem(['schedule', index], expectedStep(of) + hint);
-  });
+  const invalid = schedule.flatMap((text, index) =>
+    parseStep(text, of) === null ? problem(['schedule', index], whyNoStep(text, of)) : [],
+  );
   if (invalid.length > 0) return invalid;
   if (faults.length > 0)
     return [
@@ -340,7 +337,7 @@ function checkSchedule({ schedule, faults, swarm, cluster, workload }: Scenario)
     if ('type' in step && !types.includes(step.type))
       return problem(
         ['schedule', index],
-        `Raft has no message ${step.type}; use one of ${types.join(', ')}. The steps of your own protocol need workload: { kind: protocol }`,
+        `Raft has no message ${step.type}; use one of ${types.join(', ')}. ${NEEDS_PROTOCOL}`,
       );
     const known = memberNames(count);
     const unknown = membersIn(step).find((name) => !known.includes(name));

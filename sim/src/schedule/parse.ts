@@ -1,6 +1,8 @@
 /** Reads the steps of a schedule; the inverse of `formatStep`. */
 
-import { faultNamed } from '../faults/index.ts';
+import { refusalOf } from '../engine/needs.ts';
+import { faultNamed, faultOfStep } from '../faults/index.ts';
+import { CLUSTER, PROTOCOL } from '../faults/offers.ts';
 import { isSame } from '../values/compare.ts';
 import { DISK_STEPS, formatStep, type ScheduleStep, SESSION_TIMEOUT } from './step.ts';
 
@@ -179,14 +181,23 @@ function read(text: string, of: StepsOf): ScheduleStep | null {
 export function parseSchedule(texts: readonly string[], of: StepsOf): ScheduleStep[] {
   return texts.map((text) => {
     const step = parseStep(text, of);
-    if (step === null) throw new Error(`${text}: ${expectedStep(of)}`);
+    if (step === null) throw new Error(`${text}: ${whyNoStep(text, of)}`);
     return step;
   });
 }
 
-/** The explanation for a text that is not a step. */
-export const expectedStep = (of: StepsOf): string =>
-  `expected a step such as: ${FORMS[of].flatMap(({ examples }) => examples).join('; ')}`;
+/** Explains why a text is not a step. */
+export function whyNoStep(text: string, of: StepsOf): string {
+  const [word = ''] = text.split(' ', 1);
+  const fault = faultOfStep(word) ?? faultNamed(word);
+  const refusal = fault && refusalOf(of === 'raft' ? CLUSTER : PROTOCOL, fault);
+  if (refusal !== null) return refusal;
+  const expected = `expected a step such as: ${FORMS[of].flatMap(({ examples }) => examples).join('; ')}`;
+  if (parseStep(text, 'protocol') !== null) return `${expected}. ${NEEDS_PROTOCOL}`;
+  return fault && !fault.steps ? `the fault ${fault.name} has no step; ${expected}` : expected;
+}
+
+export const NEEDS_PROTOCOL = 'The steps of your own protocol need workload: { kind: protocol }';
 
 /**
  * Whether the step can be written as text and parsed back unchanged. It cannot if it contains a
