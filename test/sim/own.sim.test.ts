@@ -45,6 +45,71 @@ const restless = (seed: string): Plan =>
     ],
   });
 
+describe('a machine whose state grows large', () => {
+  /** Its twentieth command adds 40 kB. */
+  class Growing extends Counters {
+    static snapshots = 0;
+    override apply(command: [string, number], context: ApplyContext): unknown {
+      const commands = (this.counts.get('commands') ?? 0) + 1;
+      this.counts.set('commands', commands);
+      if (commands === 20) this.counts.set('x'.repeat(40_000), 0);
+      return super.apply(command, context);
+    }
+    override snapshot(): Generator<unknown> {
+      Growing.snapshots += 1;
+      return super.snapshot();
+    }
+  }
+
+  /** A run with observers hashes the state after every command. */
+  function inBothWays(create: () => Growing, plan: Plan) {
+    return [{}, { observers: () => [] }].map((options) => {
+      Growing.snapshots = 0;
+      const own = counters({ machine: create as () => StateMachine });
+      const { verdict, rule, sentence, hash } = run(plan, { own, ...options });
+      return { outcome: { verdict, rule, sentence, hash }, snapshots: Growing.snapshots };
+    });
+  }
+
+  it('is hashed less often, in the same run', () => {
+    const [spaced, full] = inBothWays(() => new Growing(), ownPlan('own'));
+    expect(spaced!.outcome).toEqual({ ...full!.outcome, verdict: 'pass' });
+    expect(spaced!.snapshots).toBeLessThan(full!.snapshots / 3);
+  });
+
+  it('fails at the first wrong command, also if that is the last one', () => {
+    const machines: Growing[] = [];
+    runOwn({ machine: () => machines[machines.push(new Growing()) - 1]! });
+    for (const wrong of [50, machines[0]!.counts.get('commands')!]) {
+      class Straying extends Growing {
+        override apply(command: [string, number], context: ApplyContext): unknown {
+          if (this.counts.get('commands') === wrong - 1)
+            this.counts.set('zone', new Date(0).getTimezoneOffset());
+          return super.apply(command, context);
+        }
+      }
+      const [spaced, full] = inBothWays(() => new Straying(), ownPlan('own'));
+      expect(spaced!.outcome).toEqual({ ...full!.outcome, rule: 'S20' });
+    }
+  });
+
+  it('fails at a restore that loses a value, also if the next command rewrites it', () => {
+    class Forgetful extends Growing {
+      override apply(command: [string, number], context: ApplyContext): unknown {
+        this.counts.set('latest', context.index);
+        return super.apply(command, context);
+      }
+      override restore(chunks: Iterable<unknown>): void {
+        super.restore(chunks);
+        if (this.counts.get('commands')! > 20) this.counts.set('latest', 0);
+      }
+    }
+    const [spaced, full] = inBothWays(() => new Forgetful(), restless('own'));
+    expect(spaced!.outcome).toEqual({ ...full!.outcome, rule: 'S19' });
+    expect(spaced!.snapshots).toBeGreaterThan(full!.snapshots);
+  });
+});
+
 describe('a correct machine', () => {
   it('passes against its own model, with writes, reads and exactly-once exercised', () => {
     const result = withSomeSeed('a check of S18', 'own', (seed) => {

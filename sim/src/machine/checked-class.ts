@@ -6,7 +6,7 @@
  * behaviour of a correct state machine.
  */
 
-import { encode, Hash64, isError } from '../../../packages/codec/src/index.ts';
+import { Hash64, isError } from '../../../packages/codec/src/index.ts';
 import {
   type ApplyContext,
   BREACHES,
@@ -33,11 +33,12 @@ import { firstExecution } from './handler-logs.ts';
 import type { HostUses } from './host-uses.ts';
 import { InterruptedRestores } from './interrupted-restores.ts';
 import {
+  type HashedClass,
   NO_DIGEST,
   type RunSetting,
   runUserCode,
   type SampledMachine,
-  type Sampling,
+  type Spacing,
 } from './system.ts';
 
 type QueryContext = Parameters<StateMachine['query']>[1];
@@ -54,10 +55,11 @@ interface Position {
 
 const hash = new Hash64();
 
+type ClassSetting = Pick<RunSetting, 'sampling' | 'spacing' | 'onApplied'>;
+
 /** What the instances of one run share. */
 interface Shared {
-  readonly sampling: Sampling | undefined;
-  readonly onApplied: RunSetting['onApplied'];
+  readonly run: ClassSetting;
   /** The latest step that any member has executed. */
   readonly latest: Position;
   readonly directories: Directories;
@@ -80,17 +82,15 @@ interface CheckedClasses {
  */
 export function withContractChecks(
   create: () => StateMachine,
-  sampling: Sampling | undefined,
   uses: HostUses,
-  onApplied?: RunSetting['onApplied'],
+  run: ClassSetting = {},
 ): CheckedClasses {
   const given = new WeakSet<StateMachine>();
   const directories = new Directories((thrown) =>
     uses.warn('close', () => `closing the machine threw ${describeThrown(thrown)}`),
   );
   const shared: Shared = {
-    sampling,
-    onApplied,
+    run,
     latest: { index: 0, ordinal: 0 },
     directories,
     interruptions: new InterruptedRestores(),
@@ -128,7 +128,8 @@ export function closeMachine(machine: StateMachine | null): void {
   if (machine instanceof CheckedClass) machine.close();
 }
 
-class CheckedClass implements SampledMachine {
+class CheckedClass implements HashedClass {
+  hashedBytes = 0;
   readonly machine: StateMachine;
   readonly [WRAPPED]: StateMachine;
   readonly inputSchemas: StateMachine['inputSchemas'];
@@ -181,7 +182,7 @@ class CheckedClass implements SampledMachine {
     return this.#step((isFirst) => {
       const answer = this.#answer('apply', command, () => this.machine.apply(command, context));
       const { index, time } = context;
-      if (isFirst) this.#shared.onApplied?.({ index, time, command, answer: answer ?? null });
+      if (isFirst) this.#shared.run.onApplied?.({ index, time, command, answer: answer ?? null });
       return answer;
     });
   }
@@ -194,6 +195,7 @@ class CheckedClass implements SampledMachine {
   }
 
   snapshot(): Iterator<unknown> {
+    this.#spacing()?.beforeSnapshot(this);
     const chunks = this.#snapshot();
     const commands = this.#commands;
     let count = 0;
@@ -213,8 +215,8 @@ class CheckedClass implements SampledMachine {
   }
 
   restore(chunks: Iterable<unknown>): Iterator<unknown> | undefined {
-    const { sampling, interruptions } = this.#shared;
-    sampling?.beforeRestore(this);
+    const { run, interruptions } = this.#shared;
+    (run.sampling ?? this.#spacing())?.beforeRestore(this);
     const isStreamed = streamsRestore(this.machine);
     if (isStreamed) {
       this.#beforeRestore = this.stateDigest();
@@ -250,7 +252,8 @@ class CheckedClass implements SampledMachine {
   }
 
   digest(): Digest {
-    return this.#shared.sampling === undefined ? this.stateDigest() : NO_DIGEST;
+    if (this.#shared.run.sampling !== undefined) return NO_DIGEST;
+    return this.#spacing()?.digestOf(this) ?? this.stateDigest();
   }
 
   stateDigest(): Digest {
@@ -258,6 +261,10 @@ class CheckedClass implements SampledMachine {
     if (this.machine.digest !== undefined) return this.#userDigest();
     this.#digest ??= this.#digestOfSnapshot();
     return this.#digest;
+  }
+
+  #spacing(): Spacing | null {
+    return this.machine.digest === undefined ? (this.#shared.run.spacing?.() ?? null) : null;
   }
 
   #snapshot(): Iterator<unknown> {
@@ -327,27 +334,36 @@ class CheckedClass implements SampledMachine {
   #digestOfSnapshot(): Digest {
     const chunks = this.#snapshot();
     hash.reset();
-    for (let chunk = this.#chunk(chunks); !chunk.done; chunk = this.#chunk(chunks)) {
-      hash.bytes(encode(chunk.value));
-    }
+    this.hashedBytes = 0;
+    const add = (bytes: Uint8Array): void => {
+      hash.bytes(bytes);
+      this.hashedBytes += bytes.length;
+    };
+    while (!this.#chunk(chunks, add).done);
     return hash.digest();
   }
 
-  #chunk(chunks: Iterator<unknown>): IteratorResult<unknown> {
+  #chunk(
+    chunks: Iterator<unknown>,
+    onBytes?: (bytes: Uint8Array) => void,
+  ): IteratorResult<unknown> {
     const chunk = this.#call('snapshot', () => chunks.next());
     if (chunk.done) this.#iterators.delete(chunks);
-    else this.#assertPlain('a chunk of the snapshot', chunk.value);
+    else {
+      const bytes = this.#encoded('a chunk of the snapshot', chunk.value);
+      onBytes?.(bytes);
+    }
     return chunk;
   }
 
   #answer(method: 'apply' | 'query', request: unknown, ask: () => unknown): unknown {
     const answer = this.#call(method, ask, request);
-    if (answer !== undefined) this.#assertPlain(`what ${method} returned`, answer);
+    if (answer !== undefined) this.#encoded(`what ${method} returned`, answer);
     return frozen(answer);
   }
 
-  #assertPlain(what: string, value: unknown): void {
-    encodedOr(what, value, (problem) => this.#error(problem));
+  #encoded(what: string, value: unknown): Uint8Array {
+    return encodedOr(what, value, (problem) => this.#error(problem));
   }
 
   #call<T>(method: string, action: () => T, request?: unknown): T {

@@ -9,7 +9,7 @@ export function checkedRunOf(system: UserSystem, run: RunSetting): CheckedRun {
   if (system.forRun !== undefined) return system.forRun(run);
 
   const uses = new HostUses();
-  const classes = withContractChecks(system.machine, run.sampling, uses, run.onApplied);
+  const classes = withContractChecks(system.machine, uses, run);
   const written = run.written && writtenWorkload(run.written);
   return {
     machine: classes.create,

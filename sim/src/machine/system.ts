@@ -137,6 +137,19 @@ export interface Sampling {
   beforeRestore(machine: SampledMachine): void;
 }
 
+/** @internal A class whose digest is that of its snapshot. */
+export interface HashedClass extends SampledMachine {
+  /** The size of the snapshot that was hashed last. */
+  readonly hashedBytes: number;
+}
+
+/** @internal Decides when classes without a digest are hashed, in a run with all checks. */
+export interface Spacing {
+  digestOf(machine: HashedClass): Digest;
+  beforeSnapshot(machine: HashedClass): void;
+  beforeRestore(machine: HashedClass): void;
+}
+
 /** @internal */
 export const NO_DIGEST: Digest = { hi: 0, lo: 0 };
 
@@ -153,6 +166,7 @@ export interface RunSetting {
   /** Whether no member has the earlier version. */
   readonly isUpgraded: () => boolean;
   readonly sampling?: Sampling | undefined;
+  readonly spacing?: () => Spacing | null;
   /** With tables: the root of the handlers' random values, and the latest date that is right. */
   readonly root: Root;
   readonly latestDate: () => number;

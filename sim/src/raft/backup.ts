@@ -12,6 +12,7 @@ import {
   type StateMachine,
 } from '../../../packages/replica/src/index.ts';
 import { closeMachine } from '../machine/checked-class.ts';
+import type { HashedClass } from '../machine/system.ts';
 import { FUTURE_LEVEL } from '../plan/settings.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
@@ -51,6 +52,7 @@ export class Backup {
   /** Delay until the operator reads the next piece. */
   readonly #pause: Micros;
   readonly #pieces: Uint8Array[] = [];
+  readonly #omittedDigests: boolean | undefined;
 
   constructor(world: World, member: SimMember, createMachine: () => StateMachine, pause: Micros) {
     this.#world = world;
@@ -58,6 +60,7 @@ export class Backup {
     this.#boots = member.boots;
     this.#createMachine = createMachine;
     this.#pause = pause;
+    this.#omittedDigests = world.spacedStates?.omitsDigests;
   }
 
   read(capture: Capture): void {
@@ -129,9 +132,13 @@ export class Backup {
 
     const machine = this.#createMachine();
     const { hi, lo } = restoreCopy({ snapshot, bytes }, machine).digest();
+    const { spacedStates } = this.#world;
+    const isComparable = spacedStates?.omitsDigests === this.#omittedDigests;
+    const isSound = !isComparable || hexOf(hi) + hexOf(lo) === stateDigest;
+    if (isSound) spacedStates?.compare('a restored backup', index, machine as HashedClass);
     closeMachine(machine);
     this.#end('complete');
-    if (hexOf(hi) + hexOf(lo) === stateDigest) {
+    if (isSound) {
       this.onEnd?.({ snapshot, bytes }, false);
       return;
     }

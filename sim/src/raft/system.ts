@@ -11,6 +11,7 @@ import { faultNamed } from '../faults/index.ts';
 import { checkedRunOf } from '../machine/checked-run.ts';
 import { CLASS_COUNTS } from '../machine/class-counts.ts';
 import { SampledStates } from '../machine/sampled-states.ts';
+import { SpacedStates } from '../machine/spaced-states.ts';
 import {
   type AnsweredQuery,
   type AppliedCommand,
@@ -86,6 +87,7 @@ export class RaftSystem implements System {
     const setting = {
       isUpgraded,
       sampling,
+      spacing: () => this.world.spacedStates,
       root: plan.root,
       latestDate,
       limits: plan.tables,
@@ -116,6 +118,17 @@ export class RaftSystem implements System {
     this.clients = new Clients(this.world, this.#subject);
     this.#nemesis = new Nemesis(this.world, this.clients, faultNamed);
     this.#rulebook = new Rulebook(this.world, rules && { only: rules });
+    // A state on disk has no digest while it is being replaced, and an archive needs every digest.
+    const isClass = own !== undefined && own.forRun === undefined;
+    if (isClass && rules === undefined && plan.state === undefined && !plan.archive) {
+      const { onFewerChecks } = options;
+      const onOmitting = (): void => {
+        // Those so far cannot be compared with later ones, which leave out the class.
+        this.#rulebook.ledger.digests.length = 0;
+        onFewerChecks!();
+      };
+      this.world.spacedStates = new SpacedStates(this.world, onFewerChecks && onOmitting);
+    }
     this.#archive = plan.archive
       ? new Archive(this.world, plan.archive, this.#nemesis, this.#rulebook.ledger)
       : null;
@@ -138,7 +151,8 @@ export class RaftSystem implements System {
       DisputeRules.of(this.world),
       overload,
     ];
-    const rules = [this.#rulebook, this.#states, this.#work, this.#archive, ...service].filter(
+    const states = this.#states ?? this.world.spacedStates;
+    const rules = [this.#rulebook, states, this.#work, this.#archive, ...service].filter(
       (one) => one !== null,
     );
     const steady = this.#steady === null ? [] : [this.#steady, this.#steady.health];

@@ -14,6 +14,7 @@ import type { DigestRange } from '../engine/result.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { raftWire } from '../engine/wire.ts';
 import { Atlas } from '../faults/atlas.ts';
+import type { SpacedStates } from '../machine/spaced-states.ts';
 import type { Observer, WorldView } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
@@ -34,6 +35,8 @@ export interface WorldOptions {
 export class World extends Engine<SimMember> implements WorldView {
   /** The rules that the run checks, unless it checks all. */
   rules: readonly string[] | undefined;
+  /** Compares the states of a user's class. Null if replicas always get its digest. */
+  spacedStates: SpacedStates | null = null;
   readonly atlas: Atlas;
   readonly roster: Roster;
   /** The latest configuration known to be committed anywhere. */
@@ -130,8 +133,11 @@ export class World extends Engine<SimMember> implements WorldView {
         continue;
       }
       const state = this.#stateOf(name, replica);
-      choices.mix(state.hi);
-      choices.mix(state.lo);
+      // Large states of a class are added when they are compared.
+      if (!this.spacedStates?.isLarge) {
+        choices.mix(state.hi);
+        choices.mix(state.lo);
+      }
       // The core's complete digest reads the whole log, and would take a third of the run. These
       // values distinguish most states, and the end of the run adds the rest.
       choices.mix(raft.currentTerm);

@@ -36,7 +36,7 @@ import { type KnownFinding, knownEntryOf } from '../violations/identity.ts';
 import { Violation } from '../violations/violation.ts';
 import { runBareSeries } from './bare-series.ts';
 import { stopInDebugger } from './breakpoint.ts';
-import { runSampled } from './sampled.ts';
+import { runSampled, runSpaced } from './sampled.ts';
 import { searchBySteps } from './search-by-steps.ts';
 import { type Own, subjectOfPlan, whyUnfit } from './subject.ts';
 
@@ -112,12 +112,12 @@ function runAs(chosen: RunKind, plan: Plan, options: RunOptions): RunResult {
   const { own, ...playOptions } = options;
   switch (chosen.kind) {
     case 'cluster':
-      return execute(plan, options);
     case 'sampled cluster': {
       // Debug only the first execution. A failed run is executed again, and would log everything
       // twice.
       let { debugging = {} } = options;
-      return runSampled(plan, options, (one, given) => {
+      const runChecked = chosen.kind === 'cluster' ? runSpaced : runSampled;
+      return runChecked(plan, options, (one, given) => {
         const result = execute(one, { ...given, debugging });
         debugging = {};
         return result;

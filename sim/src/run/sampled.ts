@@ -1,12 +1,15 @@
 /**
- * A plan with sampled checks. If it fails, it runs again with every check. That run has the same
- * events, and stops at the first one that is wrong, so its result is the one that counts.
+ * Runs that leave out some checks. If one fails, it runs again with every check. That run has the
+ * same events, and stops at the first one that is wrong, so its result is the one that counts.
  */
 
 import type { PlayOptions, RunResult } from '../engine/result.ts';
 import type { Plan } from '../plan/plan.ts';
 
-type Options = PlayOptions & { readonly own?: object | undefined };
+type Options = PlayOptions & {
+  readonly own?: object | undefined;
+  readonly observersRestart?: boolean;
+};
 
 const NOT_REPEATED =
   'The same run passed when it was repeated with all checks on, so the failure depends on a variable outside of the machine, or on how often snapshot() or digest() is called';
@@ -48,8 +51,32 @@ export function runSampled<Given extends Options>(
   }
 
   const observed = isObserved && !isWatched ? execute(plan, options) : first;
-  if (stopAt !== undefined) return observed;
-  return first.sentence === null
-    ? first
-    : { ...first, sentence: `${first.sentence.replace(/\.$/, '')}. ${NOT_REPEATED}` };
+  return stopAt === undefined ? notRepeated(first) : observed;
+}
+
+/** A plan with all checks, in which large states of a class are hashed less often: `SpacedStates`. */
+export function runSpaced<Given extends Options>(
+  plan: Plan,
+  options: Given,
+  execute: (plan: Plan, options: Given) => RunResult,
+): RunResult {
+  const { own, observers, earlyObservers, observersRestart, stopAt, record, debugging } = options;
+  const isObserved = (observers ?? earlyObservers) !== undefined && observersRestart !== true;
+  const isInspected = (stopAt ?? record?.digests ?? debugging?.breakAt) !== undefined;
+  if (own === undefined || isObserved || isInspected) return execute(plan, options);
+
+  let hadFewerChecks = false;
+  const onFewerChecks = (): void => {
+    hadFewerChecks = true;
+  };
+  const first = execute(plan, { ...options, onFewerChecks });
+  if (!hadFewerChecks || (!hasFailed(first) && first.known === undefined)) return first;
+  const second = execute(plan, options);
+  return hasFailed(second) || !hasFailed(first) ? second : notRepeated(first);
+}
+
+function notRepeated(result: RunResult): RunResult {
+  const { sentence } = result;
+  if (sentence === null) return result;
+  return { ...result, sentence: `${sentence.replace(/\.$/, '')}. ${NOT_REPEATED}` };
 }

@@ -51,7 +51,7 @@ export function checkLargeSnapshot(system: UserSystem): number {
 }
 
 function outcomeOf(system: UserSystem): Outcome {
-  const classes = withContractChecks(system.machine, undefined, new HostUses());
+  const classes = withContractChecks(system.machine, new HostUses());
   let chunks = 0;
   try {
     const test = new LargeSnapshot(system, classes.create);

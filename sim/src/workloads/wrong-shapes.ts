@@ -66,7 +66,7 @@ function errorOfNewInstance(
   create: UserSystem['machine'],
   commands: readonly unknown[],
 ): BrokenMachine | null {
-  const classes = withContractChecks(create, undefined, new HostUses());
+  const classes = withContractChecks(create, new HostUses());
   try {
     applyAccepted(classes.create(), commands);
     return null;

@@ -138,8 +138,8 @@ export const BLINDINGS: readonly Blinding[] = [
     also: [
       {
         file: 'sim/src/raft/backup.ts',
-        find: 'if (hexOf(hi) + hexOf(lo) === stateDigest) {',
-        replace: 'if (hexOf(hi) + hexOf(lo) === stateDigest || hi >= 0) {',
+        find: 'hexOf(hi) + hexOf(lo) === stateDigest;',
+        replace: 'hexOf(hi) + hexOf(lo) === stateDigest || hi >= 0;',
       },
     ],
     golden: swarm('M16', 'S19'),
