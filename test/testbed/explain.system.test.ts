@@ -110,11 +110,11 @@ describe('a planted bug', () => {
       Events that led to it:
       event  t (s)  what happened
       #3     0.001  n2 campaigns in term 1 (the election timeout elapsed)
-      #4     0.002  n2 Persisted seq=1
+      #4     0.002  what n2 wrote is durable
       #5     0.003  n2->n3 RequestVote#0 term=1 last=0@0
-      #6     0.004  n3 Persisted seq=1
+      #6     0.004  what n3 wrote is durable
       #7     0.005  n1 votes for n2 in term 1
-      #8     0.006  n1 Persisted seq=1
+      #8     0.006  what n1 wrote is durable
       #9     0.007  the vote of n3 reaches n2: 2 votes in term 1, its own included; n2 becomes leader of
                     term 1; n2 begins to write 1@1, not durable yet when the rule is broken
       #10    0.008  here the rule is broken: n2 sends 1@1 to n1; n1 begins to write 1@1, not durable yet

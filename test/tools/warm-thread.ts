@@ -7,9 +7,9 @@
  * learned, so a file that tests secrets, or the threads themselves, must not share one.
  */
 import { afterAll, beforeAll } from 'vitest';
+import { loadsOtherModules } from '../../packages/support/src/index.ts';
 import { simulatorThread } from '../../packages/testbed/src/campaign/task-thread.ts';
 import { Threads } from '../../packages/testbed/src/campaign/threads.ts';
-import { loadsOtherModules } from '../../packages/testbed/src/config/global-state.ts';
 
 /** An errand without work. A thread whose globals have changed refuses it, like any other. */
 const NOTHING = {

@@ -26,6 +26,7 @@ export { importCached } from './import-cached.ts';
 export { TOP, version } from './installation.ts';
 export { importBundle } from './link-bundle.ts';
 export { observeReads } from './observe-reads.ts';
+export { loadsOtherModules } from './other-modules.ts';
 export { ownCode } from './own-code.ts';
 export { type FoundManager, foldersUp, isRepository, packageManager } from './package-manager.ts';
 export { preload } from './preload.ts';

@@ -5,8 +5,8 @@
 import { setImmediate } from 'node:timers/promises';
 import { workerData } from 'node:worker_threads';
 import type { UserSystem } from '../../../../sim/src/index.ts';
-import { preload, UsageError } from '../../../support/src/index.ts';
-import { globalState, loadsOtherModules } from '../config/global-state.ts';
+import { loadsOtherModules, preload, UsageError } from '../../../support/src/index.ts';
+import { globalState } from '../config/global-state.ts';
 import type { Errand, Reply } from '../errands/errands.ts';
 import type { UnitRunner } from './runner.ts';
 import type { CampaignTask, ParsedWork, WorkerData } from './task.ts';

@@ -4,8 +4,9 @@
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import type { ShrinkProgress } from '../../../../sim/src/index.ts';
+import { loadsOtherModules } from '../../../support/src/index.ts';
 import { systemOf } from '../config/define.ts';
-import { globalState, loadsOtherModules } from '../config/global-state.ts';
+import { globalState } from '../config/global-state.ts';
 import { runBundle } from '../config/load.ts';
 import { inOwnTask } from '../machine/checks/promises.ts';
 import { findSmallest, samplesFor } from './shrink-run.ts';

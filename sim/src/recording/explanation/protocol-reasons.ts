@@ -16,6 +16,7 @@ import type {
 import { failingOperations, relevantOperations } from '../subject/operations.ts';
 import { EventReasons } from './event-reasons.ts';
 import { combined, decisive, major, minor, normal, type Reason, Weight } from './reason.ts';
+import { ownInputOf } from './scheduled.ts';
 
 /** A type with this many messages is sent periodically, not for single operations. */
 const PERIODIC = 30;
@@ -172,17 +173,10 @@ export class ProtocolReasons extends EventReasons {
   }
 }
 
-/** Null for a fault, and for the start with which every run begins. */
-function inputOf(
-  { kind, where, causes }: RecordedEvent,
-  received?: RecordedMessage,
-): string | null {
-  if (received !== undefined)
-    return `${received.to} receives ${received.type} from ${received.from}`;
-  if (kind === 'Tick') return `the deadline of ${where} passes`;
-  if (kind === 'Persisted') return `what ${where} wrote is durable`;
-  return kind === 'Boot' && causes.length > 0 ? `${where} starts from its disk` : null;
-}
+const inputOf = (event: RecordedEvent, received?: RecordedMessage): string | null =>
+  received === undefined
+    ? ownInputOf(event)
+    : `${received.to} receives ${received.type} from ${received.from}`;
 
 const WRITE_OUTCOMES = {
   durable: '',

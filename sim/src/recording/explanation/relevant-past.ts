@@ -17,7 +17,7 @@ import type { EventReasons } from './event-reasons.ts';
 import { ProtocolReasons } from './protocol-reasons.ts';
 import { RaftReasons } from './raft-reasons.ts';
 import { decisive, minor, type Reason } from './reason.ts';
-import { isOfAStep, scheduledEvents, silentStepsAfter } from './scheduled.ts';
+import { isOfAStep, ownInputOf, scheduledEvents, silentStepsAfter } from './scheduled.ts';
 import { StoreReasons } from './store-reasons.ts';
 
 export interface RelevantStep {
@@ -129,7 +129,7 @@ function causesOf(
   const steps = folded(found, reasons, scheduled).set(violation, decisive(end));
   const others = recording.events
     .filter((event) => scheduled.has(event.number) && isOfAStep(event))
-    .map(({ number, what }) => [number, minor(what.trimEnd())] as const);
+    .map((event) => [event.number, minor(ownInputOf(event) ?? event.what.trimEnd())] as const);
   const context = contextOf(recording, [...steps.keys(), ...scheduled]);
   return new Map([...others, ...context, ...steps]);
 }

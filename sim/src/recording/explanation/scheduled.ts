@@ -18,3 +18,10 @@ export function scheduledEvents({ header, events }: Recording): readonly Recorde
 /** Every run begins with the start of each member, which needs no step. */
 export const isOfAStep = (event: RecordedEvent): boolean =>
   event.kind !== 'Boot' || event.causes.length > 0 || silentStepsAfter(event).length > 0;
+
+/** Describes a deadline, a completed write or a restart. Null for any other event. */
+export function ownInputOf({ kind, where, causes }: RecordedEvent): string | null {
+  if (kind === 'Tick') return `the deadline of ${where} passes`;
+  if (kind === 'Persisted') return `what ${where} wrote is durable`;
+  return kind === 'Boot' && causes.length > 0 ? `${where} starts from its disk` : null;
+}
