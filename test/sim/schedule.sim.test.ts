@@ -164,6 +164,17 @@ describe('a played schedule', () => {
     expect(trace?.join('\n')).toMatch(/n2 Campaign at=5000$/m);
   });
 
+  test('after heal, no key is read back that was also written with a ttl', () => {
+    const puts = ['c0#1 put k1 at n1', 'c0#2 put k1 for 300ms at n1'];
+    const schedule = [
+      'tick n1',
+      ...Array(3).fill('persisted n1'),
+      ...puts.flatMap((put) => [put, 'persisted n1']),
+      'heal',
+    ];
+    expect(run(planOf(schedule, { voters: 1 }))).toMatchObject({ verdict: 'pass', sentence: null });
+  });
+
   test('must recover only after heal, which also ends the pending writes and requests', () => {
     const steps = [...ELECTION, 'c0#1 put k0 at n1', 'crash n2', 'crash n3'];
     const [before, after] = [run(planOf(steps)), run(planOf([...steps, 'heal']))];

@@ -45,6 +45,14 @@ describe('with a planted bug', () => {
     expect(run(found).verdict).toBe('pass');
   });
 
+  test('with liveness: false, no recovery is asked for', () => {
+    const checksOf = (liveness) => {
+      const scenario = defineScenario({ name: 'steps', search: 'steps', liveness });
+      return run(scenarioToPlan(scenario, '1')).rules.L1 ?? 0;
+    };
+    expect([checksOf(true) > 0, checksOf(false)]).toEqual([true, 0]);
+  });
+
   test('a failure to recover shrinks to fewer steps, which end with heal', () => {
     const { plan, result } = find(BUGS.find(({ id }) => id === 'WINDOW'));
     // Without `search`, no further seeds are tried for the regression test.

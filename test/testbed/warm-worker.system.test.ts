@@ -66,6 +66,7 @@ async function node(words: string[], config = configWith('{}', 1)) {
     node_modules: { link: path.join(ROOT, 'node_modules') },
     'seedraft.config.js': config,
     'empty.cjs': '',
+    'plain.cjs': 'module.exports = Math.max();',
     'node.cjs': "require('path');",
     'named.cjs': 'if (globalThis.never) require(globalThis.never);',
     'spy.cjs': SPY,
@@ -89,7 +90,11 @@ test('one worker finds, saves and explains a failure, and formats it for the ter
 });
 
 test.each([
-  ['a comment that looks like an import', "/* @license import('x') */", false],
+  [
+    'plain CommonJS, and a comment like an import',
+    "/*! import('x') */ import './plain.cjs';",
+    false,
+  ],
   ["CommonJS that requires Node's modules", "import './node.cjs';", false],
   ['a module that is named at run time', 'globalThis.never && import(globalThis.never);', true],
   ['CommonJS that names one', "import './named.cjs';", true],

@@ -15,7 +15,7 @@ export function loadsOtherModules({ module }: Pick<Bundle, 'module'>): boolean {
   const requires = code
     .replace(BUNDLERS_REQUIRE, '')
     .replaceAll(/\b__require\("([^"]+)"\)/g, (call, name: string) => (isBuiltin(name) ? '' : call));
-  if (/\bcreateRequire\b|\b__require\b(?! = )/.test(requires)) return true;
+  if (/\bcreateRequire\b|(?<!function )\b__require\b(?! = )/.test(requires)) return true;
   // A comment or a string may look like a call, as one in zod does.
   return /\bimport\s*\(/.test(code) && parse(code)[0].some(loadsUserModule);
 }

@@ -67,13 +67,15 @@ export function searchBySteps(
   // Use the full seed text, so that variations of one seed (`17+vary402`) search differently.
   const stream = new Randomness(expandSeed(plan.seed)).stream('search');
   const shared = own && { may: permissionsOf(own), setup: setupOf(own), stream, play };
+  // With some timeouts no leader can last, so recovery cannot be demanded.
+  const canRecover = !own && plan.liveness && healedLimitsForAll(everySetting(one)) !== null;
   const passed: RunResult[] = [];
   let last: ShortRun | null;
   let eventsLeft = own ? EVENTS[own.workload ? 'withClients' : 'without'] : CLUSTER.events;
   do {
     last = shared
       ? shortRun(one, own, options, shared)
-      : shortClusterRun(one, options, { stream, play, isFirst: passed.length === 0 });
+      : shortClusterRun(one, options, { stream, play, canRecover, isFirst: passed.length === 0 });
     if (last === null)
       return `${NOT_SEARCHED} an operation has an input that is not JSON, or a space in its name`;
     eventsLeft -= last.result.events;
@@ -123,11 +125,14 @@ interface ShortRun {
 function shortClusterRun(
   plan: Plan,
   { rules, machine }: PlayOptions,
-  { stream, play, isFirst }: { stream: Stream; play: Play; isFirst: boolean },
+  {
+    stream,
+    play,
+    canRecover,
+    isFirst,
+  }: { stream: Stream; play: Play; canRecover: boolean; isFirst: boolean },
 ): ShortRun {
   const draw = new StreamDraw(stream);
-  // With some timeouts no leader can last, so recovery cannot be demanded.
-  const canRecover = healedLimitsForAll(everySetting(plan)) !== null;
   let system: StepsSystem | undefined;
   const choose = (): void => {
     const target = new ClusterTarget(system!, draw);

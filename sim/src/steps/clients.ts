@@ -119,6 +119,13 @@ export class ScheduleClients extends Clients {
     network.sendRequest(client, id, submission);
   }
 
+  /** The model does not know what a key holds once it was written with a ttl. */
+  override writtenKeys(): readonly string[] {
+    const expiring = this.operations.filter(({ f }) => f === 'expire');
+    const keys = new Set(expiring.map(({ input }) => (input as { key: string }).key));
+    return super.writtenKeys().filter((key) => !keys.has(key));
+  }
+
   override answered(index: number, submitted: Submitted): void {
     if (this.#sent.has(submitted.submission)) this.#noteAnswer(submitted);
     else super.answered(index, submitted);

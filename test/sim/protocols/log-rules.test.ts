@@ -287,6 +287,11 @@ test('each rule has such a case, and its row in the manual', () => {
 test.each([
   ['a commit', COMMITTED],
   [
+    'voters that change while the write of a commit is pending',
+    [...PENDING, ...Array(2).fill(['n1', { voters: ['n1', 'n3'], disk: { log: '' } }]), ['n1', {}]],
+    { options: { without: ['voters-in-use'] } },
+  ],
+  [
     'a commit that counts a pending write of its own, while nothing is sent',
     [...PENDING, ['n1', {}], ['n2', { commit: 1 }]],
   ],

@@ -26,6 +26,8 @@ interface Count {
 class Durability implements Hooks {
   readonly #cluster: Cluster;
   readonly #counts = new Map<Commit, Count>();
+  /** The voters among which a premature commit was counted. */
+  readonly #premature = new Map<Entry, Voters>();
   /** Of members without a disk: their descriptions before each loss of memory. */
   readonly #forgotten = new Map<TrackedMember, LogMember[]>();
   /** By member: the next old commit to check again. */
@@ -44,12 +46,15 @@ class Durability implements Hooks {
     this.#readDisksAt(member);
     if (this.#holds(member, { entry })) return false;
     const holders = this.#namesOf((one) => this.#holds(one, { entry }));
-    const { voters } = member.now;
-    return !isQuorum(voters, holders) && isQuorum(voters, [...holders, member.name]);
+    const all = this.#votersOf(member, entry);
+    if (all.some((voters) => isQuorum(voters, holders))) return false;
+    const waiting = all.find((voters) => isQuorum(voters, [...holders, member.name]));
+    if (waiting !== undefined) this.#premature.set(entry, waiting);
+    return waiting !== undefined;
   }
 
   onFirstCommit(member: Running, commit: Commit): Finding {
-    const { name, now, before } = member;
+    const { name, now } = member;
     // Members may begin with the same committed entries, and the others have not started yet.
     if (member.isNew) return NOTHING_TO_CHECK;
     this.#readDisksAt(member);
@@ -59,8 +64,7 @@ class Durability implements Hooks {
         this.#holds(one, commit) ||
         (this.#forgotten.get(one) ?? []).some((old) => holds(old, old, commit.entry)),
     );
-    // The step that commits may also change the voters.
-    const voters = [now.voters, before?.voters].find((one) => isQuorum(one, holders));
+    const voters = this.#votersOf(member, commit.entry).find((one) => isQuorum(one, holders));
     this.#counts.set(commit, { holders, voters: voters ?? now.voters });
     if (voters !== undefined) return undefined;
     return atIndex(
@@ -112,6 +116,11 @@ class Durability implements Hooks {
       );
     }
     return commits.length > 0 ? undefined : NOTHING_TO_CHECK;
+  }
+
+  /** The voters may change in the step that commits, and while the commit is premature. */
+  #votersOf({ now, before }: Running, entry: Entry): Voters[] {
+    return [now.voters, before?.voters, this.#premature.get(entry)].filter((one) => !!one);
   }
 
   #readDisksAt({ name, steps }: TrackedMember): void {

@@ -77,12 +77,13 @@ export class EventNotes implements Observer {
 
   // --- operations
 
-  onInvoke(operation: AnyOperation, event: EventNumber = this.moment.event): void {
+  onInvoke(operation: AnyOperation): void {
+    const { event } = this.moment;
     const line = clipped(lineOf(operation), MAX_LINE);
     const { id } = operation;
     const client = clientOf(operation);
     const asked = `${client} asks${line.slice(client.length)}`;
-    if (event === this.moment.event) this.input(asked);
+    this.input(asked);
     this.at(event).push({ type: 'invoke', member: null, line: `${line} invoked`, operation: id });
 
     const open = { returned: null, completedAt: null, member: '' };
