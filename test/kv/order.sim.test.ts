@@ -54,7 +54,7 @@ describe('the order of keys', () => {
     );
   });
 
-  test('the first page ranks each key about twice, and the next one few, whether the keys came in order or not', () => {
+  test('the first page ranks each key about once, and the next one few, whether the keys came in order or not', () => {
     for (const step of [1, 7919]) {
       let ranked = 0;
       const all = Array.from({ length: 20_000 }, (_, n) => String((n * step) % 20_000));
@@ -64,7 +64,7 @@ describe('the order of keys', () => {
       }, all);
       expect(ranked).toBe(0);
       order.from(12_340, '').next();
-      expect(ranked).toBeLessThan(2.5 * all.length);
+      expect(ranked).toBeLessThan(1.5 * all.length);
       ranked = 0;
       const [first, second] = order.from(12_345, '');
       expect([first, second]).toEqual(['12345', '12346']);

@@ -44,17 +44,20 @@ export class ExpiryQueue {
     namespace.expiring = null;
   }
 
-  /** Takes out and yields the entries of a namespace that are due, in no order. Read it to its end. */
-  *sweep(namespace: Namespace, time: number): Iterable<MemoryEntry> {
+  /** Takes out and returns the entries of a namespace that are due, whatever their order in time. */
+  sweep(namespace: Namespace, time: number): MemoryEntry[] {
     this.drop(namespace);
+    const due: MemoryEntry[] = [];
     for (const entry of namespace.entries.values()) {
       if (entry.expires === NEVER) continue;
       if (entry.expires > time) this.add(entry);
       else {
         entry.heapIndex = SWEPT;
-        yield entry;
+        due.push(entry);
       }
     }
+    // A Map finds its newest keys fastest.
+    return due.reverse();
   }
 
   /** Whether the queue holds exactly these entries, and none before its first deadline. */

@@ -2,7 +2,7 @@
  * A set of keys that can be read in order from any point: by a rank, such as a hash, and then by
  * UTF-16 units. The keys are in buckets, each for one range of that order. A bucket is split and
  * sorted only when it is read, as in a quicksort that skips the parts which nobody needs. So the
- * first page costs about two comparisons for each key, and later ones ever fewer. Removed keys leave
+ * first page costs about one pass over the keys, and later ones ever less. Removed keys leave
  * their bucket several at a time, since finding one key in a bucket costs nearly as much as finding
  * them all.
  */
@@ -12,6 +12,8 @@ import { hashOfKey } from './table.ts';
 /** A larger bucket is split before it is read. A smaller one joins its neighbour. */
 const MAX_KEYS = 256;
 const MIN_KEYS = 32;
+/** A split makes at most this many buckets. More would make the first page dearer. */
+const MAX_PARTS = 64;
 /** The share of a bucket's keys that may be removed ones, whose memory is not counted. */
 const MAX_REMOVED_SHARE = 1 / 8;
 /** Makes a hash a signed 32-bit integer, which V8 handles without a box. */
@@ -85,13 +87,8 @@ export class KeyOrder {
     );
   }
 
-  /** The last bucket that does not start after this rank and key. */
   #indexOf(rank: number, key: string): number {
-    const buckets = this.#buckets;
-    return firstFrom(buckets.length - 1, (at) => {
-      const next = buckets[at + 1]!;
-      return !isBefore(rank, key, next.rank, next.key);
-    });
+    return indexIn(this.#buckets, rank, key);
   }
 
   /** The position of the first of these sorted keys that is not before this rank and key. */
@@ -114,7 +111,7 @@ export class KeyOrder {
       .sort((a, b) => a.rank - b.rank || (a.key < b.key ? -1 : 1));
   }
 
-  /** Splits a bucket at the median of a sample. Returns false if it is small enough. */
+  /** Splits a bucket at evenly spaced keys of a sample. Returns false if it is small enough. */
   #splitIfLarge(at: number): boolean {
     const bucket = this.#buckets[at]!;
     const keys = purge(bucket);
@@ -122,13 +119,16 @@ export class KeyOrder {
     const { isSorted } = bucket;
     const length = Math.floor(Math.sqrt(keys.length));
     const samples = Array.from({ length }, (_, sample) => keys[sample * length]!);
-    const { rank, key } = this.#ranked(samples)[length >> 1]!;
-    const lower: string[] = [];
-    const upper: string[] = [];
-    for (const one of keys) (isBefore(this.#rankOf(one), one, rank, key) ? lower : upper).push(one);
+    const ranked = this.#ranked(samples);
+    const count = Math.min(Math.ceil((2 * keys.length) / MAX_KEYS), MAX_PARTS);
+    const parts = Array.from({ length: count }, (_, part): Bucket => {
+      const { rank, key } = part === 0 ? bucket : ranked[Math.floor((part * length) / count)]!;
+      return { rank, key, keys: [], removed: null, isSorted };
+    });
+    for (const key of keys) parts[indexIn(parts, this.#rankOf(key), key)]!.keys.push(key);
     // A copy has no spare capacity.
-    bucket.keys = lower.slice();
-    this.#buckets.splice(at + 1, 0, { rank, key, keys: upper.slice(), removed: null, isSorted });
+    for (const part of parts) part.keys = part.keys.slice();
+    this.#buckets.splice(at, 1, ...parts);
     return true;
   }
 
@@ -149,6 +149,14 @@ export const RANKS = {
 export type OrderName = keyof typeof RANKS;
 
 export const rankOfHash = (hash: number): number => (hash - HASH_OFFSET) | 0;
+
+/** The last bucket that does not start after this rank and key. */
+function indexIn(buckets: readonly Bucket[], rank: number, key: string): number {
+  return firstFrom(buckets.length - 1, (at) => {
+    const next = buckets[at + 1]!;
+    return !isBefore(rank, key, next.rank, next.key);
+  });
+}
 
 /** The keys of a bucket without the removed ones, in the same order. */
 function keysOf({ keys, removed }: Bucket): string[] {
