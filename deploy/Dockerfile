@@ -28,9 +28,8 @@ RUN mkdir /data && chown node:node /data
 USER node
 VOLUME /data
 EXPOSE 7400 7401 7402
-# A member's objects live either long or very briefly, so a small young generation saves memory at
-# no cost in speed (docs/operating/deployment.md, Memory).
-ENV NODE_OPTIONS=--max-semi-space-size=4
+# A small young generation and few arenas of malloc save memory (docs/operating/deployment.md, Memory).
+ENV NODE_OPTIONS=--max-semi-space-size=4 MALLOC_ARENA_MAX=2
 ENV SEEDRAFT_DATA=/data SEEDRAFT_LOG_FORMAT=json
 HEALTHCHECK --interval=5s --timeout=2s --start-period=10s \
   CMD ["node", "-e", "fetch('http://127.0.0.1:7402/healthz').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]

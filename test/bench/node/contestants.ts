@@ -69,8 +69,8 @@ export function firstMembers(
 }
 
 /**
- * The command that a user starts, as deploy/ starts it (a nursery of 4 MB), with default
- * durability. It listens on `port` and the next one.
+ * The command that a user starts, as deploy/ starts it (a nursery of 4 MB, two arenas of
+ * malloc), with default durability. It listens on `port` and the next one.
  */
 export function member(
   home: string,
@@ -98,7 +98,7 @@ export function member(
     'warn',
     ...flags,
   );
-  return new MeasuredProcess(client, command, home);
+  return new MeasuredProcess(client, { ...command, env: { MALLOC_ARENA_MAX: '2' } }, home);
 }
 
 /**

@@ -41,6 +41,8 @@ export interface ProcessMemberOptions {
 
 /** A small young generation, as in deploy/: a member's data lives either long or very briefly. */
 const SMALL_YOUNG_GENERATION = '--max-semi-space-size=4';
+/** As in deploy/: each further arena of malloc keeps freed memory of its own. */
+const FEW_ARENAS = { MALLOC_ARENA_MAX: '2' };
 
 export class ProcessMember {
   readonly #child: ChildProcess;
@@ -68,7 +70,7 @@ export class ProcessMember {
         detached: true,
         windowsHide: true,
         stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-        env: { ...process.env, ...environment },
+        env: { ...FEW_ARENAS, ...process.env, ...environment },
       },
     );
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
