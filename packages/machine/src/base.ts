@@ -129,11 +129,21 @@ function withGuard(run: Run, check: Check): Run {
       throw new TypeError(
         "a guard must return reject('CODE'), true, or a plain object for the context",
       );
-    // A spread would read `time`, and a live query that has read it runs again every second.
-    const properties = {
-      ...Object.getOwnPropertyDescriptors(context),
-      ...Object.getOwnPropertyDescriptors(added),
-    };
-    return run(state, input, Object.defineProperties({}, properties));
+    return run(state, input, merged(context, added as object));
   };
+}
+
+/** A spread would read `time`, and a live query that has read it runs again every second. */
+function merged(context: object, added: object): object {
+  const both: Record<PropertyKey, unknown> = {};
+  for (const key of [...Reflect.ownKeys(context), ...Reflect.ownKeys(added)]) {
+    const property = Object.getOwnPropertyDescriptor(
+      Object.hasOwn(added, key) ? added : context,
+      key,
+    )!;
+    // An assignment is several times quicker.
+    if (property.writable && property.enumerable && key !== '__proto__') both[key] = property.value;
+    else Object.defineProperty(both, key, property);
+  }
+  return both;
 }

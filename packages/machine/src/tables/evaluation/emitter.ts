@@ -73,8 +73,12 @@ export class Emitter {
     const emit: Record<string, (input: unknown) => void> = {};
     const cancel: Record<string, Cancel> = {};
     for (const [name, effect] of spec.effects) {
-      emit[name] = (given) => this.#emit(name, effect, given);
-      cancel[name] = (key, { limit = Infinity } = {}) => this.#cancel(name, effect, key, limit);
+      // Assigned directly, these would be allocated in the old generation, and keep the transaction.
+      const emitOne = (given: unknown): void => this.#emit(name, effect, given);
+      const cancelSome: Cancel = (key, { limit = Infinity } = {}) =>
+        this.#cancel(name, effect, key, limit);
+      emit[name] = emitOne;
+      cancel[name] = cancelSome;
     }
     this.emit = emit;
     this.cancel = cancel;

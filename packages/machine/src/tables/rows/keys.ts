@@ -109,7 +109,10 @@ export function endOfKey(text: string, at: number): number {
 export function decodeKey(text: string, at = 0): Key {
   if (text[at] === NUMBER) return decodeNumber(text, at + 1);
   const last = endOfKey(text, at) - 1;
-  if (text[at] === STRING) return text.slice(at + 1, last).replace(ESCAPED, unescaped);
+  if (text[at] === STRING) {
+    const key = text.slice(at + 1, last);
+    return HAS_UNSAFE.test(key) ? key.replace(ESCAPED, unescaped) : key;
+  }
   const parts: KeyPart[] = [];
   for (let next = at + 1; next < last; next = endOfKey(text, next)) {
     parts.push(decodeKey(text, next) as KeyPart);

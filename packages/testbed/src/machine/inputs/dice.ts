@@ -54,7 +54,7 @@ export class Dice {
   isOdd = false;
   /** Set only while a schema is prepared. */
   branches: BranchSearch | null = null;
-  readonly below: Below;
+  readonly below: Below = (limit) => this.#draw.integer(0, limit - 1);
   readonly #draw: Draw;
   readonly #sources: Sources;
   #row: readonly Known[] | null = null;
@@ -64,7 +64,6 @@ export class Dice {
   constructor(draw: Draw, sources: Sources = {}) {
     this.#draw = draw;
     this.#sources = sources;
-    this.below = (limit) => draw.integer(0, limit - 1);
   }
 
   /** Usually picks one of the pool's first four values, and sometimes a known, odd or rare one. */

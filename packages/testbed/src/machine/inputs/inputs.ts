@@ -40,9 +40,7 @@ export function inputsOf(
   { input: schema, examples }: Pick<Operation, 'input' | 'examples'>,
 ): Inputs {
   if (examples !== undefined) {
-    for (const [at, example] of examples.entries()) {
-      assertValid(`${path}.examples[${at}]`, schema, example);
-    }
+    assertValid(schema, examples, (at) => `${path}.examples[${at}]`);
     return (draw) => examples[draw.integer(0, examples.length - 1)];
   }
   if (schema === undefined) return () => undefined;
@@ -53,7 +51,7 @@ export function inputsOf(
   const search = new BranchSearch();
   const unreached = searchBranches(search, schema, generate).map((one) => untested(path, one));
   const { rareInputs } = search;
-  for (const input of rareInputs) assertValid(`${path}.input`, schema, input);
+  assertValid(schema, rareInputs, () => `${path}.input`);
   const inputs: Inputs = (draw, sources) => {
     if (rareInputs.length > 0 && draw.integer(1, RARE_EVERY) === RARE_EVERY)
       return rareInputs[draw.integer(0, rareInputs.length - 1)];
@@ -141,7 +139,7 @@ function samplesOf(path: string, schema: Schema, generate: Generate): unknown[] 
 
   if (samples.length === 0)
     throw notDrawn(path, `its schema rejects every generated value (${refusal})`);
-  for (const sample of samples) assertValid(`${path}.input`, schema, sample);
+  assertValid(schema, samples, () => `${path}.input`);
   return samples;
 }
 
@@ -159,18 +157,27 @@ function attempt(schema: Schema, generate: Generate, dice: Dice): Attempt {
   }
 }
 
-function assertValid(path: string, schema: Schema | undefined, input: unknown): void {
-  const parsed = parseInput(schema, input);
-  if (!parsed.ok) throw new UsageError(`${path} is not valid: ${parsed.message}`);
-  try {
-    assertStorable(input, path);
-  } catch (thrown) {
-    throw new UsageError((thrown as Error).message);
+function assertValid(
+  schema: Schema | undefined,
+  inputs: readonly unknown[],
+  pathOf: (at: number) => string,
+): void {
+  if (inputs.length === 0) return;
+  for (const [at, input] of inputs.entries()) {
+    const parsed = parseInput(schema, input);
+    if (!parsed.ok) throw new UsageError(`${pathOf(at)} is not valid: ${parsed.message}`);
+    try {
+      assertStorable(input, pathOf(at));
+    } catch (thrown) {
+      throw new UsageError((thrown as Error).message);
+    }
   }
 
-  if (withoutAmbient(() => parseInput(schema, input), true).ok) return;
+  // Setting the traps costs more than parsing all inputs.
+  const at = withoutAmbient(() => inputs.findIndex((one) => !parseInput(schema, one).ok), true);
+  if (at < 0) return;
   throw new UsageError(
-    `${path}: the schema uses the clock or randomness for ${shown(input)}, so each member would get a different input. Let the caller set that value, or use the time in the context of the handler`,
+    `${pathOf(at)}: the schema uses the clock or randomness for ${shown(inputs[at])}, so each member would get a different input. Let the caller set that value, or use the time in the context of the handler`,
   );
 }
 

@@ -70,11 +70,12 @@ export function generatorOf(root: JsonSchema, generators: readonly Generate[] = 
 
   // Parts are compiled at their first use, since a schema may refer to itself.
   const lazy = (node: Node): Generate => {
+    let generate: Generate | undefined;
     return (dice, depth) => {
       if (dice.dive > 0 && depth >= dice.dive) [dice.dive, dice.dived] = [0, depth];
       if (dice.dive === 0 && depth > MAX_DEPTH + dice.dived) throw new DeadEnd();
-      if (!compiled.has(node)) compiled.set(node, compile(node));
-      return compiled.get(node)!(dice, depth);
+      generate ??= compiled.get(node) ?? compiled.getOrInsert(node, compile(node));
+      return generate(dice, depth);
     };
   };
 
@@ -228,27 +229,42 @@ function objectOf(node: JsonSchema, lazy: (node: Node) => Generate): Generate {
       .filter((name) => !required.includes(name) && !isNever(properties[name]!))
       .map((name) => [name, {}]),
   );
+  const fields = names.map((name) => ({
+    name,
+    isRequired: required.includes(name),
+    generate: lazy(properties[name] ?? others ?? true),
+  }));
 
   return (dice, depth) => {
     if (isRecord) return Object.fromEntries(entries(dice, depth) as [string, 0][]);
     const { branches } = dice;
-    const present = names.filter((name) => {
-      if (required.includes(name) || dice.dive > 0) return true;
+    const present = fields.filter(({ name, isRequired }) => {
+      if (isRequired || dice.dive > 0) return true;
       const isDrawn = depth < SHALLOW ? dice.below(2) === 1 : dice.fillsDeepPart();
       if (branches === null) return isDrawn;
       const branch = optional.get(name);
       return branch !== undefined && branches.hasKey(branch, name, isDrawn);
     });
-    const fields = present.map((name) => {
+    const object: Record<string, unknown> = {};
+    for (const { name, generate } of present) {
       dice.field = name;
-      const generate = (): unknown => lazy(properties[name] ?? others ?? true)(dice, depth + 1);
-      return [
-        name,
-        branches === null ? generate() : branches.within(`.${name}`, optional.get(name), generate),
-      ];
-    });
-    return Object.fromEntries(fields);
+      const drawn =
+        branches === null
+          ? generate(dice, depth + 1)
+          : branches.within(`.${name}`, optional.get(name), () => generate(dice, depth + 1));
+      setField(object, name, drawn);
+    }
+    return object;
   };
+}
+
+/** Like an assignment, which is quicker than `Object.fromEntries`, but also for an inherited key. */
+export function setField(object: Record<string, unknown>, key: string, value: unknown): void {
+  if (key !== '__proto__') object[key] = value;
+  else {
+    const field = { value, writable: true, enumerable: true, configurable: true };
+    Object.defineProperty(object, key, field);
+  }
 }
 
 function isReference(node: Node): node is { readonly $ref: string } {

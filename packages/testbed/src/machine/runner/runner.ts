@@ -67,6 +67,8 @@ const COST_OF_MODEL = 2;
 const REPEAT =
   'its run threw after it had reached the external system, and the leader ran it again';
 
+const operationOf = (task: Task, version: Version) => (): string => named(taskText(task), version);
+
 export class Runner {
   readonly session: Session;
   readonly rows: SortedRows;
@@ -317,7 +319,8 @@ export class Runner {
     const { session, version, time, dueAt } = this;
     const { seed } = this.last;
     let timerRuns = this.#timerRuns;
-    session.around = (task, run) => {
+    // Assigned directly, this would be allocated in the old generation, and keep all rows.
+    const around: Session['around'] = (task, run) => {
       const ordinal = task.kind === 'timer' ? ++timerRuns : 0;
       this.#isReadingDeadline = task.kind === 'deadline';
       const clocks = (): ClockReading => this.#readClocks(task);
@@ -325,6 +328,7 @@ export class Runner {
         version.around(task, [seed, ordinal], run, { clocks }),
       );
     };
+    session.around = around;
     const context = { time, changedIndexes: this.#changedIndexes };
     const entry = session.leader(version).evaluate(this.#view, commands, context, dueAt);
 
@@ -387,7 +391,7 @@ export class Runner {
   #checkWrites(task: Task, written: readonly Written[]): void {
     const { version } = this;
     const { invariants, repeats } = this.#checks;
-    this.#operation = () => named(taskText(task), version);
+    this.#operation = operationOf(task, version);
     this.#judge.noteWriter(version, task);
     const isOneOfMany =
       task.kind === 'migration' || (task.kind === 'timer' && this.#timerRuns > CHECKED_TIMER_RUNS);

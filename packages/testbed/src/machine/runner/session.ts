@@ -78,7 +78,7 @@ export class Session {
   /** Returns null if the invariant cannot have changed, since it reads no changed table. */
   rowsFor(invariant: string, rows: RowView, changed: ReadonlySet<string>): RowView | null {
     const known = this.#readTables.get(invariant);
-    if (known !== undefined && ![...changed].some((table) => known.has(table))) return null;
+    if (known?.isDisjointFrom(changed)) return null;
     const read = known ?? new Set();
     this.#readTables.set(invariant, read);
     let last = '\0';

@@ -2,20 +2,21 @@
  * The checkpoints of a search. For each coverage feature (see features.ts), the corpus keeps a
  * state that reached it in few steps.
  */
+import type { Feature } from './feature.ts';
 import type { Random } from './random.ts';
 
 interface Entry<State> {
   readonly state: State;
   readonly depth: number;
   /** The features for which this state is kept. */
-  readonly features: Set<Feature<State>>;
+  readonly features: Set<Kept<State>>;
   /** The number of operations spent so far on exploring from this state. */
   spent: number;
   /** The base weight for picking the state: its worth times the weight of its best feature. */
   weight: number;
 }
 
-interface Feature<State> {
+interface Kept<State> {
   readonly entry: Entry<State>;
   readonly weight: number;
   /** How often any step has reached it. */
@@ -36,10 +37,10 @@ const DEEP = 40;
 const RARE = 8;
 
 export class Corpus<State> {
-  readonly #byFeature = new Map<string, Feature<State>>();
+  readonly #byFeature = new Map<Feature, Kept<State>>();
   readonly #entries: Entry<State>[] = [];
   readonly #untried = { first: [] as State[], second: [] as State[] };
-  readonly #reached = new Map<string, number>();
+  readonly #reached = new Map<Feature, number>();
 
   get features(): number {
     return this.#byFeature.size;
@@ -50,7 +51,7 @@ export class Corpus<State> {
   }
 
   /** Reports that the current state has reached a feature after `depth` steps. */
-  reach(feature: string, weight: number, depth: number): void {
+  reach(feature: Feature, weight: number, depth: number): void {
     const known = this.#byFeature.get(feature);
     if (known !== undefined) known.count += 1;
     const isNew = depth < SHORTCUT * (known?.entry.depth ?? Infinity);

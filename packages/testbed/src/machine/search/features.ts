@@ -1,5 +1,5 @@
 /**
- * The coverage signal of the search, which needs no instrumented code. A feature is a string that
+ * The coverage signal of the search, which needs no instrumented code. A feature
  * describes what a transaction did, coarsely enough that only a limited number exist. A state that
  * produces a new feature is worth exploring further.
  */
@@ -32,26 +32,33 @@ const bucket = (count: number): number => (count < 5 ? count : 34 - Math.clz32(c
  */
 const WEIGHT = { limit: 4, state: 1, transition: 0.5, pair: 0.3, size: 0.15 };
 const MAX_COMPARED = 12;
+const [INSERT, UPDATE, DELETE] = [0, 1, 2];
 
-interface ColumnKind {
+/** A table's rows, or a field in them. */
+class ColumnKind {
   /** The column holds inputs or free text, so its values do not indicate progress. */
-  isFree: boolean;
-  readonly states: Set<string>;
+  isFree = false;
+  /** A handler has increased it by one, as it would a number of attempts. */
+  isCounter = false;
+  readonly states = new Set<string>();
+  readonly #fields = new Map<unknown, ColumnKind>();
+
+  field(name: unknown): ColumnKind {
+    return this.#fields.get(name) ?? this.#fields.getOrInsert(name, new ColumnKind());
+  }
 }
 
 export class Features {
   /** The largest number of rows that any table has had. */
   mostRows = 0;
-  readonly #columns = new Map<string, ColumnKind>();
-  readonly #add: (feature: string, weight: number) => void;
+  readonly #tables = new ColumnKind();
+  readonly #add: (parts: readonly unknown[], weight: number) => void;
   readonly #shapes = new Map<string, number>();
-  /** The columns that a handler has increased by one, such as a number of attempts. */
-  readonly #counters = new Set<string>();
   #free: readonly FreeValue[] = [];
   #time = 0;
   #handler = '';
 
-  constructor(add: (feature: string, weight: number) => void) {
+  constructor(add: (parts: readonly unknown[], weight: number) => void) {
     this.#add = add;
   }
 
@@ -64,53 +71,54 @@ export class Features {
   ): void {
     const { name: handler } = task;
     [this.#free, this.#time, this.#handler] = [free, task.time, handler];
-    const changes = new Set<string>();
+    const changes = new Set<number>();
     for (const [name, bytes] of outcome.writes) {
       const [before, after] = known.write(name, bytes, handler, actor) ?? [];
       const source = (before ?? after)?.source;
       if (source === undefined) continue;
-      changes.add(source.id + (after ? (before ? '=' : '+') : '-'));
+      changes.add(3 * source.id + (after ? (before ? UPDATE : INSERT) : DELETE));
       this.#observeRow(known, actor, before, after);
       if (outcome.writes.length <= 2 * MAX_COMPARED)
         this.#observePairs((after ?? before)!, after === undefined, known);
       if (before !== undefined) continue;
       const { length } = known.of(source);
       this.mostRows = Math.max(this.mostRows, length);
-      this.#add(`${source.id} has ${bucket(length)}`, length > 16 ? WEIGHT.pair : WEIGHT.size);
+      this.#add(['has', source, bucket(length)], length > 16 ? WEIGHT.pair : WEIGHT.size);
     }
-    if (changes.size > 0) this.#add(`variety ${known.variety}`, 2 * WEIGHT.state);
+    if (changes.size > 0) this.#add(['variety', known.variety], 2 * WEIGHT.state);
     const code = task.kind === 'command' || task.kind === 'query' ? answerOf(outcome)[1] : '';
     // A new kind of rejection often means that the state has reached a limit of the application.
-    if (code && task.kind === 'command') this.#add(`rejects ${code}`, WEIGHT.limit);
-    const outline = `${handler} ${code} ${[...changes].sort().join()}`;
+    if (code && task.kind === 'command') this.#add(['rejects', code], WEIGHT.limit);
+    const changed = [...changes].sort((one, other) => one - other);
     this.#add(
-      `${outline} writes ${bucket(outcome.writes.length)}`,
+      ['writes', handler, code, bucket(outcome.writes.length), ...changed],
       changes.size > 0 ? WEIGHT.transition : WEIGHT.size,
     );
-    if (changes.size > 0) this.#add(`${outline} reads ${bucket(outcome.rowsRead)}`, WEIGHT.size);
+    if (changes.size > 0)
+      this.#add(['reads', handler, code, bucket(outcome.rowsRead), ...changed], WEIGHT.size);
   }
 
   /** Reports which lookups of a step have found a row. */
   observeReads(trace: Trace): void {
     const code = rejectionOf(trace);
     const weight = hasWritten(trace.taken) ? WEIGHT.state : WEIGHT.pair;
-    this.#add(`${trace.handler} ${code} ${[...trace.reads.outcomes].sort()}`, weight);
+    this.#add(['finds', trace.handler, code, ...[...trace.reads.outcomes].sort()], weight);
   }
 
   #observeRow(known: Known, actor: unknown, before?: KnownRecord, after?: KnownRecord): void {
     if (after !== undefined) {
       const { id } = after.source;
-      const shape = `${id} ${isNested(after, known)} ${this.#shape(after.row, before?.row, `${id}`, 0)}`;
+      const shape = `${id} ${isNested(after, known)} ${this.#shape(after.row, before?.row, this.#tables.field(id), 0)}`;
       if (!this.#shapes.has(shape)) this.#shapes.set(shape, this.#shapes.size);
       after.shape = this.#shapes.get(shape)!;
-      this.#add(`${after.shape}`, WEIGHT.state);
+      this.#add(['shape', after.shape], WEIGHT.state);
     }
     if (before === undefined) return;
     const isOwn = actor !== undefined && before.values.includes(idOfCaller(actor));
-    const subject = `${this.#handler} ${before.source.id}`;
-    this.#add(`${subject} from ${before.shape}`, WEIGHT.transition);
+    const { source, handler, creator, shape } = before;
+    this.#add(['from', this.#handler, source, shape], WEIGHT.transition);
     this.#add(
-      `${subject} after ${before.handler} ${actor === before.creator} ${isOwn} ${after?.shape === before.shape}`,
+      ['after', this.#handler, source, handler, actor === creator, isOwn, after?.shape === shape],
       WEIGHT.transition,
     );
   }
@@ -119,44 +127,45 @@ export class Features {
    * Reports pairs of related rows, since most invariants relate two, such as a card and its board.
    */
   #observePairs(record: KnownRecord, isDeleted: boolean, known: Known): void {
-    const own = isDeleted ? `no ${record.source.id}` : record.shape;
+    // A deleted row has only its table, which gets a number that no shape has.
+    const own = isDeleted ? -2 - record.source.id : record.shape;
     const met = new Set<number>();
     const family: number[] = [];
-    for (const source of known.sources.all) {
-      const rows = source.kind === 'table' && source.name !== '' ? known.of(source) : [];
+    for (const source of known.sources.tables) {
+      if (source.name === '') continue;
+      const rows = known.of(source);
       for (let at = Math.max(0, rows.length - MAX_COMPARED); at < rows.length; at += 1) {
         const other = rows[at]!;
         if (other === record || !areRelated(record, other)) continue;
         if (source === record.source) family.push(other.shape);
         if (met.size === met.add(other.shape).size) continue;
         this.#add(
-          `${own} beside ${other.shape}`,
+          ['beside', own, other.shape],
           source === record.source ? WEIGHT.transition : WEIGHT.pair,
         );
       }
     }
     // The smallest group beyond a pair, such as a job with two children, is worth its own feature.
-    if (family.length === 2) this.#add(`group ${[own, ...family].sort().join()}`, WEIGHT.pair);
+    if (family.length === 2) this.#add(['group', ...[own, ...family].sort()], WEIGHT.pair);
   }
 
   /** Abstracts a value to its shape. Counters and lengths are reported as separate features. */
-  #shape(value: unknown, before: unknown, column: string, depth: number): string {
+  #shape(value: unknown, before: unknown, column: ColumnKind, depth: number): string {
     if (typeof value === 'string') return this.#stateIn(column, value, before);
     if (typeof value === 'number' || typeof value === 'bigint' || isDate(value)) {
       const number = Number(value);
       const isEdge = number > EARLIEST_DATE ? new Date(number).getUTCDate() > 28 : number > LARGE;
-      if (isEdge && value !== before)
-        this.#add(`${column} has an edge after ${this.#handler}`, WEIGHT.state);
+      if (isEdge && value !== before) this.#add(['edge', column, this.#handler], WEIGHT.state);
       if (number > EARLIEST_DATE) return number > this.#time ? 'future' : 'past';
       if (
         isLeaf(before) &&
         number - Number(before) === 1 &&
         !this.#free.some((free) => free.value === value || free.value === 1)
       )
-        this.#counters.add(column);
-      if (number > 1 && this.#counters.has(column))
+        column.isCounter = true;
+      if (number > 1 && column.isCounter)
         this.#add(
-          `${column} is ${bucket(number)} after ${number < 8 ? this.#handler : ''}`,
+          ['count', column, bucket(number), number < 8 ? this.#handler : ''],
           number < 8 ? WEIGHT.state : WEIGHT.size,
         );
       return `${Math.sign(number)}`;
@@ -171,7 +180,7 @@ export class Features {
         Record<string, unknown>,
       ];
       return keys
-        .map((key) => this.#shape(now[key], old[key], `${column}.${key}`, depth + 1))
+        .map((key) => this.#shape(now[key], old[key], column.field(key), depth + 1))
         .join();
     }
     const items = keys
@@ -182,17 +191,12 @@ export class Features {
     const shapes = new Set(
       items.slice(-4).map((item) => this.#shape(item, item, column, depth + 1)),
     );
-    this.#add(`${column} holds ${bucket(items.length)}`, WEIGHT.pair);
-    this.#add(`${column} mixes ${[...shapes].sort().slice(0, 2).join(' ')}`, WEIGHT.transition);
+    this.#add(['holds', column, bucket(items.length)], WEIGHT.pair);
+    this.#add(['mixes', column, ...[...shapes].sort().slice(0, 2)], WEIGHT.transition);
     return `[${Math.min(items.length, 2)}]`;
   }
 
-  #stateIn(column: string, text: string, before: unknown): string {
-    let kind = this.#columns.get(column);
-    if (kind === undefined) {
-      kind = { isFree: false, states: new Set() };
-      this.#columns.set(column, kind);
-    }
+  #stateIn(kind: ColumnKind, text: string, before: unknown): string {
     if (!kind.isFree && !kind.states.has(text) && text !== '') {
       const isInput = text !== before && this.#free.some(({ value }) => value === text);
       kind.isFree = isInput || !STATE_NAME.test(text) || kind.states.add(text).size > MAX_STATES;

@@ -27,6 +27,12 @@ export class Field {
   readonly lookups: (readonly Column[])[] = [];
   /** For each recent success without a lookup, the columns of the rows read that held the value. */
   readonly #matches: (readonly Column[])[] = [];
+  /** Whether the handler has looked the value up in any of the recent calls. */
+  isLookedUp = false;
+  /** The table in which the handler has last looked the value up. */
+  #table: Source | undefined;
+  /** The columns in which the value must occur without being a key, as the id of an order's line. */
+  innerColumns: readonly Column[] = [];
   readonly #sources: SourceList;
   readonly #stem: string;
   readonly #alike: Column[] = [];
@@ -60,10 +66,6 @@ export class Field {
     return (this.#isNamedLikeId || format === 'uuid') && !this.isLookedUp;
   }
 
-  get isLookedUp(): boolean {
-    return this.lookups.some(({ length }) => length > 0);
-  }
-
   /** Returns the newest keys of the table or index in which the handler first looks it up. */
   keysIn(known: Known): Leaf[] {
     const [column] = this.lookups.findLast(({ length }) => length > 0) ?? [];
@@ -73,13 +75,10 @@ export class Field {
 
   /** Returns the row whose whole key is this value, in a table in which the handler looks it up. */
   rowFor(value: Leaf, known: Known): KnownRecord | undefined {
-    const column = this.lookups
-      .findLast(({ length }) => length > 0)
-      ?.find(({ source }) => source.kind === 'table');
     return (
-      column &&
+      this.#table &&
       known
-        .of(column.source)
+        .of(this.#table)
         .findLast(({ values, fields }) => values[0] === value && fields[1] !== '#1')
     );
   }
@@ -89,12 +88,11 @@ export class Field {
     return this.#successes.missing > 0;
   }
 
-  /**
-   * The columns in which the value must occur without being a key, as the id of an order's line.
-   */
-  get innerColumns(): readonly Column[] {
-    const matched = this.#matches.filter(({ length }) => length > 0);
-    return matched.length >= 0.9 * this.#matches.length ? matched.flat() : [];
+  #addLookup(columns: readonly Column[]): void {
+    if (this.lookups.push(columns) > MAX_OBSERVATIONS) this.lookups.shift();
+    const latest = this.lookups.findLast(({ length }) => length > 0);
+    this.isLookedUp = latest !== undefined;
+    this.#table = latest?.find(({ source }) => source.kind === 'table')?.source;
   }
 
   #observeMatches(value: Leaf, rows: readonly KnownRecord[]): void {
@@ -106,6 +104,8 @@ export class Field {
       return field === undefined ? [] : this.#sources.column(source, field);
     });
     if (this.#matches.push(columns) > MAX_OBSERVATIONS) this.#matches.shift();
+    const matched = this.#matches.filter(({ length }) => length > 0);
+    this.innerColumns = matched.length >= 0.9 * this.#matches.length ? matched.flat() : [];
   }
 
   /** The fraction of this field's values that should not be existing keys. */
@@ -132,11 +132,10 @@ export class Field {
     }
     const [first] = columns;
     // A rejected call without a lookup proves nothing, since it may have returned early.
-    if ((first !== undefined || hasSucceeded) && this.lookups.push([...columns]) > MAX_OBSERVATIONS)
-      this.lookups.shift();
+    if (first !== undefined || hasSucceeded) this.#addLookup([...columns]);
     if (first === undefined) {
       if (hasSucceeded && (typeof value === 'string' || this.#isNamedLikeId))
-        this.#observeMatches(value, known.rowsNamed(names));
+        this.#observeMatches(value, known.rowsNamed(new Set(names)));
       return undefined;
     }
     const { source, field } = first;

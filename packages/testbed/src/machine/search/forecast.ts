@@ -2,6 +2,7 @@
  * Predicts which calls will be rejected, such as shipping an order that is not paid. It learns from
  * the shapes of the rows that earlier calls have named.
  */
+import { Feature } from './feature.ts';
 import type { DrawnCall } from './guide.ts';
 import { idOfCaller, type Known } from './known.ts';
 import type { Leaf } from './leaves.ts';
@@ -10,11 +11,12 @@ import type { Leaf } from './leaves.ts';
 const MIN_SHARE = 0.05;
 
 export class Tally {
-  readonly #counts = new Map<string, { tried: number; succeeded: number }>();
+  readonly #root = new Feature();
+  readonly #counts = new Map<Feature, { tried: number; succeeded: number }>();
 
-  of(key: string): { tried: number; succeeded: number } {
-    if (!this.#counts.has(key)) this.#counts.set(key, { tried: 0, succeeded: 0 });
-    return this.#counts.get(key)!;
+  of(parts: readonly unknown[]): { tried: number; succeeded: number } {
+    const key = this.#root.with(parts);
+    return this.#counts.get(key) ?? this.#counts.getOrInsert(key, { tried: 0, succeeded: 0 });
   }
 }
 
@@ -26,7 +28,7 @@ export class Forecast {
    * outcome.
    */
   of(drawn: DrawnCall, known: Known): { readonly share: number; learn(isAccepted: boolean): void } {
-    const [all, alike] = [this.#tally.of(drawn.call.f), this.#tally.of(kindOfCall(drawn, known))];
+    const [all, alike] = [this.#tally.of([drawn.call.f]), this.#tally.of(kindOfCall(drawn, known))];
     const expected = (alike.tried * (all.succeeded + 1)) / (all.tried + 2);
     const ratio = (alike.succeeded + 1) / (expected + 1);
     return {
@@ -41,12 +43,14 @@ export class Forecast {
   }
 }
 
-function kindOfCall({ call: { f, caller }, free }: DrawnCall, known: Known): string {
+function kindOfCall({ call: { f, caller }, free }: DrawnCall, known: Known): unknown[] {
   const rows = free.map(({ field, value }) => field.rowFor(value, known));
   const isInRows = (value: Leaf): boolean => rows.some((row) => row?.values.includes(value));
   const parts = free.map(({ field, value, isKey }, at) => {
     if (field.isLookedUp) return rows[at]?.shape ?? isKey;
     return field.innerColumns.length > 0 ? `${isKey} ${isInRows(value)}` : '';
   });
-  return `${f} ${caller && isInRows(idOfCaller(caller))} ${[...new Set(parts)]}`;
+  // A call without free values is like one whose values tell nothing.
+  const kinds = parts.length === 0 ? [''] : parts.filter((one, at) => parts.indexOf(one) === at);
+  return [f, caller && isInRows(idOfCaller(caller)), ...kinds];
 }

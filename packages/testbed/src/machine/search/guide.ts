@@ -116,8 +116,9 @@ export class Guide {
     this.#ownLiterals = literalsOfFunction(operationNamed(spec, f)!.run);
     [this.#free, this.#chosen] = [[], []];
     const focus = this.isFocused || random.chance(0.85) ? this.#drawFocus(known) : undefined;
-    this.#near = focus === undefined ? [] : [...focus.values, ...focus.context];
-    if (around.length > 0) this.#near = around.flatMap(({ values }) => values);
+    const near: Leaf[] = around.length > 0 || !focus ? [] : focus.values.concat(focus.context);
+    for (const { values } of around) near.push(...values);
+    this.#near = near;
     this.#around = around;
     this.#isPlain = this.plainness > 0 && random.chance(this.plainness);
     return { choose: (...given) => this.#chooseForInput(...given), hasShortLists: this.#isPlain };
@@ -159,8 +160,8 @@ export class Guide {
   }
 
   profile(f: string): OperationProfile {
-    if (!this.#profiles.has(f)) this.#profiles.set(f, new OperationProfile(this.sources));
-    return this.#profiles.get(f)!;
+    const profiles = this.#profiles;
+    return profiles.get(f) ?? profiles.getOrInsert(f, new OperationProfile(this.sources));
   }
 
   // --- inputs
@@ -232,9 +233,7 @@ export class Guide {
         fields[at]![0] !== '#' &&
         (columns?.some((one) => one.source === source && one.field === fields[at]) ?? true) &&
         fits(value);
-    const chosen = this.#free.flatMap(
-      ({ field, value }) => field.rowFor(value, this.#situation.known) ?? [],
-    );
+    const chosen = rowsFor(this.#free, this.#situation.known);
     for (const rows of columns ? [chosen, this.#around] : [[...chosen, ...this.#around]]) {
       const row = this.#random.pick(rows.filter((one) => one.values.some(isWanted(one))));
       if (row === undefined) continue;
@@ -436,6 +435,12 @@ export class Guide {
         : this.#fromColumn(this.#alikeColumn(field), domain)) ?? drawn
     );
   }
+}
+
+/** Returns the rows whose keys are among these values. */
+export function rowsFor(free: readonly FreeValue[], known: Known): KnownRecord[] {
+  const rows = free.map(({ field, value }) => field.rowFor(value, known));
+  return rows.filter((row) => row !== undefined);
 }
 
 /** Returns the other records that have the chosen value, such as the other members of a team. */

@@ -60,24 +60,29 @@ export function prefixOfName(name: string): string {
   return name[0] === 't' ? name.slice(0, name.indexOf('\0') + 1) : name === FIELDS ? name : '';
 }
 
+const PART_NAMES = ['#0', '#1', '#2', '#3'];
+const nameOfPart = (part: number): string => PART_NAMES[part] ?? `#${part}`;
+
 /** All sources and columns that any state of a search has had. */
 export class SourceList {
   readonly all: Source[] = [];
+  readonly tables: Source[] = [];
   readonly columns: Column[] = [];
-  readonly #byKey = new Map<string, Source | null>([['', null]]);
+  readonly #byPrefix = new Map<string, Source | null>([['', null]]);
+  readonly #byName = { call: new Map<string, Source>(), effect: new Map<string, Source>() };
 
   /** Returns null for built-in tables and other internal rows. */
   ofPrefix(prefix: string): Source | null {
-    const known = this.#byKey.get(prefix);
+    const known = this.#byPrefix.get(prefix);
     if (known !== undefined) return known;
     const name = prefix === FIELDS ? '' : (decodeKey(prefix, 1) as string);
-    if (!isBuiltInName(name)) return this.#add(prefix, prefix[0] === 'x' ? 'index' : 'table', name);
-    this.#byKey.set(prefix, null);
-    return null;
+    const kind = prefix[0] === 'x' ? 'index' : 'table';
+    return this.#byPrefix.getOrInsert(prefix, isBuiltInName(name) ? null : this.#add(kind, name));
   }
 
   of(kind: 'call' | 'effect', name: string): Source {
-    return this.#byKey.get(kind + name) ?? this.#add(kind + name, kind, name);
+    const known = this.#byName[kind];
+    return known.get(name) ?? known.getOrInsert(name, this.#add(kind, name));
   }
 
   column(source: Source, field: string): Column {
@@ -90,10 +95,10 @@ export class SourceList {
     return column;
   }
 
-  #add(key: string, kind: Source['kind'], name: string): Source {
+  #add(kind: Source['kind'], name: string): Source {
     const source = { id: this.all.length, kind, name, columns: new Map() };
     this.all.push(source);
-    this.#byKey.set(key, source);
+    if (kind === 'table') this.tables.push(source);
     return source;
   }
 }
@@ -125,11 +130,14 @@ export class Known {
   }
 
   /** Returns the existing rows among these stored names. */
-  rowsNamed(names: Iterable<string>): KnownRecord[] {
-    return [...new Set(names)].flatMap((name) => {
+  rowsNamed(names: ReadonlySet<string>): KnownRecord[] {
+    const rows: KnownRecord[] = [];
+    for (const name of names) {
       const source = name[0] === 't' ? this.sources.ofPrefix(prefixOfName(name)) : null;
-      return (source && this.of(source).findLast((row) => row.name === name)) ?? [];
-    });
+      const row = source && this.of(source).findLast((one) => one.name === name);
+      if (row) rows.push(row);
+    }
+    return rows;
   }
 
   /** Returns the row to which an index entry points. Any other record is returned unchanged. */
@@ -144,9 +152,13 @@ export class Known {
   /** Counts the first rows of each table, and their first shapes, such as the roles of users. */
   get variety(): number {
     let variety = 0;
-    for (const rows of this.#newestRows())
-      variety +=
-        Math.min(4, rows.length) + Math.min(4, new Set(rows.map(({ shape }) => shape)).size);
+    for (const table of this.sources.tables) {
+      const rows = this.of(table);
+      const shapes: number[] = [];
+      for (let at = firstRecent(rows); at < rows.length && shapes.length < 4; at += 1)
+        if (!shapes.includes(rows[at]!.shape)) shapes.push(rows[at]!.shape);
+      variety += Math.min(4, rows.length) + shapes.length;
+    }
     return variety;
   }
 
@@ -162,11 +174,9 @@ export class Known {
         (typeof value === 'boolean' || (typeof value === 'string' && isFieldName(value)))
       )
         traits.add(`${field} is ${value}`);
-    for (const rows of this.#newestRows()) {
-      for (const { source, values, fields, shape } of rows) {
-        const field = fields[values.indexOf(id)];
-        if (field?.[0] === '#') traits.add(`${source.id} ${field} ${shape}`);
-      }
+    for (const { source, values, fields, shape } of this.#newestRows()) {
+      const at = values.indexOf(id);
+      if (at >= 0 && fields[at]![0] === '#') traits.add(`${source.id} ${fields[at]} ${shape}`);
     }
     return traits;
   }
@@ -182,14 +192,17 @@ export class Known {
         (one, at) => typeof one === 'string' && row.fields[at]![0] !== '#' && values.includes(one),
       );
     return this.#newestRows()
-      .flat()
       .filter(isJoined)
       .map((row) => row.values[0]!);
   }
 
-  #newestRows(): KnownRecord[][] {
-    const tables = this.sources.all.filter(({ kind }) => kind === 'table');
-    return tables.map((table) => this.of(table).slice(-MAX_RECENT));
+  #newestRows(): KnownRecord[] {
+    const newest: KnownRecord[] = [];
+    for (const table of this.sources.tables) {
+      const rows = this.of(table);
+      for (let at = firstRecent(rows); at < rows.length; at += 1) newest.push(rows[at]!);
+    }
+    return newest;
   }
 
   /** The handlers that were the last to write one of the existing rows. */
@@ -211,7 +224,7 @@ export class Known {
     if (source === null) return null;
     const [list, isRow] = [this.of(source), source.kind === 'table'];
     const at = isRow || bytes === null ? list.findLastIndex((one) => one.name === name) : -1;
-    const [old] = at < 0 ? [] : list.splice(at, 1);
+    const old = at < 0 ? undefined : list.splice(at, 1)[0];
     if (bytes === null) return isRow ? [old, undefined] : null;
 
     const row = isRow ? decodeRow(bytes) : undefined;
@@ -232,9 +245,9 @@ export class Known {
     for (let [from, part] = [prefix.length, 0]; from < name.length; from = endOfKey(name, from)) {
       const key = decodeKey(name, from);
       for (const one of typeof key === 'object' ? key : [key])
-        this.#fill(record, one, `#${part++}`);
+        this.#addValue(record, one, nameOfPart(part++));
     }
-    this.#fill(record, row, 'value');
+    if (isRow) this.#fill(record, row, 'value');
     list.push(record);
     if (isRow && name !== FIELDS) append(this.recent, record, MAX_RECENT);
     return isRow ? [old, record] : null;
@@ -283,24 +296,27 @@ export class Known {
     return record;
   }
 
-  #fill({ source, values, fields }: KnownRecord, value: unknown, root: string): void {
-    const add = (leaf: Leaf, field: string): void => {
-      const isSmall =
-        typeof leaf === 'string' ? leaf.length <= MAX_TEXT : Math.abs(Number(leaf)) < MAX_NUMBER;
-      if (values.length === MAX_VALUES || !(isSmall || field[0] === '#')) return;
-      values.push(leaf);
-      fields.push(this.sources.column(source, field).field);
-    };
+  #addValue({ source, values, fields }: KnownRecord, leaf: Leaf, field: string): void {
+    const isSmall =
+      typeof leaf === 'string' ? leaf.length <= MAX_TEXT : Math.abs(Number(leaf)) < MAX_NUMBER;
+    if (values.length === MAX_VALUES || !(isSmall || field[0] === '#')) return;
+    values.push(leaf);
+    fields.push(this.sources.column(source, field).field);
+  }
+
+  #fill(record: KnownRecord, value: unknown, root: string): void {
     visitLeaves(value, root, (leaf, field, parent) => {
       // The ids in two lists of one row must not mix, so each is named after its list: `linesId`.
-      add(leaf, field === 'id' && parent !== root ? `${parent}Id` : field);
+      this.#addValue(record, leaf, field === 'id' && parent !== root ? `${parent}Id` : field);
       // Words with digits are extracted, since an email embeds its code in a sentence or a link.
-      if (source.kind === 'effect' && typeof leaf === 'string' && /[ /]/.test(leaf))
+      if (record.source.kind === 'effect' && typeof leaf === 'string' && /[ /]/.test(leaf))
         for (const word of leaf.slice(0, 10 * MAX_TEXT).match(/[\w-]{4,}/g) ?? [])
-          if (/\d/.test(word)) add(word, 'result');
+          if (/\d/.test(word)) this.#addValue(record, word, 'result');
     });
   }
 }
+
+const firstRecent = ({ length }: readonly unknown[]): number => Math.max(0, length - MAX_RECENT);
 
 function append<T>(list: T[], item: T, limit: number): void {
   if (list.push(item) > limit) list.shift();

@@ -2,6 +2,7 @@
 
 import { isRecord } from '../../../../../sim/src/index.ts';
 import { isDate, isMap, isSet } from '../../../../codec/src/index.ts';
+import { setField } from '../inputs/json-schema.ts';
 
 export type Leaf = string | number | bigint | Date;
 type Visit = (leaf: Leaf, field: string, parent: string) => void;
@@ -60,13 +61,12 @@ export function mapLeaves(
   if (isSet(value)) return new Set(Array.from(value, inner));
   if (isMap(value)) return new Map(Array.from(value, inner) as [unknown, unknown][]);
   if (!isRecord(value)) return value;
-  return Object.fromEntries(
-    Object.entries(value).map(([key, item]) =>
-      isFieldName(key)
-        ? [key, mapLeaves(item, key, replace, depth + 1)]
-        : [replace(key, field), inner(item)],
-    ),
-  );
+  const mapped: Record<string, unknown> = {};
+  for (const key of Object.keys(value)) {
+    if (isFieldName(key)) setField(mapped, key, mapLeaves(value[key], key, replace, depth + 1));
+    else setField(mapped, String(replace(key, field)), inner(value[key]));
+  }
+  return mapped;
 }
 
 /** The first letters of a name's last word, by which `newOwnerId` matches `owners`. */

@@ -138,7 +138,11 @@ export class Mutator {
   #pickStep(handler: string, mustWrite: boolean): Picked<Checkpoint> | undefined {
     const { corpus, random } = this.#parts;
     return corpus.pickRare(random, ({ last }) => {
-      if (last === undefined || last.handler !== handler || (mustWrite && !hasWritten(last.taken)))
+      if (
+        last === undefined ||
+        last.handler !== handler ||
+        (mustWrite && last.written.length === 0)
+      )
         return 0;
       // A call that has found rows in more tables has come further.
       return 1 << ((mustWrite ? 1 : 3) * Math.min(10, last.reads.hits));
@@ -247,9 +251,8 @@ export class Mutator {
    */
   #affects(first: string, second: string): number {
     const { guide } = this.#parts;
-    const feeds = (writer: string, reader: string): boolean =>
-      [...guide.profile(writer).writes].some(({ name }) => guide.profile(reader).reads.has(name));
-    return feeds(first, second) ? 1 : feeds(second, first) ? 0.4 : UNRELATED;
+    const [one, other] = [guide.profile(first), guide.profile(second)];
+    return one.feeds(other) ? 1 : other.feeds(one) ? 0.4 : UNRELATED;
   }
 
   /** Changes a table that this handler reads. */
@@ -298,7 +301,9 @@ export class Mutator {
   }
 
   #rowsOf({ reads, written }: Trace): KnownRecord[] {
-    return this.#parts.walker.known.rowsNamed([...reads.found, ...written.slice(0, MAX_SLICE)]);
+    return this.#parts.walker.known.rowsNamed(
+      new Set([...reads.found, ...written.slice(0, MAX_SLICE)]),
+    );
   }
 
   /** Returns the steps that have led to the current state, oldest first. */
@@ -334,7 +339,7 @@ export class Mutator {
           : random.recent(like(joint, own));
       if (match === undefined) continue;
       const candidates = sliceOf(match);
-      for (const trace of sliceOf(joint).reverse()) {
+      for (const trace of sliceOf(joint).toReversed()) {
         if (replaced.has(trace) || !traces.includes(trace)) continue;
         const counterpart = like(trace, candidates).at(-1);
         replaced.add(trace);

@@ -40,8 +40,7 @@ export class OperationProfile {
 
   field(part: 'input' | 'caller', name: string): Field {
     const fields = this.#fields[part];
-    if (!fields.has(name)) fields.set(name, new Field(name, this.#sources));
-    return fields.get(name)!;
+    return fields.get(name) ?? fields.getOrInsert(name, new Field(name, this.#sources));
   }
 
   /** `names` are what the handler has read for these values, and `known` is the state before. */
@@ -55,7 +54,7 @@ export class OperationProfile {
       const table = this.#sources.ofPrefix(prefixOfName(name))?.name;
       if (table) this.reads.add(table);
     }
-    const rows = hasSucceeded ? [] : known.rowsNamed(names);
+    const rows = hasSucceeded ? [] : known.rowsNamed(new Set(names));
     // A wrong guess may equal an id that the handler has from elsewhere, and so seem to be looked
     // up.
     const isAmbiguous = (value: Leaf, at: number): boolean => {
@@ -91,6 +90,12 @@ export class OperationProfile {
     if (this.callerNeeds.length === 0) return true;
     const traits = known.traitsOf(caller);
     return this.callerNeeds.every((trait) => traits.has(trait));
+  }
+
+  /** Whether it writes a table that the other operation reads. */
+  feeds({ reads }: OperationProfile): boolean {
+    for (const { name } of this.writes) if (reads.has(name)) return true;
+    return false;
   }
 
   #usual<Key>(counts: ReadonlyMap<Key, number>): Key[] {

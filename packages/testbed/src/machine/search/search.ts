@@ -17,6 +17,7 @@ import type { RunnerStep } from '../runner/steps.ts';
 import type { Version } from '../tables/version.ts';
 import { Burst } from './burst.ts';
 import { Corpus, type Picked } from './corpus.ts';
+import { Feature } from './feature.ts';
 import { Features } from './features.ts';
 import { Guide } from './guide.ts';
 import { literalsOfDefinition } from './literals.ts';
@@ -44,9 +45,11 @@ export class Search {
   readonly #variants: Variants;
   readonly #mutator: Mutator;
   readonly #corpus = new Corpus<Checkpoint>();
-  readonly #features = new Features((feature, weight) => {
+  readonly #roots = { earlier: new Feature(), current: new Feature() };
+  readonly #features = new Features((parts, weight) => {
     const { runner, length } = this.#walker;
-    this.#corpus.reach(runner.version.isEarlier ? `earlier ${feature}` : feature, weight, length);
+    const root = runner.version.isEarlier ? this.#roots.earlier : this.#roots.current;
+    this.#corpus.reach(root.with(parts), weight, length);
   });
   readonly #spent = { systematic: 0, bursts: 0, mutations: 0 };
   /** The longest burst of each kind so far, in rounds. A shorter one seldom finds anything new. */

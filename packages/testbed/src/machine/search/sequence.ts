@@ -7,9 +7,11 @@ import { type Leaf, mapLeaves } from './leaves.ts';
 import { productsOf } from './products.ts';
 import type { Trace } from './trace.ts';
 
+/** The same slice is taken many times. */
+const links = new WeakMap<readonly Trace[], readonly LinkedStep[]>();
+
 export class Sequence {
   readonly traces: readonly Trace[];
-  #linked: readonly LinkedStep[] | undefined;
   /** For each position, the step that has taken its place. */
   readonly #counterparts = new Map<number, Trace>();
   /** The texts and callers that have changed, such as an address that was taken already. */
@@ -29,9 +31,9 @@ export class Sequence {
     if (before && after && !this.#callers.has(idOfCaller(before)))
       this.#callers.set(idOfCaller(before), after);
     for (const { field, value } of drawn.free) {
-      const [other, ...more] = now.drawn.free.filter((one) => one.field === field);
-      if (typeof value === 'string' && other !== undefined && more.length === 0)
-        this.#texts.set(placeOf(value, field.name), other.value);
+      if (typeof value !== 'string') continue;
+      const others = now.drawn.free.filter((one) => one.field === field);
+      if (others.length === 1) this.#texts.set(placeOf(value, field.name), others[0]!.value);
     }
   }
 
@@ -40,7 +42,9 @@ export class Sequence {
     const { call, free: old } = this.traces[at]!.drawn!;
     const free = old.map((one) => {
       const { name } = one.field;
-      const value = this.#idFor(at, one.value, name) ?? this.#texts.get(placeOf(one.value, name));
+      const value =
+        this.#idFor(at, one.value, name) ??
+        (typeof one.value === 'string' ? this.#texts.get(placeOf(one.value, name)) : undefined);
       return value !== undefined && one.domain.fits(value) ? { ...one, value } : one;
     });
     const input = mapLeaves(
@@ -67,8 +71,8 @@ export class Sequence {
   }
 
   #idFor(at: number, leaf: Leaf, field: string): Leaf | undefined {
-    this.#linked ??= linked(this.traces);
-    const origin = this.#linked[at]!.references.get(placeOf(leaf, field));
+    const { references } = links.getOrInsertComputed(this.traces, linked)[at]!;
+    const origin = references.size === 0 ? undefined : references.get(placeOf(leaf, field));
     const maker = origin && this.#counterparts.get(origin.step);
     return maker && productsOf(maker.taken).get(origin.label)?.value;
   }

@@ -49,18 +49,27 @@ export interface Trace {
 }
 
 export function traceOf(taken: Taken, reads: ReadSet, previous?: Trace, drawn?: DrawnCall): Trace {
-  const written = taken.transactions.flatMap((one) => one.written.map(({ name }) => name));
+  const written: string[] = [];
+  for (const one of taken.transactions) for (const { name } of one.written) written.push(name);
   const handler = taken.transactions[0]?.task.name ?? '';
   return { taken, handler, drawn, reads, written, previous };
 }
 
 export const rejectionOf = ({ taken }: Trace): string | undefined => taken.answer?.[1];
 
+/** A search returns to the same steps many times. */
+const slices = new WeakMap<Trace, readonly Trace[]>();
+const trimmedSlices = new WeakMap<readonly Trace[], readonly Trace[]>();
+
 /**
  * Returns the backward slice of a step: the steps that wrote what it read, and so on, oldest first.
  * A step may also depend on the time, so `keepsTime` adds all long waits.
  */
-export function sliceOf(last: Trace, keepsTime = false): Trace[] {
+export function sliceOf(last: Trace, keepsTime = false): readonly Trace[] {
+  return keepsTime ? findSlice(last, true) : slices.getOrInsertComputed(last, findSlice);
+}
+
+function findSlice(last: Trace, keepsTime = false): Trace[] {
   const [slice, needed] = [[] as Trace[], new Set<string>()];
   for (let at: Trace | undefined = last; at !== undefined; at = at.previous) {
     const { taken, reads, written } = at;
@@ -69,7 +78,9 @@ export function sliceOf(last: Trace, keepsTime = false): Trace[] {
     const isNeeded = at === last || isSetting || written.some((name) => needed.has(name));
     if (isNeeded || 'upgrade' in taken.step || (keepsTime && taken.waited > MAX_PACE))
       slice.push(at);
-    if (isNeeded) for (const name of [...reads.sought, ...reads.found]) needed.add(name);
+    if (!isNeeded) continue;
+    for (const name of reads.sought) needed.add(name);
+    for (const name of reads.found) needed.add(name);
   }
   return slice.reverse();
 }
@@ -78,7 +89,10 @@ export function sliceOf(last: Trace, keepsTime = false): Trace[] {
  * Drops the steps of a slice that are probably needless, such as all but the last edit of a row.
  * Without this, slices would grow with each mutation.
  */
-export function trimmed(slice: readonly Trace[]): Trace[] {
+export const trimmed = (slice: readonly Trace[]): readonly Trace[] =>
+  trimmedSlices.getOrInsertComputed(slice, trim);
+
+function trim(slice: readonly Trace[]): Trace[] {
   const [kept, handlers, rows, makers] = [
     [] as Trace[],
     new Set<string>(),
@@ -91,7 +105,11 @@ export function trimmed(slice: readonly Trace[]): Trace[] {
       if (typeof value === 'string') origins.set(value, trace);
   for (const trace of slice.toReversed()) {
     const { taken, reads, written, handler } = trace;
-    const changes = taken.transactions.flatMap((one) => one.written);
+    const { transactions } = taken;
+    const changes =
+      transactions.length === 1
+        ? transactions[0]!.written
+        : transactions.flatMap((one) => one.written);
     const inserted = changes.filter(({ before }) => before === undefined).map(({ name }) => name);
     const isNeeded =
       kept.length === 0 ||

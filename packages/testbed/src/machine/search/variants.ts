@@ -5,9 +5,10 @@
  */
 import { isRecord, isSame } from '../../../../../sim/src/index.ts';
 import { drawCaller } from '../callers.ts';
+import { setField } from '../inputs/json-schema.ts';
 import type { CallStep } from '../runner/steps.ts';
 import { Forecast, Tally } from './forecast.ts';
-import type { DrawnCall, FreeValue, Guide } from './guide.ts';
+import { type DrawnCall, type FreeValue, type Guide, rowsFor } from './guide.ts';
 import { idOfCaller, type KnownRecord } from './known.ts';
 import { isFieldName, isIdField, mapLeaves, visitLeaves } from './leaves.ts';
 import { drawLarge, drawSmall, numbered } from './mutations.ts';
@@ -85,7 +86,7 @@ export class Variants {
       const code = rejectionOf(best);
       if (code === undefined || this.#guide.profile(f).isSlow) return;
       const parts = partsOf(best.drawn!, walker.callers() === null);
-      const scores = parts.map((part) => this.#scores.of(`${f} ${code} ${part}`));
+      const scores = parts.map((part) => this.#scores.of([f, code, part]));
       const odds = scores.map(({ tried, succeeded }) => (succeeded + 0.5) / (tried + 1));
       // Some rejections are due to the state, and no variant helps.
       if (hasSucceeded && !random.chance(0.2 + 5 * Math.max(...odds))) return;
@@ -180,11 +181,9 @@ export class Variants {
     const caller = part === 'caller' && call.caller !== undefined && this.#otherCaller(call);
     if (caller) return { call: { ...call, caller }, free };
     // A new value must fit the rows that the rest of the call still names.
-    const kept = free.flatMap(({ field, value }) =>
-      part === 'input' || part === `.${field.name}`
-        ? []
-        : (field.rowFor(value, walker.known) ?? []),
-    );
+    const name = part[0] === '.' ? part.slice(1) : undefined;
+    const others = part === 'input' ? [] : free.filter(({ field }) => field.name !== name);
+    const kept = rowsFor(others, walker.known);
     const other = this.#draw(call.f, part === 'all' ? [] : [...rows, ...kept]);
     if (part === 'all') return other;
     if (part === 'caller') return { call: { ...call, caller: other.call.caller }, free };
@@ -199,24 +198,16 @@ export class Variants {
     const isOpen = (key: string): boolean =>
       !isSame(old[key], fresh[key]) &&
       !free.some(({ value, isKey }) => isKey && value === old[key]);
-    const changed = part[0] === '.' ? part.slice(1) : random.pick(keys.filter(isOpen));
-    const input = Object.fromEntries(
-      keys.flatMap((key) => {
-        const [list, more] = [old[key], fresh[key]];
-        if (part === 'longer lists' && isShortList(list) && Array.isArray(more))
-          return [
-            [
-              key,
-              [
-                ...list,
-                ...more.filter((one) => !list.some((item) => isSame(item, one))).slice(0, 1),
-              ],
-            ],
-          ];
-        const from = part !== 'longer lists' && key === changed ? fresh : old;
-        return Object.hasOwn(from, key) ? [[key, from[key]]] : [];
-      }),
-    );
+    const changed = name ?? random.pick(keys.filter(isOpen));
+    const input: Record<string, unknown> = {};
+    for (const key of keys) {
+      const [list, more] = [old[key], fresh[key]];
+      const from = part !== 'longer lists' && key === changed ? fresh : old;
+      if (part === 'longer lists' && isShortList(list) && Array.isArray(more)) {
+        const added = more.filter((one) => !list.some((item) => isSame(item, one))).slice(0, 1);
+        setField(input, key, [...list, ...added]);
+      } else if (Object.hasOwn(from, key)) setField(input, key, from[key]);
+    }
     return { call: { ...call, input }, free: freeValuesIn(input, [...free, ...other.free]) };
   }
 
