@@ -15,6 +15,7 @@ import {
   put,
   remove,
   scan,
+  watch,
 } from '../../packages/kv/src/index.ts';
 import { KeyOrder } from '../../packages/kv/src/storage/key-order.ts';
 import { countEntryVisits } from './entry-visits.ts';
@@ -100,21 +101,30 @@ describe('a large namespace', () => {
     expect(counter.machine.auditCaches()).toBeNull();
   });
 
-  test('a mass expiry removes just the keys that are due, as small ones do', () => {
-    const [atOnce, inSteps] = [[2500], [900, 1800, 2500]].map((times) => {
+  test.each([1500, 2700])('a mass expiry at %i ms removes the keys that small ones do', (end) => {
+    const [atOnce, inSteps] = [[end], [end - 1800, end - 900, end]].map((times) => {
       const { machine } = restarted();
       machine.setKeyIsolation(true);
       machine.apply(put('full', 'lasting', 0), at(2));
       machine.query(scan('full', '', 1));
       const frozen = machine.snapshot();
+      const seen = [];
+      machine.watch(watch('full', ''), (_, { key }) => seen.push(key));
       for (const time of times) machine.onTime(time, 3);
       expect(machine.auditCaches()).toBeNull();
       const before = restored(drain(frozen)).query(count('full'));
       const left = machine.query(scan('full', '', 1000));
-      return { before, left, digest: machine.digest(), next: machine.nextDeadline() };
+      return {
+        before,
+        left,
+        seen: seen.sort(),
+        size: machine.size(),
+        digest: machine.digest(),
+        next: machine.nextDeadline(),
+      };
     });
     expect(atOnce).toEqual(inSteps);
-    expect(atOnce).toMatchObject({ before: { count: 3001 }, next: 2501 });
+    expect(atOnce).toMatchObject({ before: { count: 3001 }, next: end + 1 });
   });
 
   test.each([[scan('full', '', 1)], [keys('full', 0, 1)]])(

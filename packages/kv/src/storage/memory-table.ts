@@ -41,12 +41,16 @@ const MIN_KEYS_TO_KEEP_ORDERS = 8;
  * namespace costs less than finding each further key in the queue and in the orders.
  */
 const MASS_EXPIRY = { keys: 1000, share: 1 / 32 };
+/** If a smaller share of a namespace stays, storing that anew costs less than removing the rest. */
+const MAX_STORED_ANEW = 1 / 5;
 
 export class MemoryTable implements Table {
   readonly deletions = new Deletions();
   readonly #namespaces = new Map<string, Namespace>();
   readonly #versions = new Set<FrozenVersion>();
   readonly #expiry = new ExpiryQueue();
+  /** The namespace that a mass expiry has dropped, while the caller still removes its entries. */
+  #expired: Namespace | null = null;
   #positions = 0;
   #generation = 0;
   #hi = 0;
@@ -105,6 +109,7 @@ export class MemoryTable implements Table {
 
   remove(entry: MemoryEntry): void {
     const { namespace, key } = entry;
+    if (namespace === this.#expired) return;
     if (this.get(namespace.name, key) !== entry) {
       throw new Error(`invariant broken: ${key} is removed twice`);
     }
@@ -162,11 +167,26 @@ export class MemoryTable implements Table {
       if (due === null || due.expires > time) return;
       const { namespace } = due;
       if (count > MASS_EXPIRY.keys && count > MASS_EXPIRY.share * namespace.entries.size) {
-        dropOrders(namespace);
-        yield* this.#expiry.sweep(namespace, time);
+        yield* this.#sweep(namespace, time);
+        this.#expired = null;
         count = 0;
       } else yield due;
     }
+  }
+
+  /** Returns all due entries of a namespace, and prepares for their removal. */
+  #sweep(namespace: Namespace, time: number): MemoryEntry[] {
+    const { name, entries } = namespace;
+    dropOrders(namespace);
+    const due = this.#expiry.sweep(namespace, time);
+    if (entries.size - due.length > MAX_STORED_ANEW * entries.size) return due;
+
+    this.drop(name);
+    this.#expired = namespace;
+    if (due.length === entries.size) return due;
+    for (const entry of entries.values())
+      if (entry.expires > time) this.put(name, entry.key, entry, entry.revision, entry.expires);
+    return due;
   }
 
   /**
