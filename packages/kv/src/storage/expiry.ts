@@ -22,6 +22,7 @@ export class ExpiryQueue {
     const { namespace } = entry;
     if (namespace.expiring === null) {
       namespace.expiring = [entry];
+      entry.heapIndex = 0;
       namespace.expires = entry.expires;
       place(this.#namespaces, namespace, this.#namespaces.length);
     } else {
@@ -60,11 +61,14 @@ export class ExpiryQueue {
     return due.reverse();
   }
 
-  /** Whether the queue holds exactly these entries, and none before its first deadline. */
+  /** Whether the queue holds exactly these entries, each in its place, and none before its first deadline. */
   holds(entries: readonly MemoryEntry[]): boolean {
     const queued = new Set(this.#namespaces.flatMap(({ expiring }) => expiring!));
     const first = this.first()?.expires ?? NEVER;
-    const isQueued = (entry: MemoryEntry): boolean => queued.has(entry) && entry.expires >= first;
+    const isQueued = (entry: MemoryEntry): boolean =>
+      queued.has(entry) &&
+      entry.namespace.expiring![entry.heapIndex] === entry &&
+      entry.expires >= first;
     return queued.size === entries.length && entries.every(isQueued);
   }
 
