@@ -134,6 +134,8 @@ export interface SampledMachine extends StateMachine {
 
 /** @internal Given to the machines of a run with sampled checks. */
 export interface Sampling {
+  /** Every step of a small state is checked, and only those of a large one are sampled. */
+  readonly isClose?: boolean;
   beforeRestore(machine: SampledMachine): void;
 }
 

@@ -3,7 +3,7 @@
  * difference of states and cost no copy per command; and `fuzz` first searches without a cluster.
  */
 
-import { defineConfig, parseScenario, simulate, violation } from 'seedraft';
+import { defineConfig, defineMachine, parseScenario, simulate, violation } from 'seedraft';
 import { defineModel } from 'seedraft/check';
 import { describe, expect, test } from 'vitest';
 import { trySoloSeed } from '../../../packages/testbed/src/campaign/solo.ts';
@@ -301,6 +301,28 @@ describe('the search without a cluster', () => {
     const found = search(config);
     expect(found).toMatchObject({ rule, seed: expect.stringMatching(/^7\+solo[1-3]$/) });
     expect(simulate(config, 'machine', found.seed).hash).toBe(found.hash);
+  });
+
+  test('repeats only a few commands of a large state', () => {
+    const perCall = (bytes) => {
+      let [runs, calls] = [0, 0];
+      const count = (state) => {
+        runs += 1;
+        state.count += 1;
+      };
+      const machine = defineMachine({
+        name: 'large',
+        state: () => ({ count: 0, text: 'x'.repeat(bytes) }),
+        commands: { count: { run: count } },
+      });
+      const next = () => {
+        calls += 1;
+        return { f: 'count' };
+      };
+      expect(search({ machine, workload: () => ({ next }) })).toBeUndefined();
+      return runs / calls;
+    };
+    expect(perCall(100_000)).toBeLessThan(perCall(10) - 1.5);
   });
 
   test('finds nothing in a sound machine', () => {

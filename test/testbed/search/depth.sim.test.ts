@@ -102,3 +102,23 @@ test('every command of the correct application succeeds often', () => {
   expect(verdict).toBe('pass');
   expect(handlers.filter(({ accepted }) => accepted < 30)).toEqual([]);
 });
+
+test('many initial rows are written once, and not for every sequence', () => {
+  let indexed = 0;
+  const prices = () => {
+    const rows = table().index('cents', (cents) => {
+      indexed += 1;
+      return cents;
+    });
+    for (let key = 0; key < 60; key += 1) rows.set(key, key);
+    return rows;
+  };
+  const shop = defineMachine({
+    state: () => ({ prices: prices(), carts: table() }),
+    commands: {
+      add: { input: count, run: ({ carts }, key) => void carts.set(key, true) },
+    },
+  });
+  expect(search(shop).verdict).toBe('pass');
+  expect(indexed).toBeLessThan(5 * 60);
+});

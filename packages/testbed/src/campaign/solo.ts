@@ -43,7 +43,7 @@ export function trySoloSeed(
 
 function failsAlone(user: UserSystem, plan: Plan): boolean {
   try {
-    const history = runAlone(user, stepsOf(plan), { startsEarlier: true });
+    const history = runAlone(user, stepsOf(plan), { startsEarlier: true, spacesChecks: true });
     const log = history.map((one, at) => ({ ...one, witness: { read: false, index: at + 1 } }));
     return !fitsLog(user, log);
   } catch {
@@ -77,4 +77,6 @@ function* stepsOf({ root, workload, faults, duration }: Plan): Generator<SoloSte
     draw.id = id;
     yield { time: Math.floor(at / 1000), draw };
   }
+  // This finds a state that cannot be stored, also if its last steps were not checked.
+  yield 'restore';
 }

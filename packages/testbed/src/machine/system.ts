@@ -134,7 +134,9 @@ function replayedSystem(config: DefinitionConfig, common: Common, workload: Work
       const before = earlier && watch.of(earlier);
       const outcomes = new Outcomes(earlier !== undefined);
       const reference = new Reference(spec, checker, outcomes);
-      const sampled = sampling ? { sampling, sampler: new Sampler(reference, checker) } : null;
+      const sampled = sampling
+        ? { sampling, sampler: new Sampler(reference, checker, sampling.isClose) }
+        : null;
       const progress = new Progress(spec);
       const dates = new DateProbe(watch);
       const shared: Shared = {

@@ -33,6 +33,8 @@ export type SoloStep = { readonly time: number; readonly draw: UserDraw } | 'res
 interface Options {
   /** Begins with the earlier version of the machine, if the config names one. */
   readonly startsEarlier?: boolean;
+  /** The checks that copy the whole state of a definition are spaced by its size. */
+  readonly spacesChecks?: boolean;
   /**
    * Each completed operation is appended here, so that the caller has them even after a failure.
    */
@@ -60,6 +62,7 @@ function play(user: UserSystem, steps: Iterable<SoloStep>, options: Options): Op
     isUpgraded: () => isUpgraded,
     root,
     latestDate: () => Infinity,
+    sampling: options.spacesChecks ? { isClose: true, beforeRestore() {} } : undefined,
     onApplied: ({ answer }) => answers.push(answer),
     onQueried: ({ answer }) => answers.push(answer),
   });

@@ -10,8 +10,8 @@ import { handlerOf, type MachineStep, stepText, takeStep } from '../step.ts';
 import type { Reference } from './reference.ts';
 
 /** A check copies the state several times, so the interval between checks grows with its size. */
-const FEWEST_STEPS = 64;
-const BYTES_PER_STEP = 4;
+const USUAL = { fewestSteps: 64, bytesPerStep: 4 };
+const CLOSE = { fewestSteps: 0, bytesPerStep: 2048 };
 /** Once an operation has used the time zone or locale, this many of its next steps are checked. */
 const HOST_CHECKS = 100;
 
@@ -20,6 +20,7 @@ export class Sampler {
   readonly rejections = new Map<number, Answer>();
   readonly #reference: Reference;
   readonly #checker: Checker;
+  readonly #interval: typeof USUAL;
   /** How many of its `HOST_CHECKS` each operation has left. */
   readonly #hostChecks = new Map<string, number>();
   /**
@@ -28,7 +29,8 @@ export class Sampler {
   #follower: DefinedMachine | null = null;
   #steps = 0;
 
-  constructor(reference: Reference, checker: Checker) {
+  constructor(reference: Reference, checker: Checker, isClose = false) {
+    this.#interval = isClose ? CLOSE : USUAL;
     this.#reference = reference;
     this.#checker = checker;
   }
@@ -36,7 +38,8 @@ export class Sampler {
   /** Counts a step of a member, and tells whether the reference is to check it. */
   isDue(step: MachineStep): boolean {
     this.#steps += 1;
-    if (this.#steps >= FEWEST_STEPS + this.#reference.stateBytes / BYTES_PER_STEP) {
+    const { fewestSteps, bytesPerStep } = this.#interval;
+    if (this.#steps >= fewestSteps + this.#reference.stateBytes / bytesPerStep) {
       this.#steps = 0;
       return true;
     }

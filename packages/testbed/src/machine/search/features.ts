@@ -64,7 +64,7 @@ export class Features {
 
   /** Adds the rows of a transaction to `known`, and reports its features. */
   observe(
-    { task, outcome }: Transaction,
+    { task, outcome, written }: Transaction,
     known: Known,
     actor: unknown,
     free: readonly FreeValue[],
@@ -72,8 +72,9 @@ export class Features {
     const { name: handler } = task;
     [this.#free, this.#time, this.#handler] = [free, task.time, handler];
     const changes = new Set<number>();
-    for (const [name, bytes] of outcome.writes) {
-      const [before, after] = known.write(name, bytes, handler, actor) ?? [];
+    for (const one of written) {
+      const isNew = one.before === undefined;
+      const [before, after] = known.write(one.name, one.after ?? null, handler, actor, isNew) ?? [];
       const source = (before ?? after)?.source;
       if (source === undefined) continue;
       changes.add(3 * source.id + (after ? (before ? UPDATE : INSERT) : DELETE));

@@ -218,12 +218,14 @@ export class Known {
     bytes: Uint8Array | null,
     handler: string,
     writer: unknown,
+    isNew = false,
   ): readonly [KnownRecord | undefined, KnownRecord | undefined] | null {
     const prefix = prefixOfName(name);
     const source = this.sources.ofPrefix(prefix);
     if (source === null) return null;
     const [list, isRow] = [this.of(source), source.kind === 'table'];
-    const at = isRow || bytes === null ? list.findLastIndex((one) => one.name === name) : -1;
+    const replaces = bytes === null || (isRow && !isNew);
+    const at = replaces ? list.findLastIndex((one) => one.name === name) : -1;
     const old = at < 0 ? undefined : list.splice(at, 1)[0];
     if (bytes === null) return isRow ? [old, undefined] : null;
 

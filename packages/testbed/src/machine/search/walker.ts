@@ -67,6 +67,8 @@ const RUNS_IN_WAIT = { usual: 30, most: 1500 };
 const MAX_FAILURES = 30;
 /** Copying this many rows costs about one operation. */
 const COPIED_ROWS = 200;
+/** An initial state with more rows is written only once, and then copied. */
+const FEW_ROWS = 50;
 
 /**
  * Clock skews in ms. Any step may run on a new leader, whose clocks differ from the old leader's.
@@ -84,6 +86,7 @@ export class Walker implements Situation {
   /** The last step in which a handler has run. */
   last: Trace | undefined;
   readonly #parts: Parts;
+  readonly #largeStarts = new Map<Version, Checkpoint>();
   #path: Path | undefined;
   /** The step that has begun, and is not on the path yet. */
   #running: RunnerStep | undefined;
@@ -131,8 +134,8 @@ export class Walker implements Situation {
   /** Goes to a checkpoint, or else to the initial state of a version. */
   begin(start: Checkpoint | Version): void {
     const { session, plan, random, guide } = this.#parts;
-    const from = 'runner' in start ? start : undefined;
-    this.runner = new Runner(session, 'runner' in start ? start.runner : start);
+    const from = 'runner' in start ? start : this.#largeStarts.get(start);
+    this.runner = new Runner(session, from?.runner ?? (start as Version));
     this.known = new Known(from?.known ?? guide.sources);
     [this.#path, this.accepted, this.#listed] = [from?.path, [], undefined];
     this.last = from?.last;
@@ -141,8 +144,14 @@ export class Walker implements Situation {
     session.overhead += 0.1 + this.runner.rows.size / COPIED_ROWS;
     this.#clients =
       session.application.workload && new Clients(session, plan, random, from?.clients);
-    if (from === undefined) this.#observe(this.runner.start(ALL_CHECKS));
+    if (from === undefined) this.#start(start as Version);
     this.changeMix();
+  }
+
+  #start(version: Version): void {
+    this.#observe(this.runner.start(ALL_CHECKS));
+    if (this.runner.rows.size > FEW_ROWS)
+      this.#largeStarts.set(version, { ...this.checkpoint(), clients: undefined });
   }
 
   isAt({ path }: Checkpoint): boolean {
