@@ -4,15 +4,21 @@ import { expect, test } from 'vitest';
 import { ROOT } from '../mutants/root.ts';
 import { runProgram } from '../tools/command.ts';
 
-test('every feature answers through every interface, beside its peer', async () => {
-  const main = path.join(ROOT, 'test/dist/bench/main.js');
-  const { code, stdout, stderr } = await runProgram(process.execPath, [
-    main,
-    ...['interfaces', '--smoke', '--json'],
-  ]);
-  expect(code, stderr).toBe(0);
+const LIMIT_MS = 600_000;
 
-  const results = JSON.parse(stdout).interfaces;
+async function smoke(groups: string) {
+  const main = path.join(ROOT, 'test/dist/bench/main.js');
+  const { code, stdout, stderr } = await runProgram(
+    process.execPath,
+    [main, ...['interfaces', '--smoke', '--json', '--only', groups]],
+    { timeout: LIMIT_MS },
+  );
+  expect(code, stderr).toBe(0);
+  return JSON.parse(stdout).interfaces;
+}
+
+test('every feature answers through every interface, beside its peer', async () => {
+  const results = await smoke('keys,redis,tables,check');
   const interfaces = new Set(results.map(({ name }) => name.split(':')[0]));
   expect([...interfaces].sort().join()).toBe(
     'HTTP,JSON,Redis,WebSocket,command,native,tables,tables over HTTP',
@@ -24,3 +30,14 @@ test('every feature answers through every interface, beside its peer', async () 
     if (required.includes(tool)) expect(compared).toContain(peer);
   }
 });
+
+test(
+  'every command of the testbed runs on every project',
+  async () => {
+    const names = (await smoke('testbed')).map(({ name }) => name);
+    for (const subject of ['tables', 'class', 'replayed', 'protocol', 'service']) {
+      expect(names).toContain(`${subject} project: shrink`);
+    }
+  },
+  LIMIT_MS,
+);

@@ -14,12 +14,32 @@ import { keyValueGroup } from './key-value.ts';
 import { redisGroup } from './redis.ts';
 import { type Result, reportLines } from './report.ts';
 import { tablesGroup } from './tables.ts';
+import { benchTestbed } from './testbed.ts';
 
-const GROUPS: Readonly<Record<string, (settings: Settings) => Promise<Group>>> = {
-  keys: keyValueGroup,
-  redis: redisGroup,
-  tables: tablesGroup,
-  check: checkGroup,
+/** Times the features whose names match. `rounds` is null for a smoke test. */
+type Bench = (
+  settings: Settings,
+  wanted: RegExp,
+  rounds: number | null,
+) => Promise<Result[]> | Result[];
+
+const onServers =
+  (start: (settings: Settings) => Promise<Group>): Bench =>
+  async (settings, wanted, rounds) => {
+    const group = await start(settings);
+    try {
+      return await measure(group, wanted, rounds);
+    } finally {
+      await group.stop();
+    }
+  };
+
+const GROUPS: Readonly<Record<string, Bench>> = {
+  keys: onServers(keyValueGroup),
+  redis: onServers(redisGroup),
+  tables: onServers(tablesGroup),
+  check: onServers(checkGroup),
+  testbed: benchTestbed,
 };
 
 const SMOKE_SCALE = 0.01;
@@ -45,11 +65,11 @@ export async function benchInterfaces(
   const results: Result[] = [];
   for (const name of names) {
     const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-bench-'));
-    const group = await GROUPS[name]!({ ...common, folder });
     try {
-      results.push(...(await measure(group, wanted, flags.smoke ? null : rounds)));
+      results.push(
+        ...(await GROUPS[name]!({ ...common, folder }, wanted, flags.smoke ? null : rounds)),
+      );
     } finally {
-      await group.stop();
       rmSync(folder, { recursive: true, force: true });
     }
   }

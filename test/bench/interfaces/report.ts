@@ -6,6 +6,8 @@ export interface Result {
   readonly name: string;
   readonly grows: string;
   readonly isProportional: boolean;
+  /** Whether a command was stopped at its limit, so that it would have cost more. */
+  readonly isStopped?: boolean;
   readonly peerName: string | null;
   readonly ours: number[];
   /** Empty if there is no peer. */
@@ -23,8 +25,8 @@ const growth = ({ ours, isProportional }: Result): number =>
 
 const micros = (seconds: number): string => Math.round(1e6 * seconds).toLocaleString('en');
 
-function costs({ name, ours, peer, peerName }: Result): string {
-  const own = `${name}: ${ours.map(micros).join(' and ')} us`;
+function costs({ name, grows, ours, peer, peerName }: Result): string {
+  const own = `${name}: ${ours.map(micros).join(' us, and ')} us with more ${grows}`;
   return peer.length === 0 ? own : `${own}; ${peerName} ${peer.map(micros).join(' and ')}`;
 }
 
@@ -37,7 +39,10 @@ export function reportLines(results: readonly Result[]): string[] {
     ...descending(growth)
       .filter(({ ours }) => ours.length > 1)
       .slice(0, STEEPEST)
-      .map((one) => `${factor(growth(one))}  ${one.name}, with more ${one.grows}`),
+      .map(
+        (one) =>
+          `${factor(growth(one))}  ${one.name}, with more ${one.grows}${one.isStopped ? ' (stopped)' : ''}`,
+      ),
     "\nthe worst ratios first: the servers' CPU time for a call, at the usual size and at ten times that",
     ...descending(worstRatio).map(
       (one) => `${one.peer.length === 0 ? '  no peer' : factor(worstRatio(one))}  ${costs(one)}`,
