@@ -190,11 +190,11 @@ class Projects {
     );
     if (error !== undefined) throw error;
     const seconds = secondsOfEndedChildren() - before;
-    // The kernel enforces the limit by a coarser clock.
-    if (seconds > 0.98 * LIMIT_SECONDS) return LIMIT_SECONDS;
 
     const expected = args === FUZZ ? [fails ? 10 : 0] : GOOD_EXITS;
     if (expected.includes(status!)) return seconds;
+    // The kernel enforces the limit by a clock of its own, which may be ahead.
+    if (seconds > 0.8 * LIMIT_SECONDS) return LIMIT_SECONDS;
     throw new Error(`${program} ${args} exited with ${status} in ${folder}:\n${stdout}${stderr}`);
   }
 }
