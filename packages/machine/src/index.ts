@@ -114,6 +114,7 @@ export {
   CATALOG,
   FIELDS,
   layoutOf,
+  ownerOf,
   type RowView,
   tableOfRow,
   type Write,

@@ -3,7 +3,9 @@
  * alarm, and that S22.unique notices a leader which drops a unique index.
  */
 import { defineMachine, simulate, table } from 'seedraft';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { z } from 'zod';
+import { SortedRows } from '../../../packages/testbed/src/machine/tables/sorted-rows.ts';
 import added from '../../machine/guests.ts';
 
 const removed = { before: added.machine, machine: added.before };
@@ -76,4 +78,22 @@ test('an edited index that throws for earlier rows is a finding', () => {
   const before = storing({ tag: 'a' }, ({ tag }) => tag);
   const machine = storing({ tag: 'a', tags: ['a'] }, ({ tags }) => tags[0]);
   expect(simulate({ before, machine }, ROLLING, 1).sentence).toMatch(/index rows.tag .* or throws/);
+});
+
+test('neither the check of an index nor a drawn input lists a table for each command', () => {
+  const machine = defineMachine({
+    state: () => ({ stock: table().index('count', (count) => count) }),
+    commands: {
+      add: { input: z.int(), run: ({ stock }, count) => void stock.set(stock.size, count) },
+    },
+  });
+  using list = vi.spyOn(SortedRows.prototype, 'list');
+  const scenario = { name: 'busy', cluster: { voters: 1 }, workload: { rate: 100, for: '2s' } };
+  const { verdict, operations } = simulate(machine, { ...scenario, liveness: false }, 1);
+  expect(verdict).toBe('pass');
+  expect(operations.acknowledged).toBeGreaterThan(100);
+
+  const listed = list.mock.results.flatMap(({ value }) => value).length;
+  expect(list).toHaveBeenCalled();
+  expect(listed).toBeLessThan(20 * operations.acknowledged);
 });

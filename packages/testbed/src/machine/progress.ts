@@ -14,7 +14,7 @@ export interface MemberState {
   readonly spec: Spec;
   readonly state: object;
   /**
-   * With tables, this tries a request, since `state` is then a copy on which no handler can run.
+   * With tables, this tries a request, since `state` then serves only to draw inputs.
    */
   readonly isRejected?: (request: Request, caller: Uint8Array | undefined) => boolean;
 }

@@ -14,6 +14,17 @@ export interface Known {
   readonly field: string | null;
 }
 
+/** A table whose rows are picked by their position, so that a pick does not cost all of them. */
+export class PickableRows {
+  readonly size: number;
+  readonly at: (position: number) => readonly [key: unknown, row: unknown];
+
+  constructor(size: number, at: PickableRows['at']) {
+    this.size = size;
+    this.at = at;
+  }
+}
+
 /** Longer strings and larger amounts are not reused, since they could grow with each reuse. */
 const MAX_TEXT = 100;
 const MAX_AMOUNT = 10_000;
@@ -38,8 +49,8 @@ export function rowOf(root: unknown, field: string, below: Below): Known[] {
 
   let node = root;
   for (let step = 0; step < MAX_STEPS && isObject(node); step += 1) {
-    if (isMap(node)) {
-      const [key, value] = pick(node, node.size, below) ?? [];
+    if (isMap(node) || node instanceof PickableRows) {
+      const [key, value] = pick<readonly [unknown, unknown]>(node, node.size, below) ?? [];
       add(key, null);
       node = value;
     } else if (isSet(node)) node = pick(node, node.size, below);
@@ -83,8 +94,13 @@ function position(size: number, below: Below): number {
   return below(2) === 0 ? below(size) : size - 1 - below(Math.min(size, 4));
 }
 
-function pick<T>(all: Iterable<T>, size: number, below: Below): T | undefined {
+function pick<T>(
+  all: Iterable<T> | { at(position: number): T },
+  size: number,
+  below: Below,
+): T | undefined {
   let left = position(size, below);
+  if (!(Symbol.iterator in all)) return size === 0 ? undefined : all.at(left);
   for (const one of all) if (left-- === 0) return one;
   return undefined;
 }

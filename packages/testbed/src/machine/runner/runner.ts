@@ -38,12 +38,13 @@ import { cancelledBy } from '../tables/abandonment.ts';
 import { decodeRow, type Written, writtenOver } from '../tables/changes.ts';
 import { Judge } from '../tables/judge.ts';
 import { clocksAt, type Seed, withReading } from '../tables/seeded.ts';
+import { SortedRows } from '../tables/sorted-rows.ts';
 import { countTask, isBuiltIn, isDeferred, named, taskText } from '../tables/tasks.ts';
 import { timerRunOf } from '../tables/timeline.ts';
 import { type Conditions, NO_CONDITIONS, type Version } from '../tables/version.ts';
 import { showEffect } from '../view.ts';
 import { ModelState } from './model-state.ts';
-import { type OnRead, SortedRows, WatchedRows } from './rows.ts';
+import { type OnRead, WatchedRows } from './rows.ts';
 import { type Session, tableOfName } from './session.ts';
 import type { CallStep, EffectStep, RunnerStep, Taken, WaitingEffect, WaitStep } from './steps.ts';
 

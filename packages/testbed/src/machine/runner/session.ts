@@ -10,8 +10,9 @@ import {
 } from '../../../../machine/src/index.ts';
 import { PRODUCTION } from '../../../../replica/src/index.ts';
 import type { RunParts, TableApplication } from '../tables/application.ts';
+import type { Reads } from '../tables/sorted-rows.ts';
 import type { Version } from '../tables/version.ts';
-import { type Reads, WatchedRows } from './rows.ts';
+import { WatchedRows } from './rows.ts';
 
 type Around = (task: Task, run: () => Outcome) => Outcome;
 

@@ -4,13 +4,12 @@ import { shown } from '../../../../../sim/src/index.ts';
 import {
   decodeKey,
   encodeKey,
-  endOfKey,
   type Key,
   type Table,
   tableOfRow,
 } from '../../../../machine/src/index.ts';
 import type { Misindexed } from '../checks/hooks.ts';
-import type { ListedRows } from './rows.ts';
+import { idOfEntry, type ListedRows } from './sorted-rows.ts';
 import type { Version } from './version.ts';
 
 /** Checks the rows to which `names` (rows or index entries) belong, or all rows if it is null. */
@@ -29,10 +28,14 @@ export function misindexed(
     )
       continue;
     const recorded = catalog.tables.find(({ name }) => name === table)?.indexes ?? [];
-    const idOfEntry = (name: string): string =>
-      name.slice(endOfKey(name, endOfKey(name, layout.entries.length)));
-    const concerned =
-      names ?? [...rows.list(layout.rows), ...rows.list(layout.entries)].map(([name]) => name);
+    const namesIn = (prefix: string): string[] => rows.list(prefix).map(([name]) => name);
+    const allEntries = names === null ? namesIn(layout.entries) : [];
+    const concerned = names ?? [...namesIn(layout.rows), ...allEntries];
+    const byRow = new Map<string, readonly string[]>(Map.groupBy(allEntries, idOfEntry));
+    const entriesOf = (id: string): readonly string[] =>
+      byRow.getOrInsertComputed(id, () =>
+        names === null ? [] : rows.entriesOf(layout.entries, id),
+      );
     const ids = new Set(
       concerned.flatMap((name) => {
         if (name.startsWith(layout.rows)) return name.slice(layout.rows.length);
@@ -43,13 +46,12 @@ export function misindexed(
     for (const index of indexes) {
       if (!recorded.some(({ name, isBuilt }) => name === index.name && isBuilt)) continue;
       const prefix = layout.entries + index.prefix;
-      const entries = rows.list(prefix).map(([name]) => name);
       for (const id of ids) {
         const key = decodeKey(id);
         const all = (state as Record<string, Table>)[property]!;
         const wanted = all.has(key) ? encodedKeysOf(index, all.get(key), key) : [];
         const expected = wanted?.map((one) => prefix + one + id);
-        const actual = entries.filter((name) => name.endsWith(id) && idOfEntry(name) === id);
+        const actual = entriesOf(id).filter((name) => name.startsWith(prefix));
         if (actual.length === expected?.length && actual.every((one, at) => one === expected[at]))
           continue;
         const keysOf = (some: string[]): string =>

@@ -28,9 +28,10 @@ import { hasRefusedResult } from './harsh-effects.ts';
 import { misindexed } from './indexes.ts';
 import { blameLibrary } from './library-state.ts';
 import { readLast } from './read-last.ts';
-import { type ListedRows, stateOf } from './rows.ts';
+import { type CommittedRows, stateOf } from './rows.ts';
 import { isSameAnswer, isSameWrites } from './same.ts';
 import { hadNoTime } from './slow-handlers.ts';
+import type { ListedRows } from './sorted-rows.ts';
 import { type CommittedStep, evaluateRule, hasRunHandler } from './step-rules.ts';
 import { isHeldBack, isOfOtherVersion, named, taskText } from './tasks.ts';
 import type { Conditions, Version } from './version.ts';
@@ -107,6 +108,11 @@ export class Judge {
       [...this.#tables],
       prefixes.flatMap((prefix) => rows.list(prefix)),
     );
+  }
+
+  /** The state from which inputs are drawn, until the next write. */
+  pickableStateOf(rows: CommittedRows): object {
+    return rows.pickableState([...this.#tables]);
   }
 
   /** Reports the failure of a task, unless it is an ordinary answer. */

@@ -32,9 +32,10 @@ import type { GuidedCalls } from './guided-calls.ts';
 import { Judge, type Ran } from './judge.ts';
 import type { Keys } from './keys.ts';
 import type { HasNotRun } from './model.ts';
-import { CommittedRows, type ListedRows } from './rows.ts';
+import { CommittedRows } from './rows.ts';
 import { isSameBytes } from './same.ts';
 import type { Seed, Seeds } from './seeded.ts';
+import type { ListedRows } from './sorted-rows.ts';
 import { discardsResult, effectsText, emittedBy } from './step-effects.ts';
 import { checkSwitches } from './switches.ts';
 import {
@@ -306,7 +307,7 @@ export class TableReference {
   }
 
   #latestState(version: Version): NonNullable<Progress['latest']>['member'] {
-    const state = (): object => this.#stateAt(this.#rows.position);
+    const state = (): object => this.judge.pickableStateOf(this.#rows);
     const { current } = this.#parts;
     return {
       spec: current.spec,

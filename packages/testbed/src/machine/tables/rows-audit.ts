@@ -1,8 +1,8 @@
 /** Compares the rows that a member would return with the committed ones (S22.cache). */
 import { decodeOrThrow } from '../../../../codec/src/index.ts';
 import { layoutOf, tableOfRow } from '../../../../machine/src/index.ts';
-import type { ListedRows } from './rows.ts';
 import { isSameBytes } from './same.ts';
+import type { ListedRows } from './sorted-rows.ts';
 
 /** Names the first row or count that is wrong, or returns null. */
 export function wrongRow(
