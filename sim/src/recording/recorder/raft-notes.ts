@@ -34,6 +34,7 @@ import type { StateLog } from './state-log.ts';
 
 type Persisting = Extract<Action, { type: 'persist' }> & { durableAt: Micros | null };
 
+/** A write stays pending until it is durable, and its member has been told so. */
 interface PendingWrite {
   readonly event: EventNumber;
   readonly action: Persisting;
@@ -214,7 +215,9 @@ export class RaftNotes extends EventNotes {
   }
 
   #writesOf(id: MemberId): PendingWrite[] {
-    const writes = this.#writes.get(id) ?? [];
+    const writes = (this.#writes.get(id) ?? []).filter(
+      ({ action, isNotified }) => action.durableAt === null || !isNotified,
+    );
     this.#writes.set(id, writes);
     return writes;
   }
