@@ -62,8 +62,9 @@ const longer = (plan: Plan, factor: number): Plan =>
 
 /**
  * Runs seeds of three candidates: the shrunk plan in two lengths, and the original. Each run goes
- * to the candidate that has cost least so far. Yields the candidate with the most failures after
- * each run, and ends when it has enough.
+ * to the candidate that has cost least so far, or to the shortest while all its seeds fail, since
+ * no other can do better. Yields the candidate with the most failures after each run, and ends when
+ * it has enough.
  */
 export function* sampleSeeds(
   { shrunk, original }: { readonly shrunk: Plan; readonly original: Plan },
@@ -117,7 +118,11 @@ function* sampleAll(
 ): Generator<SeedSample> {
   const others = new Map<string, FindingIdentity>();
   for (let runs = 0; runs < MAX_RUNS; runs += 1) {
-    const next = candidates.reduce((least, one) => (one.cost < least.cost ? one : least));
+    const shortest = candidates[0]!;
+    const next =
+      shortest.sample.failed === shortest.sample.tried
+        ? shortest
+        : candidates.reduce((least, one) => (one.cost < least.cost ? one : least));
     const { sample } = next;
     if (sample.tried === 0) sample.failsAsShrunk = isFailure(failure, next.play(seed));
     sample.tried += 1;
