@@ -79,7 +79,7 @@ describe.each(['memory', 'disk'])('with the state in %s', (state) => {
       { weight: 3, arbitrary: key.map((name) => kv.remove('', name)) },
       key.map((name) => kv.put('', name, 1)),
       fc.tuple(fc.constantFrom('', '1'), limit, fc.option(key)).map((page) => kv.scan('', ...page)),
-      fc.tuple(fc.constantFrom(0, 2 ** 31), limit).map((page) => kv.keys('', ...page)),
+      fc.tuple(fc.constantFrom(0, 2 ** 31, 2 ** 32), limit).map((page) => kv.keys('', ...page)),
     );
     const stored = Array.from({ length: 20 }, (_, n) => kv.put('', `${n}`, 0));
     const property = fc.property(fc.array(step, { minLength: 60, maxLength: 60 }), (steps) => {

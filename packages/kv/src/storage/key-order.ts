@@ -144,11 +144,12 @@ export class KeyOrder {
 /** The two orders in which keys are listed: that of scans, and that of cursors. */
 export const RANKS = {
   byText: (): number => 0,
-  byHash: (key: string): number => rankOfHash(hashOfKey(key)),
+  byHash: (key: string): number => rankOfHash(hashOfKey(key)) | 0,
 };
 export type OrderName = keyof typeof RANKS;
 
-export const rankOfHash = (hash: number): number => (hash - HASH_OFFSET) | 0;
+/** A cursor may be beyond the highest hash. */
+export const rankOfHash = (hash: number): number => hash - HASH_OFFSET;
 
 /** The last bucket that does not start after this rank and key. */
 function indexIn(buckets: readonly Bucket[], rank: number, key: string): number {
