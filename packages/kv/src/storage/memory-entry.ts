@@ -16,7 +16,7 @@ export interface Namespace extends Seed, Expiring {
   readonly entries: Map<string, MemoryEntry>;
   /** Position in the order of creation. */
   readonly position: number;
-  /** The keys in the order of scans, and in that of cursors. Each is null until it is read. */
+  /** The keys in the order of scans, and in that of cursors. Both are null until one is read. */
   byText: KeyOrder | null;
   byHash: KeyOrder | null;
   /** The namespace's share of digest and size, so that it can be dropped in constant time. */

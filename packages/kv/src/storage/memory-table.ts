@@ -1,6 +1,6 @@
 /**
  * The table in memory: a Map for each namespace, so that a write is one Map operation. Scans and
- * cursors read two orders of its keys. Each exists from its first read on, and changes only when a
+ * cursors read two orders of its keys. They exist from the first such read on, and change only when a
  * key is added or removed.
  *
  * Apart from `heapIndex`, an entry never changes: a put creates a new one. So freezing a
@@ -274,9 +274,11 @@ export class MemoryTable implements Table {
 }
 
 function orderOf(namespace: Namespace, name: OrderName): KeyOrder {
-  const order = namespace[name] ?? new KeyOrder(RANKS[name], namespace.entries.keys());
-  if (namespace.entries.size >= MIN_KEYS_TO_KEEP_ORDERS) namespace[name] = order;
-  return order;
+  const { entries } = namespace;
+  if (entries.size < MIN_KEYS_TO_KEEP_ORDERS) return new KeyOrder(RANKS[name], entries.keys());
+  namespace.byText ??= new KeyOrder(RANKS.byText, entries.keys());
+  namespace.byHash ??= new KeyOrder(RANKS.byHash, entries.keys());
+  return namespace[name]!;
 }
 
 function dropOrders(namespace: Namespace): void {
