@@ -3,7 +3,7 @@
  * class, a `defineMachine` definition or a protocol.
  */
 import { checkLinearizability } from 'seedraft/check';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { CampaignTally } from '../../../packages/testbed/src/campaign/tally.ts';
 import { checkVacuity } from '../../../packages/testbed/src/campaign/vacuity.ts';
 import {
@@ -14,6 +14,7 @@ import {
   validateProtocol,
   violation,
 } from '../../../sim/src/index.ts';
+import { PLAIN_INSPECTOR } from '../../../sim/src/recording/diagnosis/inspector.ts';
 import { differencesOf, pathText } from '../../../sim/src/values/compare.ts';
 import { copyOf } from '../../../sim/src/values/copy.ts';
 import { unitResult } from '../../testbed/unit-results.ts';
@@ -33,6 +34,16 @@ const changed = ({ rows }) =>
   rows.filter(({ isChanged }) => isChanged).map(({ path, values }) => [path, ...values]);
 
 describe('a wrong answer', () => {
+  test('late in a run is explained without copying the state after each earlier entry', () => {
+    using dump = vi.spyOn(PLAIN_INSPECTOR, 'dump');
+    const late = queueWith((jobs) => (jobs.length > 15 ? jobs.pop() : jobs.shift()));
+    expect(recordingOf(late).header.diagnosis.states).not.toEqual([]);
+    // The others are new instances, on which the diagnosis replays the log.
+    const ofMembers = dump.mock.calls.filter(([machine]) => machine.constructor !== Object);
+    expect(ofMembers.length).toBeGreaterThan(0);
+    expect(ofMembers.length).toBeLessThan(12);
+  });
+
   test('of a class has the call, both results, and the step that computed it', () => {
     const { header, events } = recordingOf(stack);
     const { headline, event, states, history } = header.diagnosis;

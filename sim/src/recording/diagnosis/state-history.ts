@@ -36,10 +36,24 @@ const LATEST_CHANGES = 5;
 /** Returns null if the member never had a machine. */
 export function lastTransition(evidence: Evidence, end: End): Transition | null {
   let last: Transition | null = null;
-  forEachTransition(evidence, end, (transition) => {
+  const keep = (transition: Transition): void => {
     last = transition;
-  });
+  };
+  forEachTransition(evidence, end, keep, previousChange(evidence, end));
   return last;
+}
+
+/**
+ * An event in which the member's machine changed before its last transition, or 0. That transition
+ * may be in the event of `end` or in the last such event before it, so this is the one before that.
+ */
+function previousChange({ recording }: Evidence, end: End): EventNumber {
+  const changes = recording.events.filter(
+    ({ number, did }) =>
+      number < end.event &&
+      did.some(({ type, member }) => type === 'apply' && member === end.member),
+  );
+  return changes.at(-2)?.number ?? 0;
 }
 
 /**
@@ -96,10 +110,12 @@ function stepOf(transition: Transition, root: string): DiagnosisStep {
   return { event, why: `${what}: ${changesText(root, changes)}` };
 }
 
+/** Entries before the event `from` are left out, so the first `before` may be an older state. */
 function forEachTransition(
   { again, inspector, system }: Evidence,
   end: End,
   visit: (transition: Transition) => void,
+  from: EventNumber = 0,
 ): void {
   let state: StateDump = new Map();
   let member: MemberView | undefined;
@@ -124,7 +140,7 @@ function forEachTransition(
         if (shouldRead(view, null)) state = inspector.dump(view.machine!);
       },
       onApply(view, entry) {
-        if (!shouldRead(view, entry.index)) return;
+        if (!shouldRead(view, entry.index) || now() < from) return;
         const ran = inspector.entry?.(view.machine!, entry.index) ?? [];
         const text = ran.length > 0 ? listText(ran) : entryText(entry, inspector);
         advance(now(), entry.index, `${view.name} runs ${text}`);
