@@ -59,18 +59,20 @@ async function connected(count: number) {
 }
 
 let status;
+let clusterTime: () => number;
 
 beforeEach(async () => {
   [machine, peers, now, index] = [new KvMachine(), [], 1, 0];
   machine.setKeyIsolation(true);
   beforeEntry = () => {};
+  clusterTime = () => 0;
   vi.spyOn(performance, 'now').mockImplementation(() => now);
   status = { ...new GatewayDouble(request, [member(1, 'a')]).status(), level: 6 };
   const none = () => () => {};
   const gateway = new MemberGateway({
     request,
     status: () => status,
-    clusterTimeNow: () => 0,
+    clusterTimeNow: () => clusterTime(),
     watch: none,
     onChange: none,
   });
@@ -109,6 +111,15 @@ test.each([
   const isShared = keysOf(0)[0] === 'hot';
   expect(replies.sort()).toEqual(isShared ? numbers(40).sort() : times(40, () => ':1\r\n'));
   expect(entries).toBeLessThanOrEqual(4);
+});
+
+test.each([
+  ['alone', []],
+  ['behind another script', [counting('other')]],
+])("a script's PTTL %s counts from the time of a member that has caught up", async (_, before) => {
+  clusterTime = () => (reads.some(({ mode }) => mode === 'linearizable') ? 200_000 : 0);
+  const asking = ['EVAL', "return redis.call('pttl', KEYS[1])", 1, 'warm'];
+  expect((await peer.pipeline([...before, asking])).at(-1)).toBe(':400000\r\n');
 });
 
 test('a pipeline answers and changes what its commands do one by one', async () => {

@@ -66,6 +66,7 @@ export class LaterWorks {
       const { missing } = state;
       // A listing would lack the keys that the earlier works have written.
       if (state.namespaceReads.guards().length > 0) return null;
+      if (state.isTimeAsked && !this.#reads.isRefreshed) return null;
       if (missing === null) return reply === undefined ? null : { state, reply, duration };
       if (missing.queries.length > 0) return null;
       keys = missing.keys;

@@ -23,7 +23,8 @@ export class MemberReads implements ReadData {
   readonly #listings = new Set<KeyListing>();
   readonly #gateway: Gateway;
   readonly #limit: TimeLimit;
-  #isRefreshed = false;
+  /** Whether `refresh` has brought the member's state and time up to date. */
+  isRefreshed = false;
   /** The log indexes at which all but the listings were read. */
   readonly #indexes = new Set<number>();
 
@@ -35,13 +36,13 @@ export class MemberReads implements ReadData {
   /** Ensures that this member's state is at least as new as this call. */
   async refresh(): Promise<void> {
     await ask(this.#gateway, { type: 'Query', mode: 'linearizable', query: count('') });
-    this.#isRefreshed = true;
+    this.isRefreshed = true;
   }
 
   /** Whether all data is of one state, which is at least as new as the call of `refresh`. */
   get isCurrent(): boolean {
     const indexes = [...this.#indexes, ...Array.from(this.#listings, ({ index }) => index)];
-    return this.#isRefreshed && new Set(indexes).size <= 1;
+    return this.isRefreshed && new Set(indexes).size <= 1;
   }
 
   /** Reads those of the keys that it does not have yet. */

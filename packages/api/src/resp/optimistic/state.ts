@@ -97,6 +97,8 @@ export class TransactionState {
   isReplyTooLarge = false;
   readonly #machine = new KvMachine();
   /** The keys that the script has declared or used. */
+  /** Whether a result depends on the cluster time, which no guard checks. */
+  isTimeAsked = false;
   readonly #found = new Map<string, ReadKey>();
   readonly #read: ReadData;
   readonly #options: RunOptions;
@@ -162,6 +164,11 @@ export class TransactionState {
         result.status === 'refused' &&
         result.code === 'TOO_LARGE' &&
         commands[at]![0].startsWith('get'),
+    );
+    this.isTimeAsked ||= results.some(
+      (result, at) =>
+        (result.status === 'described' && result.expires !== null) ||
+        (commands[at]![0] === 'expire' && commands[at]!.length > 4),
     );
     return results;
   }

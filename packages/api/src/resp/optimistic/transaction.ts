@@ -174,6 +174,9 @@ export class OptimisticTransaction implements WorkExecutor {
     if (mode === 'linearizable') await reads.refresh();
     await reads.readKeys(work.keys);
     const first = await this.#run(work, reads, limit).finally(() => this.#busy.delete(limit));
+    // A member that lags behind has an old time too.
+    if (first.state.isTimeAsked && !reads.isRefreshed && !work.isStale)
+      return await this.#attempt(works, claim, 'linearizable', limit, hasAllKeys);
 
     const ofNamespaces = first.state.namespaceReads.guards();
     const keys = first.state.keyIds;
