@@ -43,6 +43,8 @@ const MIN_KEYS_TO_KEEP_ORDERS = 8;
 const MASS_EXPIRY = { keys: 1000, share: 1 / 32 };
 /** If a smaller share of a namespace stays, storing that anew costs less than removing the rest. */
 const MAX_STORED_ANEW = 1 / 5;
+/** Storing a value hashes it, and this many bytes cost about as much as removing a key. */
+const HASHED_PER_REMOVAL = 500;
 
 export class MemoryTable implements Table {
   readonly deletions = new Deletions();
@@ -181,11 +183,14 @@ export class MemoryTable implements Table {
     const due = this.#expiry.sweep(namespace, time);
     if (entries.size - due.length > MAX_STORED_ANEW * entries.size) return due;
 
+    const isWhole = due.length === entries.size;
+    const staying = isWhole ? [] : [...entries.values().filter(({ expires }) => expires > time)];
+    const bytes = staying.reduce((sum, entry) => sum + entry.bytes.length, 0);
+    if (bytes > HASHED_PER_REMOVAL * due.length || staying.some(({ pages }) => pages)) return due;
+
     this.drop(name);
     this.#expired = namespace;
-    if (due.length === entries.size) return due;
-    for (const entry of entries.values())
-      if (entry.expires > time) this.put(name, entry.key, entry, entry.revision, entry.expires);
+    for (const entry of staying) this.put(name, entry.key, entry, entry.revision, entry.expires);
     return due;
   }
 

@@ -6,6 +6,10 @@ import { decodeWritten } from '../../values/cbor.ts';
 import { copyFlat, copyPlainTree, isFlat, isPlainTree } from '../../values/plain-tree.ts';
 import { decodeStored, type StoredRow } from './stored-row.ts';
 
+/** The cache counts a row by its stored bytes, so one of many tiny objects is not kept decoded. */
+const FEW_OBJECTS = 4;
+const BYTES_PER_OBJECT = 8;
+
 export class DecodedRow implements StoredRow {
   /** The encoded key. */
   readonly id: string;
@@ -35,7 +39,12 @@ export class DecodedRow implements StoredRow {
     const value = decodeWritten(this.value);
     // Most rows are read only once, so the first reader keeps nothing.
     this.#decodings += 1;
-    if (this.#decodings === 2 && isPlainTree(value)) {
+    if (this.#decodings !== 2) return value;
+    const objects = new Set<object>();
+    if (
+      isPlainTree(value, objects) &&
+      objects.size <= FEW_OBJECTS + this.length / BYTES_PER_OBJECT
+    ) {
       this.#original = copyPlainTree(value);
       this.#isFlat = isFlat(value);
     }
