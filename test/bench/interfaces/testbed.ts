@@ -86,6 +86,7 @@ export function benchTestbed(settings: Settings, wanted: RegExp, rounds: number 
         const seconds = (rounds === null ? [] : SIZES).map((factor) =>
           projects.seconds({ ...size, [grows]: factor * size[grows] }, command),
         );
+        const net = seconds.map((one) => Math.max(NOISE * startUp, one - startUp));
         const all = [startUp, ...seconds].map((one) => one.toFixed(1)).join(', ');
         console.error(`${name}, with more ${grows}: ${all} s`);
         return {
@@ -94,7 +95,7 @@ export function benchTestbed(settings: Settings, wanted: RegExp, rounds: number 
           isProportional: grows !== 'state',
           isStopped: seconds.includes(LIMIT_SECONDS),
           peerName: null,
-          ours: seconds.map((one) => Math.max(NOISE * startUp, one - startUp)),
+          ours: rounds === null ? [startUp] : net,
           peer: [],
         };
       });
