@@ -108,6 +108,30 @@ describe('a machine whose state grows large', () => {
     expect(spaced!.outcome).toEqual({ ...full!.outcome, rule: 'S19' });
     expect(spaced!.snapshots).toBeGreaterThan(full!.snapshots);
   });
+
+  it('fails at the restore of a small state, after another has become large', () => {
+    let restores = 0;
+    class Late extends Counters {
+      override apply(command: [string, number], context: ApplyContext): unknown {
+        this.counts.set('latest', context.index);
+        if (context.time > 3_000) this.counts.set('x'.repeat(40_000), 0);
+        return super.apply(command, context);
+      }
+      override restore(chunks: Iterable<unknown>): void {
+        super.restore(chunks);
+        if (this.counts.has('x'.repeat(40_000))) return;
+        restores += 1;
+        this.counts.set('latest', 0);
+      }
+    }
+    const plan = ownPlan('own', {
+      snapshot: { everyEntries: 5, everyBytes: 1e9, keep: 0 },
+      faults: [plannedFault(1, 2_400_000, 'crash', { target: 'n2', restart: '2s' })],
+    });
+    const { rule } = runOwn({ machine: () => new Late() }, plan);
+    // The run that finds it, and the one that locates it.
+    expect([rule, restores]).toEqual(['S19', 2]);
+  });
 });
 
 describe('a correct machine', () => {

@@ -69,6 +69,8 @@ export class SpacedStates implements Spacing, Observer {
     const machine = this.#asked;
     if (machine === null) return;
     this.#positions.set(machine, { name, index });
+    // A member may restore a small state, or pass through it, after another has become large.
+    if (!this.isLarge) this.#states.getOrInsert(index, { ...machine.stateDigest(), name });
     if (!this.isLarge || (index < this.#dueIndex && !this.#states.has(index))) return;
     this.compare(name, index, machine);
     if (index >= this.#dueIndex) this.#dueIndex = index + machine.hashedBytes / BYTES_PER_ENTRY;
