@@ -123,6 +123,10 @@ export function withContractChecks(
   };
 }
 
+/** Whether it is a class in the middle of a streamed restore, which must not be asked anything. */
+export const isRestoring = (machine: StateMachine): boolean =>
+  machine instanceof CheckedClass && machine.isRestoring;
+
 /** Closes a class that owns a directory, when its member has ended or its copy has been checked. */
 export function closeMachine(machine: StateMachine | null): void {
   if (machine instanceof CheckedClass) machine.close();
@@ -169,6 +173,10 @@ class CheckedClass implements HashedClass {
     shared.directories.open(machine, () => {
       for (const iterator of this.#iterators) iterator.return?.();
     });
+  }
+
+  get isRestoring(): boolean {
+    return this.#beforeRestore !== null;
   }
 
   close(): void {

@@ -16,6 +16,7 @@ import {
   commandsIn,
 } from '../../../../packages/replica/src/index.ts';
 import type { Submission } from '../../clients/connection.ts';
+import { isRestoring } from '../../machine/checked-class.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { mayReachLimits } from '../../plan/settings.ts';
 import { msg, type Part } from '../../violations/text.ts';
@@ -147,7 +148,8 @@ export class Limits {
   #standing(): Standing {
     const { machine, limits, replica } = this.#member;
     const { raft, peers, stateBytes } = replica!;
-    const [bytes, heapBytes] = [machine!.size?.() ?? 0, machine!.heapBytes?.() ?? 0];
+    const bytes = isRestoring(machine!) ? 0 : (machine!.size?.() ?? 0);
+    const heapBytes = machine!.heapBytes?.() ?? 0;
     const isLeader = raft.role === 'leader';
 
     let above: string | null = null;
