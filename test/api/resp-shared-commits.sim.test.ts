@@ -122,6 +122,14 @@ test.each([
   expect((await peer.pipeline([...before, asking])).at(-1)).toBe(':400000\r\n');
 });
 
+test('after READONLY, a script that writes a ttl still catches up', async () => {
+  clusterTime = () => (reads.some(({ mode }) => mode === 'linearizable') ? 200_000 : 0);
+  const copying =
+    "local left = redis.call('pttl', KEYS[1]) redis.call('set', 'left', left) return left";
+  await peer.ask('READONLY');
+  expect(await peer.ask('EVAL', copying, 1, 'warm')).toBe(':400000\r\n');
+});
+
 test('a pipeline answers and changes what its commands do one by one', async () => {
   const key = fc.constantFrom('a', 'b', 'c');
   const calls = fc.constantFrom(

@@ -96,9 +96,9 @@ export class TransactionState {
   /** Whether the last commands have asked for more items than a reply may hold. */
   isReplyTooLarge = false;
   readonly #machine = new KvMachine();
-  /** The keys that the script has declared or used. */
   /** Whether a result depends on the cluster time, which no guard checks. */
   isTimeAsked = false;
+  /** The keys that the script has declared or used. */
   readonly #found = new Map<string, ReadKey>();
   readonly #read: ReadData;
   readonly #options: RunOptions;
@@ -168,7 +168,7 @@ export class TransactionState {
     this.isTimeAsked ||= results.some(
       (result, at) =>
         (result.status === 'described' && result.expires !== null) ||
-        (commands[at]![0] === 'expire' && commands[at]!.length > 4),
+        comparesDeadlines(commands[at]!),
     );
     return results;
   }
@@ -331,3 +331,6 @@ export function keysOf(command: KvCommand): KeyRef[] {
   const all = MULTI_KEY_COMMANDS.has(name) ? (keys as readonly string[]) : [keys as string];
   return all.map((key) => ({ namespace: namespace as string, key }));
 }
+
+const comparesDeadlines = (command: KvCommand): boolean =>
+  command[0] === 'expire' && (command[4] === 'later' || command[4] === 'earlier');

@@ -175,7 +175,8 @@ export class OptimisticTransaction implements WorkExecutor {
     await reads.readKeys(work.keys);
     const first = await this.#run(work, reads, limit).finally(() => this.#busy.delete(limit));
     // A member that lags behind has an old time too.
-    if (first.state.isTimeAsked && !reads.isRefreshed && !work.isStale)
+    const mayBeOld = (): boolean => work.isStale && first.state.changes().steps.length === 0;
+    if (first.state.isTimeAsked && !reads.isRefreshed && !mayBeOld())
       return await this.#attempt(works, claim, 'linearizable', limit, hasAllKeys);
 
     const ofNamespaces = first.state.namespaceReads.guards();
