@@ -3,9 +3,10 @@
  * difference of states and cost no copy per command; and `fuzz` first searches without a cluster.
  */
 
-import { defineConfig, defineMachine, parseScenario, simulate, violation } from 'seedraft';
+import { defineConfig, defineMachine, parseScenario, reject, simulate, violation } from 'seedraft';
 import { defineModel } from 'seedraft/check';
 import { describe, expect, test } from 'vitest';
+import { z } from 'zod';
 import { trySoloSeed } from '../../../packages/testbed/src/campaign/solo.ts';
 import { configOf, machineSystemOf } from '../../../packages/testbed/src/config/define.ts';
 import { readPlan } from '../../../packages/testbed/src/run-folder/plan-file.ts';
@@ -323,6 +324,21 @@ describe('the search without a cluster', () => {
       return runs / calls;
     };
     expect(perCall(100_000)).toBeLessThan(perCall(10) - 1.5);
+  });
+
+  test('still finds a single rejected command that changes a large state', () => {
+    const run = (state, id) => {
+      if (id !== 77) return null;
+      state.count += 1;
+      return reject('NO');
+    };
+    const machine = defineMachine({
+      name: 'large',
+      state: () => ({ count: 0, text: 'x'.repeat(100_000) }),
+      commands: { count: { input: z.int(), run } },
+    });
+    const workload = () => ({ next: ({ id }) => ({ f: 'count', input: id }) });
+    expect(search({ machine, workload })).toMatchObject({ verdict: 'violation' });
   });
 
   test('finds nothing in a sound machine', () => {

@@ -3,6 +3,7 @@
 import type { MemberId } from '../../../../packages/core/src/index.ts';
 import type { Phase } from '../../engine/system.ts';
 import { establishedLeader } from '../../faults/operator.ts';
+import { isRestoring } from '../../machine/checked-class.ts';
 import { everySetting, longestTimeout } from '../../plan/settings.ts';
 import { seconds } from '../../properties/rule.ts';
 import type { Micros } from '../../time/clock.ts';
@@ -111,7 +112,7 @@ export class HealthyCluster {
     return Math.max(
       ...this.members.flatMap(({ raft, machine }) => [
         raft?.snapshot?.size ?? 0,
-        machine?.size?.() ?? 0,
+        machine === null || isRestoring(machine) ? 0 : (machine.size?.() ?? 0),
       ]),
     );
   }

@@ -5,6 +5,7 @@
  */
 
 import type {
+  SampledMachine,
   UserClient,
   UserDraw,
   UserOperation,
@@ -71,6 +72,7 @@ function play(user: UserSystem, steps: Iterable<SoloStep>, options: Options): Op
 
   const clients = new Map<number, UserClient>();
   const { history = [] } = options;
+  const log: Logged[] = [];
   let machine = create();
   for (const step of steps) {
     if (typeof step === 'string') {
@@ -100,10 +102,12 @@ function play(user: UserSystem, steps: Iterable<SoloStep>, options: Options): Op
       history.push({ process, f, input: recorded, output, invoked, returned: invoked + 1 });
       return output;
     };
+    const context = { index, time, sessionId: 1 + process };
+    if (options.spacesChecks) log.push({ operation, context });
     let answer: unknown;
     answers.length = 0;
     try {
-      answer = execute(machine, operation, { index, time, sessionId: 1 + process });
+      answer = execute(machine, operation, context);
     } catch (thrown) {
       // The step may have answered, and then thrown for a bug that the config lists as `known`.
       // Record the answer, so that it is still checked.
@@ -113,7 +117,30 @@ function play(user: UserSystem, steps: Iterable<SoloStep>, options: Options): Op
     const output = record(answer);
     client.learn?.({ f, input }, output);
   }
+  // After an upgrade, no one version gives the same state for the whole log.
+  if (log.length > 0 && checked?.replay !== undefined && checked.before === undefined)
+    assertSameAfter(log, checked.replay(), machine as SampledMachine);
   return history;
+}
+
+interface Logged {
+  readonly operation: UserOperation;
+  readonly context: ApplyContext;
+}
+
+/** Finds what spaced checks have missed, since `replay` leaves out queries and rejected commands. */
+function assertSameAfter(
+  log: readonly Logged[],
+  replay: SampledMachine,
+  machine: SampledMachine,
+): void {
+  for (const { operation, context } of log) {
+    replay.onTime?.(context.time, context.index);
+    if (operation.command !== undefined) execute(replay, operation, context);
+  }
+  const [one, other] = [replay.stateDigest(), machine.stateDigest()];
+  if (one.hi !== other.hi || one.lo !== other.lo)
+    throw brokenBy('apply()')('the state differs from that of a replay of the same commands');
 }
 
 function execute(machine: StateMachine, operation: UserOperation, context: ApplyContext): unknown {
