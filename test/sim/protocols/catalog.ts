@@ -8,5 +8,10 @@ import { PUBLISHED } from './published.ts';
 export default [
   ...PUBLISHED.map(([name, create, mistakes]) => ({ name, create, mistakes })),
   ...FAMOUS,
-  ...DESCRIBED.map((one) => ({ ...one, name: `${one.name}, with logRules` })),
+  // These are here for false alarms. Their bugs are listed above.
+  ...DESCRIBED.map(({ name, create }) => ({
+    name: `${name}, with logRules`,
+    create,
+    mistakes: {},
+  })),
 ];
