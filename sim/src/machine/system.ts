@@ -212,6 +212,8 @@ export function withoutClusterFor(plan: Plan, own: object | undefined): WithoutC
 
 /** @internal The machines and clients of one run. */
 export interface CheckedRun extends Pick<UserSystem, 'machine' | 'workload'> {
+  /** Whether sampling has left any step of a definition unchecked. */
+  hasSkippedChecks?(): boolean;
   /** Creates the earlier version, on which members start. */
   readonly before?: () => StateMachine;
   /** With sampled checks: creates the machine that applies the whole log at the end. */

@@ -323,7 +323,7 @@ describe('the search without a cluster', () => {
       expect(search({ machine, workload: () => ({ next }) })).toBeUndefined();
       return runs / calls;
     };
-    expect(perCall(100_000)).toBeLessThan(perCall(10) - 1.5);
+    expect(perCall(100_000)).toBeLessThan(perCall(10) - 0.5);
   });
 
   test('still finds a single rejected command that changes a large state', () => {

@@ -152,6 +152,7 @@ function replayedSystem(config: DefinitionConfig, common: Common, workload: Work
       return {
         machine: () => new MemberMachine(shared),
         replay: () => new ReplayingMachine(shared),
+        hasSkippedChecks: () => sampled?.sampler.hasSkipped === true,
         workload: workload(isUpgraded, progress),
         observed: () => ({ handlers: progress.handlers, warnings: watch.warnings }),
         ...(earlier !== undefined && { before: () => new MemberMachine(shared, before) }),

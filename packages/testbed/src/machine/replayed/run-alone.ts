@@ -118,8 +118,8 @@ function play(user: UserSystem, steps: Iterable<SoloStep>, options: Options): Op
     client.learn?.({ f, input }, output);
   }
   // After an upgrade, no one version gives the same state for the whole log.
-  if (log.length > 0 && checked?.replay !== undefined && checked.before === undefined)
-    assertSameAfter(log, checked.replay(), machine as SampledMachine);
+  if (checked?.hasSkippedChecks?.() && checked.before === undefined)
+    assertSameAfter(log, checked.replay!(), machine as SampledMachine);
   return history;
 }
 

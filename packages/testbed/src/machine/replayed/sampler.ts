@@ -18,6 +18,8 @@ const HOST_CHECKS = 100;
 export class Sampler {
   /** The answers of rejected commands, by position. */
   readonly rejections = new Map<number, Answer>();
+  /** Whether any step was taken without the reference. */
+  hasSkipped = false;
   readonly #reference: Reference;
   readonly #checker: Checker;
   readonly #interval: typeof USUAL;
@@ -50,6 +52,7 @@ export class Sampler {
 
   /** Lets a member's machine take a step without the reference. */
   unchecked(step: MachineStep, machine: DefinedMachine, isEarlier: boolean): Answer | null {
+    this.hasSkipped = true;
     const { local } = this.#checker.watch;
     this.#checker.index = step.index;
     this.#checker.begin(step);
