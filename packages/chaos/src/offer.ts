@@ -16,7 +16,7 @@ export const PROCESSES: Offer = {
   name: 'real processes',
   has: HAS,
   remedies: {
-    ...Object.fromEntries(SIMULATED.map((need) => [need, 'use seedraft fuzz instead of chaos'])),
+    ...Object.fromEntries(SIMULATED.map((need) => [need, 'use the command fuzz instead of chaos'])),
     pauses: 'use WSL, since Windows has no signal that pauses a process',
   },
 };
