@@ -6,6 +6,7 @@
  */
 
 import type { Entry, Index, Persist, Term } from '../../../packages/core/src/index.ts';
+import type { MemberView } from '../plan/observer.ts';
 import { msg, ref } from '../violations/text.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition, seconds } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
@@ -19,6 +20,9 @@ interface Reading {
   readonly clusterTime: number;
 }
 
+/** Two readings of a clock in whole milliseconds may differ by this much too much. */
+const ROUNDING = 1.01;
+
 export class NoEarlyExpiry extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
     id: 'S29',
@@ -26,7 +30,7 @@ export class NoEarlyExpiry extends Rule implements Hooks {
     definition:
       'Between the appends of any two committed entries, cluster time advances no further than true time, apart from the drift bound and a millisecond for each term.',
     antecedent: 'forwarded commands, and entries that follow one of an earlier term',
-    catches: ['FOLLOWER-TIME', 'APPLIED-TIME'],
+    catches: ['FOLLOWER-TIME', 'APPLIED-TIME', 'ESTIMATE-AHEAD'],
   };
   #applied: Index = 0;
   #term: Term = 0;
@@ -37,7 +41,7 @@ export class NoEarlyExpiry extends Rule implements Hooks {
     if (message.type === 'Receive' && message.rpc.type === 'ForwardProposal') this.checks += 1;
   }
 
-  onApply({ view }: MemberShadow, { index, term, kind }: Entry): void {
+  onApply({ view, role, term: own }: MemberShadow, { index, term, kind }: Entry): void {
     if (index <= this.#applied) return;
     this.#applied = index;
     const appended = this.ledger.find(index, term);
@@ -51,7 +55,18 @@ export class NoEarlyExpiry extends Rule implements Hooks {
     const before = this.#strictest;
     const gain = before === null ? 0 : this.#gain(before, reading);
     if (before === null || gain <= 0) this.#strictest = reading;
-    else if (gain > 1.01) throw this.#early(before, reading);
+    else if (gain > ROUNDING) throw this.#early(before, reading);
+    if (role === 'leader' && own === term) this.#checkEstimate(view, reading);
+  }
+
+  /** `TTL` counts down by this estimate, so it is bound as an entry that is appended now would be. */
+  #checkEstimate(leader: MemberView, applied: Reading): void {
+    const clusterTime = leader.replica!.clusterTimeAt(leader.clock());
+    const gain = this.#gain(this.#strictest!, { ...applied, at: this.ledger.now, clusterTime });
+    if (gain <= ROUNDING) return;
+    throw this.violation(
+      msg`after applying index ${ref.index(applied.index)}, ${leader} estimates the cluster time ${Math.floor(gain)} ms later than it can be: a ttl is shown too short`,
+    );
   }
 
   /** Milliseconds by which cluster time advanced further than clocks can have. */

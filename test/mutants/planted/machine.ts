@@ -170,6 +170,16 @@ export const machine: readonly Mutant[] = [
     source: 'clocks of successive leaders differ (dissertation, section 6.3)',
   },
   {
+    id: 'ESTIMATE-AHEAD',
+    title: 'the estimate of cluster time by which TTL counts down is ahead of the stamps',
+    file: 'packages/replica/src/replica.ts',
+    find: 'Math.max(this.clusterTime, this.#state.time.stamp(at))',
+    replace: 'Math.max(this.clusterTime, this.#state.time.stamp(at) + 50)',
+    expectedRule: 'S29',
+    scenarios: ['expiry/restarts-in-a-quiet-cluster'],
+    source: 'cluster time (dissertation, section 6.3)',
+  },
+  {
     id: 'TIME-LOST-AT-RESTART',
     title: 'an idle cluster does not record its time, and restarts lose it',
     file: 'packages/replica/src/sessions/tick-entries.ts',
