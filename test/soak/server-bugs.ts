@@ -1,7 +1,7 @@
 /**
  * `npm run soak -- server-bugs [--seeds 50] [ISSUE...]`: tries public bug reports with the version
  * that has the bug, and with the one that fixes it. Prints the findings for the table in
- * docs/project/evidence.md, and exits with 1 if a bug is not found or a fix fails. Needs an npm
+ * test/soak/README.md, and exits with 1 if a bug is not found or a fix fails. Needs an npm
  * registry.
  */
 import { execFileSync } from 'node:child_process';
