@@ -1,4 +1,4 @@
-/** The packages that each package may import (docs/project/architecture.md). `seedraft` may import all. */
+/** The packages that each package may import (ARCHITECTURE.md). `seedraft` may import all. */
 const ALLOWED = {
   basics: '',
   core: '',

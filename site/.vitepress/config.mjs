@@ -19,6 +19,12 @@ function entryOf(page) {
 /** The target keeps VitePress's router away from the pages of TypeDoc. */
 const API = { text: 'API', link: '/api/index.html', target: '_self' };
 
+const FOR_CONTRIBUTORS = {
+  ...entryOf('CONTRIBUTING.md'),
+  items: ['ARCHITECTURE.md', 'DESIGN.md', 'DEVELOPMENT.md'].map(entryOf),
+  collapsed: true,
+};
+
 export default defineConfig({
   title: 'seedraft',
   description: 'A deterministic simulation testbed and a production node around one Raft core',
@@ -54,7 +60,7 @@ export default defineConfig({
       API,
       { text: 'Changelog', link: '/CHANGELOG' },
     ],
-    sidebar: entryOf('docs/index.md').items,
+    sidebar: [...entryOf('docs/index.md').items, FOR_CONTRIBUTORS],
   },
   // Mermaid and the search index are large, but load only when they are used.
   vite: { build: { target: 'es2022', chunkSizeWarningLimit: 3000 } },

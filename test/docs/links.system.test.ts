@@ -146,8 +146,8 @@ test.each([
 });
 
 test('a link to a heading that is not there is noticed', () => {
-  expect(isThere('README.md', 'docs/project/design.md#storage')).toBe(true);
-  expect(isThere('README.md', 'docs/project/design.md#stor')).toBe(false);
+  expect(isThere('README.md', 'DESIGN.md#storage')).toBe(true);
+  expect(isThere('README.md', 'DESIGN.md#stor')).toBe(false);
   expect(isThere('README.md', 'docs/nothing')).toBe(false);
 });
 
