@@ -6,6 +6,9 @@
  * The values of a record must count together, or two records could swap their owners. But a list or
  * an object of scalars may also be a part of a flat list or of a dictionary, which can be cut
  * anywhere. Only the other chunks tell which it is.
+ *
+ * The hash cannot see into a text or a byte string. Scalars beside a list or an object, such as a
+ * tag or a chunk's number, count as a part of each item in it.
  */
 import { Hash64, hexOf, isBytes } from '../../../codec/src/index.ts';
 
