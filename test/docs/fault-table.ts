@@ -47,7 +47,7 @@ function otherWords({ name, aliases = [], steps = [] }: Fault): string {
 }
 
 /** A row for the fault, and one for each set of its parameters and values that fits fewer subjects. */
-function rowsOf(fault: Fault): string[] {
+function rowsOf(fault: Fault, anchor: string): string[] {
   const { name, needsWith = {} } = fault;
   // `by-type` is only the name of a variant.
   const parts = Object.keys(needsWith).filter((part) => part !== 'by-type');
@@ -55,7 +55,7 @@ function rowsOf(fault: Fault): string[] {
   further.delete(cellsOf(fault));
   const words = otherWords(fault);
   return [
-    `| [\`${name}\`](#${name}) | ${words && `${words} `}| ${cellsOf(fault)} |\n`,
+    `| [\`${name}\`](#${anchor}) | ${words && `${words} `}| ${cellsOf(fault)} |\n`,
     ...Array.from(
       further,
       ([cells, some]) => `| … with ${quoted(some).join(', ')} | | ${cells} |\n`,
@@ -63,4 +63,6 @@ function rowsOf(fault: Fault): string[] {
   ];
 }
 
-export const subjectRows = (): string => FAULTS.flatMap(rowsOf).join('');
+/** Each fault links to the section that `anchorOf` gives for its name. */
+export const subjectRows = (anchorOf: (name: string) => string): string =>
+  FAULTS.flatMap((fault) => rowsOf(fault, anchorOf(fault.name))).join('');

@@ -33,6 +33,16 @@ const tableOfRules = (rules: readonly Record<'id' | 'name' | 'definition', strin
   ...rules.map(({ id, name, definition }) => `| ${id} | ${name} | ${definition} |`),
 ];
 
+/** The manual names each rule, and links to the section that defines it. */
+const tableOfNames = (
+  rules: readonly Record<'id' | 'name', string>[],
+  section: string,
+): string[] => [
+  '| id | name |',
+  '| --- | --- |',
+  ...rules.map(({ id, name }) => `| [${id}](../../${CHECKS_PAGE}#${section}) | ${name} |`),
+];
+
 /** The checks of users' code are listed by their rule, and all others by their kind. */
 const tableOfChecks = (group: string): string[] => [
   '| sub-id | check |',
@@ -54,8 +64,10 @@ it.each([
   [RULES_PAGE, 'states', TABLE_OF_STATES],
   [RULES_PAGE, 'machine', tableOfChecks('MACHINE')],
   [RULES_PAGE, 'driver', tableOfChecks('DRIVER')],
-  [RULES_PAGE, 'safety', tableOfRules(SAFETY_RULES)],
-  [RULES_PAGE, 'liveness', tableOfRules(LIVENESS_RULES)],
+  [RULES_PAGE, 'safety', tableOfNames(SAFETY_RULES, 'rules-of-safety')],
+  [RULES_PAGE, 'liveness', tableOfNames(LIVENESS_RULES, 'rules-of-liveness')],
+  [CHECKS_PAGE, 'safety rules', tableOfRules(SAFETY_RULES)],
+  [CHECKS_PAGE, 'liveness rules', tableOfRules(LIVENESS_RULES)],
   [CHECKS_PAGE, 'safety', tableOfChecks('safety')],
   [CHECKS_PAGE, 'efficiency', tableOfChecks('efficiency')],
 ])('%s has every definition of %s', (page, name, lines) => {
