@@ -5,8 +5,8 @@
  */
 
 export const MEMBER_FLAGS: readonly string[] = [
-  // Lets the heap at most double between full collections, which alone free the buffers of old log
+  // Lets the heap grow 2.25 times between full collections, which alone free the buffers of old log
   // entries. V8's default heuristic leaves much garbage on a busy machine, and a lower limit spends
   // too much CPU time on full collections.
-  '--heap-growing-percent=100',
+  '--heap-growing-percent=125',
 ];
