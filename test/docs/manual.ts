@@ -24,6 +24,8 @@ export const SHORT_PATH = [
   'docs/getting-started.md',
   'docs/applications/state-machines.md',
   'docs/applications/first-deployment.md',
+  'docs/applications/real-service.md',
+  'docs/applications/continuous-integration.md',
 ];
 
 /** These pages need several hosts and certificates, so recipes.system.test.ts runs them. */
