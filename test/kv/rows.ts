@@ -4,8 +4,9 @@
  */
 import { KvMachine, type KvResult } from '../../packages/kv/src/index.ts';
 import type { Row, RowBatch, RowStore } from '../../packages/replica/src/index.ts';
+import { MACHINE_ROWS } from '../../packages/replica/src/rows/row-names.ts';
 import { RowReads } from '../../packages/replica/src/rows/row-reads.ts';
-import { MACHINE_ROWS, RowTable } from '../../packages/replica/src/rows/row-table.ts';
+import { RowTable } from '../../packages/replica/src/rows/row-table.ts';
 
 /** Answers each call at once. */
 export class Database implements RowStore {

@@ -6,7 +6,7 @@
 
 import type { Index } from '../../../packages/core/src/index.ts';
 import { type Batch, parseKey, type Resumption } from '../../../packages/store/src/index.ts';
-import { BOUNDS } from '../violations/checks.ts';
+import { BOUNDS } from '../violations/bounds.ts';
 import { type Audited, storeViolation } from './store-violation.ts';
 
 type Parsed = NonNullable<ReturnType<typeof parseKey>>;

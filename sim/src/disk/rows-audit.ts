@@ -9,7 +9,7 @@ import {
   recoverRows,
   spaceIn,
 } from '../../../packages/store/src/index.ts';
-import { BOUNDS } from '../violations/checks.ts';
+import { BOUNDS } from '../violations/bounds.ts';
 import type { ContentTable } from './contents.ts';
 import { type Audited, storeViolation } from './store-violation.ts';
 

@@ -12,7 +12,7 @@ import {
   parseKey,
   type Resumption,
 } from '../../../packages/store/src/index.ts';
-import { BOUNDS } from '../violations/checks.ts';
+import { BOUNDS } from '../violations/bounds.ts';
 import { type Audited, storeViolation } from './store-violation.ts';
 
 export class StoreEfficiencyRules {

@@ -10,7 +10,7 @@ import {
   type InstallSnapshot,
   type MemberId,
 } from '../../../packages/core/src/index.ts';
-import { BOUNDS } from '../violations/checks.ts';
+import { BOUNDS } from '../violations/bounds.ts';
 import { msg, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { Ledger } from './ledger.ts';

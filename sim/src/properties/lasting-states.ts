@@ -11,7 +11,7 @@ import {
   TEMPORARY_STATES,
 } from '../../../packages/replica/src/index.ts';
 import type { Micros } from '../time/clock.ts';
-import { BOUNDS } from '../violations/checks.ts';
+import { BOUNDS } from '../violations/bounds.ts';
 import { msg, ref } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
 

@@ -15,7 +15,7 @@
 
 import type { Arriving, MemberId, PeerMessage } from '../../../packages/core/src/index.ts';
 import { longestTimeout } from '../plan/settings.ts';
-import { BOUNDS } from '../violations/checks.ts';
+import { BOUNDS } from '../violations/bounds.ts';
 import { msg, ref } from '../violations/text.ts';
 import type { Ledger } from './ledger.ts';
 import { isQuorum } from './quorum.ts';

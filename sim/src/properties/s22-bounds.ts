@@ -18,7 +18,7 @@ import {
   type Persist,
   type Term,
 } from '../../../packages/core/src/index.ts';
-import { BOUNDS } from '../violations/checks.ts';
+import { BOUNDS } from '../violations/bounds.ts';
 import { BrokenRule, MachineFailure, MachineViolation } from '../violations/machine.ts';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';

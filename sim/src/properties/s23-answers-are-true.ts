@@ -23,7 +23,7 @@ import {
   type TimeoutNowReply,
 } from '../../../packages/core/src/index.ts';
 import { longestTimeout } from '../plan/settings.ts';
-import { BOUNDS } from '../violations/checks.ts';
+import { BOUNDS } from '../violations/bounds.ts';
 import { msg, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { Ledger } from './ledger.ts';

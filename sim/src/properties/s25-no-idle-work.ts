@@ -15,7 +15,7 @@ import type {
 } from '../../../packages/core/src/index.ts';
 import { longestTimeout } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
-import { BOUNDS } from '../violations/checks.ts';
+import { BOUNDS } from '../violations/bounds.ts';
 import { msg, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import { CatchUps } from './catch-ups.ts';

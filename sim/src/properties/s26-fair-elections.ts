@@ -18,7 +18,7 @@ import {
   type RequestVote,
 } from '../../../packages/core/src/index.ts';
 import type { RecoveredMember } from '../../../packages/replica/src/index.ts';
-import { BOUNDS } from '../violations/checks.ts';
+import { BOUNDS } from '../violations/bounds.ts';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';

@@ -11,7 +11,7 @@ import {
   type Raft,
   type Reply,
 } from '../../../packages/core/src/index.ts';
-import { BOUNDS } from '../violations/checks.ts';
+import { BOUNDS } from '../violations/bounds.ts';
 import { msg, ref } from '../violations/text.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';

@@ -5,7 +5,7 @@
 import type { Plan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
-import { BOUNDS } from '../violations/checks.ts';
+import { BOUNDS } from '../violations/bounds.ts';
 import { planArchive } from './archive.ts';
 import { CALM_WORKLOAD } from './defaults.ts';
 import { START, withLongFault } from './long-fault.ts';

@@ -3,7 +3,7 @@
  */
 import { test } from 'vitest';
 import { RecordAudit } from '../../../sim/src/disk/record-audit.ts';
-import { BOUNDS } from '../../../sim/src/violations/checks.ts';
+import { BOUNDS } from '../../../sim/src/violations/bounds.ts';
 import { expectViolation } from '../properties/violates.ts';
 
 const key = (kind, seq) => `${kind}/${String(seq).padStart(14, '0')}`;

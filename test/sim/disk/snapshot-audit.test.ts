@@ -1,7 +1,7 @@
 /** Proves which replaced snapshots a member may keep, and that a full disk excuses none. */
 import { test } from 'vitest';
 import { SnapshotAudit } from '../../../sim/src/raft/checkers/snapshot-audit.ts';
-import { BOUNDS } from '../../../sim/src/violations/checks.ts';
+import { BOUNDS } from '../../../sim/src/violations/bounds.ts';
 import { expectViolation } from '../properties/violates.ts';
 
 const RETAINED = BOUNDS.snapshotTimeouts * 100;

@@ -1,7 +1,7 @@
 /** Proves from which round of differing digests on a member must not answer from its state. */
 import { test } from 'vitest';
 import { WrongState } from '../../../sim/src/raft/checkers/wrong-state.ts';
-import { BOUNDS } from '../../../sim/src/violations/checks.ts';
+import { BOUNDS } from '../../../sim/src/violations/bounds.ts';
 import { expectViolation } from './violates.ts';
 
 test('a member that answers after enough disputed rounds breaks S23', () => {

@@ -17,7 +17,8 @@ import {
   type Wait,
 } from '../../../../sim/src/index.ts';
 import type { ProgramsConfig } from '../define.ts';
-import { type Activity, unlessLimited } from './activity.ts';
+import type { Activity } from './activity.ts';
+import { unlessLimited } from './caught-limits.ts';
 import type { ClientModule } from './client-iterations.ts';
 import type { ClusterMembers } from './cluster-members.ts';
 import { type Drivers, NO_CORE } from './drivers.ts';

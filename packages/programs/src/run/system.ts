@@ -22,7 +22,8 @@ import {
 } from '../../../../sim/src/index.ts';
 import type { RunningNode } from '../../../node/src/index.ts';
 import type { ProgramsConfig } from '../define.ts';
-import { type Activity, unlessLimited } from './activity.ts';
+import type { Activity } from './activity.ts';
+import { unlessLimited } from './caught-limits.ts';
 import { Causes } from './causes/causes.ts';
 import { assertClient, ClientIterations, type ClientModule } from './client-iterations.ts';
 import { ClusterMembers, campaignOf, SAME } from './cluster-members.ts';

@@ -16,8 +16,8 @@ import {
 } from '../contract/snapshot-stream.ts';
 import { type FrozenSession, isUnexpired } from '../sessions/sessions.ts';
 import type { RowCheck } from './row-check.ts';
+import { AFTER_MACHINE_ROWS, AFTER_SESSION_ROWS, MACHINE_ROWS, SESSION_ROWS } from './row-names.ts';
 import type { RowReads } from './row-reads.ts';
-import { AFTER_MACHINE_ROWS, AFTER_SESSION_ROWS, MACHINE_ROWS, SESSION_ROWS } from './row-table.ts';
 
 const NO_BYTES = new Uint8Array(0);
 

@@ -10,15 +10,11 @@ import { sameBytes } from '../../../codec/src/index.ts';
 import type { RowBatch, RowStore } from '../contract/ports.ts';
 import type { Row, RowRange, Rows } from '../contract/rows.ts';
 import type { MemberStopped } from '../contract/stopped.ts';
-import { RowArea } from './row-area.ts';
+import { loadArea } from './load-area.ts';
+import type { RowArea } from './row-area.ts';
+import { MACHINE_ROWS } from './row-names.ts';
 import type { RowReads } from './row-reads.ts';
-import { firstOf, RowWrites } from './row-writes.ts';
-
-/** The first letters of row names. All rows of a kind sort before the next letter. */
-export const MACHINE_ROWS = 'm';
-export const AFTER_MACHINE_ROWS = 'n';
-export const SESSION_ROWS = 's';
-export const AFTER_SESSION_ROWS = 't';
+import { RowWrites } from './row-writes.ts';
 
 /** Each row costs memory and time besides its bytes. */
 const ROW_OVERHEAD = 100;
@@ -199,40 +195,15 @@ export class RowTable implements Rows {
       this.#isLoading = false;
       return;
     }
-
-    const area = new RowArea(range);
-    const before = MACHINE_ROWS + range.before;
-    // The read may miss these writes, even if they reach the disk before it completes.
-    const writes = [this.#unwritten, this.#inFlight];
-    let next = MACHINE_ROWS + range.from;
-
-    const add = (name: string, row: Row | null): void => {
-      next = `${name}\0`;
-      if (row === null || this.#isDropped(name)) return;
-      area.add({ ...row, key: name.slice(MACHINE_ROWS.length) });
-    };
-    const addWritesBefore = (end: string): void => {
-      while (!area.isFull) {
-        const pending = firstOf(writes, next);
-        if (pending === undefined || pending[0] >= end) return;
-        add(...pending);
-      }
-    };
-
-    const take = (page: readonly Row[], isLast: boolean): void => {
-      this.#pages += 1;
-      for (const row of page) {
-        addWritesBefore(`${row.key}\0`);
-        if (area.isFull) break;
-        if (row.key >= next) add(row.key, row);
-      }
-      if (isLast) addWritesBefore(before);
-      if (isLast || area.isFull) this.#loadNext(ranges, [...areas, area]);
-      else this.#reads.read(0, next, before, take);
-    };
-
-    if (range.from >= range.before || area.isFull) this.#loadNext(ranges, [...areas, area]);
-    else this.#reads.read(0, next, before, take);
+    loadArea(range, {
+      reads: this.#reads,
+      writes: [this.#unwritten, this.#inFlight],
+      isDropped: (name) => this.#isDropped(name),
+      onPage: () => {
+        this.#pages += 1;
+      },
+      onLoaded: (area) => this.#loadNext(ranges, [...areas, area]),
+    });
   }
 
   /** Returns a row that the database does not have yet, or null if its deletion is pending. */

@@ -23,9 +23,10 @@ import type { Sessions } from '../sessions/sessions.ts';
 import { FrozenRows } from './frozen-rows.ts';
 import { Prefetcher } from './prefetch.ts';
 import { RowCheck } from './row-check.ts';
+import { SESSION_ROWS } from './row-names.ts';
 import { RowReads } from './row-reads.ts';
 import { RowSnapshot } from './row-snapshot.ts';
-import { RowTable, SESSION_ROWS } from './row-table.ts';
+import { RowTable } from './row-table.ts';
 import { UnsavedRows } from './unsaved-rows.ts';
 
 /**

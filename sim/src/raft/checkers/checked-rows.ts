@@ -6,8 +6,8 @@
  */
 
 import type { MemberStopped, RowBatch, RowStore } from '../../../../packages/replica/src/index.ts';
+import { BOUNDS } from '../../violations/bounds.ts';
 import type { CheckId } from '../../violations/checks.ts';
-import { BOUNDS } from '../../violations/checks.ts';
 import type { Part } from '../../violations/text.ts';
 import { msg, ref } from '../../violations/text.ts';
 import type { Violation } from '../../violations/violation.ts';

@@ -15,8 +15,8 @@ import type { Replica, Store } from '../../../../packages/replica/src/index.ts';
 import type { Plan } from '../../plan/plan.ts';
 
 import type { Micros } from '../../time/clock.ts';
+import { BOUNDS } from '../../violations/bounds.ts';
 import type { CheckId } from '../../violations/checks.ts';
-import { BOUNDS } from '../../violations/checks.ts';
 import type { Part } from '../../violations/text.ts';
 import { msg, ref } from '../../violations/text.ts';
 import { Violation } from '../../violations/violation.ts';

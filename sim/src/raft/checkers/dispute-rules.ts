@@ -9,7 +9,7 @@ import type { FaultPlan } from '../../plan/plan.ts';
 import { seconds } from '../../properties/rule.ts';
 import { EventKind } from '../../time/choices.ts';
 import type { Micros } from '../../time/clock.ts';
-import { BOUNDS } from '../../violations/checks.ts';
+import { BOUNDS } from '../../violations/bounds.ts';
 import { msg, ref } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
 import type { SimMember } from '../member.ts';

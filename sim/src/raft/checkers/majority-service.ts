@@ -10,7 +10,7 @@ import type { ClientOperation, Observer } from '../../plan/observer.ts';
 import type { FaultPlan, Plan } from '../../plan/plan.ts';
 import { seconds } from '../../properties/rule.ts';
 import type { Micros } from '../../time/clock.ts';
-import { BOUNDS } from '../../violations/checks.ts';
+import { BOUNDS } from '../../violations/bounds.ts';
 import { msg, ref } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
 import type { World } from '../world.ts';

@@ -11,7 +11,7 @@ import {
   memberOf,
 } from '../../../../packages/core/src/index.ts';
 import type { MemberView, Observer } from '../../plan/observer.ts';
-import { BOUNDS } from '../../violations/checks.ts';
+import { BOUNDS } from '../../violations/bounds.ts';
 import { msg } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
 import type { World } from '../world.ts';

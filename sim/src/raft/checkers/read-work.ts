@@ -7,7 +7,7 @@
 import type { ClientReply } from '../../../../packages/replica/src/index.ts';
 import type { Submission } from '../../clients/connection.ts';
 import { sizeOf } from '../../clients/flows.ts';
-import { BOUNDS } from '../../violations/checks.ts';
+import { BOUNDS } from '../../violations/bounds.ts';
 import { msg } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
 import type { Order, SimMember } from '../member.ts';

@@ -13,7 +13,7 @@ import type {
 } from '../../../../packages/core/src/index.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { longestTimeout } from '../../plan/settings.ts';
-import { BOUNDS } from '../../violations/checks.ts';
+import { BOUNDS } from '../../violations/bounds.ts';
 import { msg, ref } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
 import type { SimMember } from '../member.ts';

@@ -15,7 +15,7 @@ import {
 } from '../../../../packages/replica/src/index.ts';
 import type { Submission } from '../../clients/connection.ts';
 import type { HostedMachine } from '../../machine/application.ts';
-import { BOUNDS } from '../../violations/checks.ts';
+import { BOUNDS } from '../../violations/bounds.ts';
 import { msg, ref } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
 import type { Order, SimMember } from '../member.ts';

@@ -5,7 +5,7 @@
 
 import type { AppendEntries, Index, Message, Term } from '../../../../packages/core/src/index.ts';
 import type { MemberConnections } from '../../clients/connection.ts';
-import { BOUNDS } from '../../violations/checks.ts';
+import { BOUNDS } from '../../violations/bounds.ts';
 import { msg, ref } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
 import type { SimMember } from '../member.ts';

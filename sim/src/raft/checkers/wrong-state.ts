@@ -18,7 +18,8 @@ import type {
   MemberMessage,
 } from '../../../../packages/replica/src/index.ts';
 import type { Evidence } from '../../engine/fault.ts';
-import { BOUNDS, type CheckId } from '../../violations/checks.ts';
+import { BOUNDS } from '../../violations/bounds.ts';
+import type { CheckId } from '../../violations/checks.ts';
 import { msg, ref, type Text } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
 import type { SimMember } from '../member.ts';

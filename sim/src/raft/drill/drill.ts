@@ -21,7 +21,7 @@ import type { MemberView } from '../../plan/observer.ts';
 import { everySetting } from '../../plan/settings.ts';
 import { isQuorum } from '../../properties/quorum.ts';
 import type { Draw } from '../../time/random.ts';
-import { BOUNDS } from '../../violations/checks.ts';
+import { BOUNDS } from '../../violations/bounds.ts';
 import { msg, ref } from '../../violations/text.ts';
 import { Backup } from '../backup.ts';
 import { LivenessImpossible } from '../liveness-core.ts';

@@ -12,7 +12,7 @@ import {
 import type { AskedRequest } from '../../../../packages/replica/src/index.ts';
 import type { MemberView, Observer } from '../../plan/observer.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { BOUNDS } from '../../violations/checks.ts';
+import { BOUNDS } from '../../violations/bounds.ts';
 import { msg, type Part, ref } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
 

@@ -1,7 +1,11 @@
 /**
- * Runs the works that follow the first one of a commit, at the same cluster time. It stops at a work
- * that must wait for a turn of its own: one that lists keys, keeps needing further keys, or exceeds
- * a limit. It also stops when the runs have blocked the member for a while.
+ * Scripts that wait for the same keys would each need a round of consensus. So several of them share
+ * one transaction, the *commit* (commit.ts). A *work* is one client's script or group of commands
+ * (work.ts), and a *run* is one attempt to execute it on the keys that have been read so far.
+ *
+ * This class runs the works that follow the first one of a commit, at the same cluster time. It stops
+ * at a work that needs a commit of its own: one that lists keys, keeps needing further keys, or
+ * exceeds a limit. It also stops when the runs have blocked the member for a while.
  */
 import { asFailure, type Reply } from '../codec/reply.ts';
 import type { Commit, Run } from './commit.ts';

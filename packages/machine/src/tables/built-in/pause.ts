@@ -1,7 +1,10 @@
 /**
- * The pause of all effects, and the doubt that a restore leaves. The original cluster may have run
- * the waiting effects, those of the timers that are due until the effects are resumed, and all that
- * their result commands emit.
+ * Stores whether all effects are paused, by an operator or by a restore.
+ *
+ * An abandoned effect tells its handler whether it may have run (`mayHaveRun`). After a restore, the
+ * count of attempts cannot tell: the original cluster went on after the backup was taken. It may have
+ * run the waiting effects, those of timers that are due before effects are resumed here, and all that
+ * their result commands emit. Such effects are *in doubt*, and count as possibly run.
  */
 import type { Transaction } from '../transactions/transaction.ts';
 import { countOf, rowOfCount, setCount } from './tables.ts';

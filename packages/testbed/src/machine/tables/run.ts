@@ -1,4 +1,8 @@
-/** Puts together the parts of the runs of a definition with tables. */
+/**
+ * Puts together one simulated run of a definition with tables. Each member runs the production
+ * machine (`TableMember`), and tells the `TableReference` what it does. The reference repeats that on
+ * its own copy of the committed rows, and feeds the checks of effects, keys and live queries.
+ */
 
 import type { CheckedRun, RunSetting } from '../../../../../sim/src/index.ts';
 import { Randomness } from '../../../../../sim/src/index.ts';
@@ -35,11 +39,17 @@ export function tableRuns(
     const parts = application.forRun(limits);
     const { checker, current, before, progress } = parts;
     const [randomness, seeds] = [new Randomness(root), new Seeds(root)];
+
+    // What the user's model needs to know about each operation.
     const readings = new QueryReadings();
     const timeline = new Timeline(application.spec, seeds, readings);
+
     const guided = new GuidedCalls(application, parts, randomness.stream('guide'));
     const slowTasks = { checks: 0, badRows: new BadRows() };
     const keys = new Keys();
+
+    // These two need each other: the reference reports each committed effect, and the effects ask
+    // for its date. They do so only once the run has started.
     const harsh = (application.config as { [HARSH]?: HarshDraw })[HARSH];
     const effects: Effects = new Effects({
       randomness,
@@ -61,6 +71,8 @@ export function tableRuns(
       onQueried,
       hasNotRun: hasNotRunWith(application.earlier),
     });
+
+    // Clients subscribe to queries, and their results are compared with the reference's rows.
     const results = new LiveResults((index) => reference.headAt(index), seeds, readings);
     const clients = new LiveClients({
       randomness,
@@ -68,6 +80,7 @@ export function tableRuns(
       versions: before ? [current, before] : [current],
       lastIndex: () => reference.headAt(Infinity).index,
     });
+
     const start = (version: Version): TableMember =>
       reference.judge.start(
         version,
