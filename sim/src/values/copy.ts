@@ -39,6 +39,15 @@ export function copyOf(value: unknown, above: readonly object[] = []): unknown {
   return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, copy(one)]));
 }
 
+/** Counts the values in a result of `copyOf`, as a measure of what it has cost. */
+export function countValues(copy: unknown): number {
+  if (typeof copy !== 'object' || copy === null) return 1;
+  let count = 1;
+  for (const part of isMap(copy) || isSet(copy) ? copy.values() : Object.values(copy))
+    count += countValues(part);
+  return count;
+}
+
 /** A copy with the keys of objects in order, and if asked also the entries of Maps and Sets. */
 export function sorted(value: unknown, what: 'keys' | 'everything'): unknown {
   const inner = (one: unknown): unknown => sorted(one, what);

@@ -4,13 +4,14 @@ import { Replay } from '../../machine/replay.ts';
 import { acceptedInput } from '../../machine/system.ts';
 import { withoutAmbient } from '../../time/ambient.ts';
 import { isSame } from '../../values/compare.ts';
-import { copyOf } from '../../values/copy.ts';
+import { copyOf, countValues } from '../../values/copy.ts';
 import type { Evidence, Findings } from './evidence.ts';
 import { PLAIN_INSPECTOR } from './inspector.ts';
 import { code, entryText } from './text.ts';
 
-/** Each costs two snapshots. */
 const MAX_ENTRIES = 500;
+/** Answers are compared after every entry, and snapshots after one for each so many of their values. */
+const VALUES_PER_ENTRY = 100;
 
 /** Finds nothing unless two new instances differ after the same entries. */
 export function moduleState({ machines, recording, inspector, create }: Evidence): Findings {
@@ -19,13 +20,16 @@ export function moduleState({ machines, recording, inspector, create }: Evidence
   const query = recording.operations.findLast(({ readOnly }) => readOnly)?.input;
   const differing = (): string | null => {
     const replays = [new Replay(create()), new Replay(create())];
+    let dueIndex = 1;
     for (let index = 1; index <= MAX_ENTRIES && entries.has(index); index += 1) {
       const entry = entries.get(index)!;
-      const [one, other] = replays.map((replay) => [
-        copyOf(replay.apply(entry)),
-        PLAIN_INSPECTOR.dump(replay.machine).get(''),
-        answerTo(query, replay.machine),
-      ]);
+      const isDue = index >= dueIndex || index === MAX_ENTRIES || !entries.has(index + 1);
+      const [one, other] = replays.map((replay) => ({
+        result: copyOf(replay.apply(entry)),
+        snapshot: isDue ? PLAIN_INSPECTOR.dump(replay.machine).get('') : null,
+        answer: answerTo(query, replay.machine),
+      }));
+      if (isDue) dueIndex = index + countValues(one!.snapshot) / VALUES_PER_ENTRY;
       if (!isSame(one, other)) return entryText(entry, inspector);
     }
     return null;
