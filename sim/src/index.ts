@@ -115,7 +115,7 @@ export {
   type RunSetting,
   runUserCode,
   type SampledMachine,
-  type Sampling,
+  type SpacedMachine,
   snapshotOf,
   type WithoutCluster,
   withoutClusterFor,

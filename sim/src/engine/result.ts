@@ -39,8 +39,8 @@ export interface PlayOptions {
   readonly earlyObservers?: (world: WorldView) => readonly Observer[];
   /** Observers that are called after the rules. */
   readonly observers?: (world: WorldView) => readonly Observer[];
-  /** @internal Lets the run hash large states of a class less often, and is called if it does. */
-  readonly onFewerChecks?: () => void;
+  /** @internal Lets the run check large states of a user's machine less often, and is called if it does. */
+  readonly onFewerChecks?: (() => void) | undefined;
   /** Ids of the rules to check; default: all. */
   readonly rules?: readonly string[];
   /**

@@ -33,11 +33,11 @@ import { firstExecution } from './handler-logs.ts';
 import type { HostUses } from './host-uses.ts';
 import { InterruptedRestores } from './interrupted-restores.ts';
 import {
-  type HashedClass,
   NO_DIGEST,
   type RunSetting,
   runUserCode,
   type SampledMachine,
+  type SpacedMachine,
   type Spacing,
 } from './system.ts';
 
@@ -132,8 +132,8 @@ export function closeMachine(machine: StateMachine | null): void {
   if (machine instanceof CheckedClass) machine.close();
 }
 
-class CheckedClass implements HashedClass {
-  hashedBytes = 0;
+class CheckedClass implements SpacedMachine {
+  stateBytes = 0;
   readonly machine: StateMachine;
   readonly [WRAPPED]: StateMachine;
   readonly inputSchemas: StateMachine['inputSchemas'];
@@ -342,10 +342,10 @@ class CheckedClass implements HashedClass {
   #digestOfSnapshot(): Digest {
     const chunks = this.#snapshot();
     hash.reset();
-    this.hashedBytes = 0;
+    this.stateBytes = 0;
     const add = (bytes: Uint8Array): void => {
       hash.bytes(bytes);
-      this.hashedBytes += bytes.length;
+      this.stateBytes += bytes.length;
     };
     while (!this.#chunk(chunks, add).done);
     return hash.digest();

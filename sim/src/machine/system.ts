@@ -139,17 +139,19 @@ export interface Sampling {
   beforeRestore(machine: SampledMachine): void;
 }
 
-/** @internal A class whose digest is that of its snapshot. */
-export interface HashedClass extends SampledMachine {
-  /** The size of the snapshot that was hashed last. */
-  readonly hashedBytes: number;
+/** @internal A machine whose digest takes a pass over its whole state. */
+export interface SpacedMachine extends SampledMachine {
+  /** The size of the state, as it was last measured. */
+  readonly stateBytes: number;
 }
 
-/** @internal Decides when classes without a digest are hashed, in a run with all checks. */
+/** @internal Decides when such machines are hashed, in a run whose checks are not sampled. */
 export interface Spacing {
-  digestOf(machine: HashedClass): Digest;
-  beforeSnapshot(machine: HashedClass): void;
-  beforeRestore(machine: HashedClass): void;
+  /** Whether the run leaves out checks of the whole state, since one is large. */
+  readonly omitsDigests: boolean;
+  digestOf(machine: SpacedMachine): Digest;
+  beforeSnapshot(machine: SpacedMachine): void;
+  beforeRestore(machine: SpacedMachine): void;
 }
 
 /** @internal */
@@ -216,7 +218,7 @@ export interface CheckedRun extends Pick<UserSystem, 'machine' | 'workload'> {
   hasSkippedChecks?(): boolean;
   /** Creates the earlier version, on which members start. */
   readonly before?: () => StateMachine;
-  /** With sampled checks: creates the machine that applies the whole log at the end. */
+  /** If checks were left out: creates the machine that applies the whole log at the end. */
   readonly replay?: () => SampledMachine;
   /** With tables: the input of an operation for the model, since cluster time does not tell it. */
   readonly inputAt?: (operation: PlacedOperation, index: number) => object;

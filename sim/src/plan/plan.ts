@@ -349,10 +349,11 @@ export interface Plan {
   /** Also checks the whole history for linearizability by search. */
   readonly blackBox: boolean;
   /**
-   * For a user's machine: states are compared only at restores and at the end, and the rules about
-   * Raft are left out. A run that fails is repeated with every check. Default: every check.
+   * For a user's machine. With `sampled`, states are compared only at restores and at the end, and
+   * the rules about Raft are left out. With `all`, even a large state is checked after every command.
+   * Default: the checks of a large state are spaced by its size. See run/sampled.ts.
    */
-  readonly checks?: 'sampled';
+  readonly checks?: 'sampled' | 'all';
   /**
    * Stores are read back after every batch, and caches are compared with their data after every
    * entry. The events stay the same. Default: both happen at intervals, which is faster.

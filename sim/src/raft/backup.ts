@@ -12,7 +12,7 @@ import {
   type StateMachine,
 } from '../../../packages/replica/src/index.ts';
 import { closeMachine } from '../machine/checked-class.ts';
-import type { HashedClass } from '../machine/system.ts';
+import type { SpacedMachine } from '../machine/system.ts';
 import { FUTURE_LEVEL } from '../plan/settings.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
@@ -135,7 +135,7 @@ export class Backup {
     const { spacedStates } = this.#world;
     const isComparable = spacedStates?.omitsDigests === this.#omittedDigests;
     const isSound = !isComparable || hexOf(hi) + hexOf(lo) === stateDigest;
-    if (isSound) spacedStates?.compare('a restored backup', index, machine as HashedClass);
+    if (isSound) spacedStates?.compare('a restored backup', index, machine as SpacedMachine);
     closeMachine(machine);
     this.#end('complete');
     if (isSound) {

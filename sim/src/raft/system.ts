@@ -10,6 +10,7 @@ import type { Phase, System, Wait } from '../engine/system.ts';
 import { faultNamed } from '../faults/index.ts';
 import { checkedRunOf } from '../machine/checked-run.ts';
 import { CLASS_COUNTS } from '../machine/class-counts.ts';
+import { FinalReplay } from '../machine/final-replay.ts';
 import { SampledStates } from '../machine/sampled-states.ts';
 import { SpacedStates } from '../machine/spaced-states.ts';
 import {
@@ -119,15 +120,16 @@ export class RaftSystem implements System {
     this.#nemesis = new Nemesis(this.world, this.clients, faultNamed);
     this.#rulebook = new Rulebook(this.world, rules && { only: rules });
     // A state on disk has no digest while it is being replaced, and an archive needs every digest.
-    const isClass = own !== undefined && own.forRun === undefined;
-    if (isClass && rules === undefined && plan.state === undefined && !plan.archive) {
+    const isReplayed = own !== undefined && !own.hasTables;
+    if (isReplayed && rules === undefined && plan.state === undefined && !plan.archive) {
       const { onFewerChecks } = options;
       const onOmitting = (): void => {
-        // Those so far cannot be compared with later ones, which leave out the class.
+        // Those so far cannot be compared with later ones, which leave out the machine.
         this.#rulebook.ledger.digests.length = 0;
         onFewerChecks!();
       };
-      this.world.spacedStates = new SpacedStates(this.world, onFewerChecks && onOmitting);
+      const replay = own.forRun === undefined ? null : new FinalReplay(checked!.replay!);
+      this.world.spacedStates = new SpacedStates(this.world, onFewerChecks && onOmitting, replay);
     }
     this.#archive = plan.archive
       ? new Archive(this.world, plan.archive, this.#nemesis, this.#rulebook.ledger)

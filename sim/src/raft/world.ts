@@ -133,7 +133,7 @@ export class World extends Engine<SimMember> implements WorldView {
         continue;
       }
       const state = this.#stateOf(name, replica);
-      // Large states of a class are added when they are compared.
+      // Large states of a user's machine are added when they are compared.
       if (!this.spacedStates?.isLarge) {
         choices.mix(state.hi);
         choices.mix(state.lo);

@@ -1,6 +1,7 @@
 /**
  * Runs that leave out some checks. If one fails, it runs again with every check. That run has the
  * same events, and stops at the first one that is wrong, so its result is the one that counts.
+ * The checks of a large state stay spaced if they cannot have delayed the failure.
  */
 
 import type { PlayOptions, RunResult } from '../engine/result.ts';
@@ -14,10 +15,24 @@ type Options = PlayOptions & {
 const NOT_REPEATED =
   'The same run passed when it was repeated with all checks on, so the failure depends on a variable outside of the machine, or on how often snapshot() or digest() is called';
 
-/** By plan: the system with which it has failed. A failure is run many times to be explained. */
-const failing = new WeakMap<Plan, Options['own']>();
+/** By plan: with which system it has failed, and how. A failure is run many times to be explained. */
+const failing = new WeakMap<Plan, { readonly own: Options['own']; readonly isExact: boolean }>();
 
-export const withEveryCheck = ({ checks: _, ...plan }: Plan): Plan => plan;
+/** The options of a single run in which the checks of a large state are spaced. */
+export const SPACED: Pick<PlayOptions, 'onFewerChecks'> = { onFewerChecks() {} };
+
+/** The plan without sampled checks. */
+export function withEveryCheck(given: Plan): Plan {
+  const { checks, ...plan } = given;
+  return checks === 'sampled' ? plan : given;
+}
+
+/**
+ * Whether spaced checks find this failure at the same event as all checks do. Invariants run after
+ * every command, and a history is judged at the end, once all states have been found equal.
+ */
+export const isExact = (failure: { rule: string | null; check?: string | null }): boolean =>
+  failure.rule === 'LIN' || failure.check === 'MACHINE.invariant';
 
 const hasFailed = ({ verdict }: RunResult): boolean =>
   verdict !== 'pass' && verdict !== 'inconclusive';
@@ -31,30 +46,32 @@ export function runSampled<Given extends Options>(
   // Observers must see one run, so they wait until it is known which.
   const { observers, earlyObservers, stopAt, ...unobserved } = options;
   const isObserved = (observers ?? earlyObservers ?? stopAt) !== undefined;
-  if (isObserved && failing.has(plan) && failing.get(plan) === options.own) {
-    return execute(thorough, options);
-  }
+  const repeat = (maySpace: boolean, given: Given): RunResult =>
+    maySpace ? runSpaced(thorough, given, execute) : execute(thorough, given);
+  const failure = failing.get(plan);
+  if (isObserved && failure !== undefined && failure.own === options.own)
+    return repeat(failure.isExact, options);
 
   const first = execute(plan, unobserved as Given);
   // A sampled check may blame the wrong operation, and so take a new finding for a known one.
   if (first.known !== undefined && !hasFailed(first)) return execute(thorough, options);
   if (!hasFailed(first)) return isObserved ? execute(plan, options) : first;
 
-  // Sampled invariants see a state that they may have changed themselves, so they prove nothing.
+  // Invariants run more than once here, so one that keeps a variable may fail for that reason.
   const isSuspicion = first.check === 'MACHINE.invariant';
   // After these, observers see the events of the result, however the second run ends.
   const isWatched = isSuspicion || (first.rule === 'LIN' && stopAt === undefined);
-  const second = execute(thorough, isWatched ? options : (unobserved as Given));
-  if (hasFailed(second)) failing.set(plan, options.own);
+  const second = repeat(isExact(first), isWatched ? options : (unobserved as Given));
+  if (hasFailed(second)) failing.set(plan, { own: options.own, isExact: isExact(first) });
   if (hasFailed(second) || isSuspicion) {
-    return isObserved && !isWatched ? execute(thorough, options) : second;
+    return isObserved && !isWatched ? repeat(isExact(first), options) : second;
   }
 
   const observed = isObserved && !isWatched ? execute(plan, options) : first;
   return stopAt === undefined ? notRepeated(first) : observed;
 }
 
-/** A plan with all checks, in which large states of a class are hashed less often: `SpacedStates`. */
+/** A plan with all rules, in which large states of a user's machine are checked less often: `SpacedStates`. */
 export function runSpaced<Given extends Options>(
   plan: Plan,
   options: Given,
@@ -63,14 +80,17 @@ export function runSpaced<Given extends Options>(
   const { own, observers, earlyObservers, observersRestart, stopAt, record, debugging } = options;
   const isObserved = (observers ?? earlyObservers) !== undefined && observersRestart !== true;
   const isInspected = (stopAt ?? record?.digests ?? debugging?.breakAt) !== undefined;
-  if (own === undefined || isObserved || isInspected) return execute(plan, options);
+  if (plan.checks === 'all') return execute(plan, { ...options, onFewerChecks: undefined });
+  const isDecided = isObserved || isInspected || options.onFewerChecks !== undefined;
+  if (own === undefined || isDecided) return execute(plan, options);
 
   let hadFewerChecks = false;
   const onFewerChecks = (): void => {
     hadFewerChecks = true;
   };
   const first = execute(plan, { ...options, onFewerChecks });
-  if (!hadFewerChecks || (!hasFailed(first) && first.known === undefined)) return first;
+  const isFinal = (!hasFailed(first) || isExact(first)) && first.known === undefined;
+  if (!hadFewerChecks || isFinal) return first;
   const second = execute(plan, options);
   return hasFailed(second) || !hasFailed(first) ? second : notRepeated(first);
 }

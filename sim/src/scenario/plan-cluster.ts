@@ -127,6 +127,7 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
     beyondDriftBound: isBeyondDriftBound(members, faults, raft),
     blackBox: scenario.blackBox ?? drawBlackBox(draw, workload, duration),
     ...(isSampled && { checks: 'sampled' as const }),
+    ...(scenario.checks === 'all' && workload.kind === 'own' && { checks: 'all' as const }),
     ...(scenario.audits !== undefined && { audits: scenario.audits }),
     limits: limitsOf(duration, workload),
     ...(scenario.schedule !== undefined && { schedule: scenario.schedule }),

@@ -8,6 +8,7 @@ import type { Plan } from '../plan/plan.ts';
 import { CHECKS } from '../run/checks.ts';
 import type { RunOptions } from '../run/run.ts';
 import { run } from '../run/run.ts';
+import { isExact, SPACED } from '../run/sampled.ts';
 import { type FindingIdentity, identityText } from '../violations/identity.ts';
 
 /** The verdict and rule that must stay the same. */
@@ -60,10 +61,11 @@ export function sameFailureAs(
   failure: Failure,
   options: Pick<RunOptions, 'own' | 'machine'> = {},
 ): SameFailure {
+  const checks = isExact(failure) && SPACED;
   return (plan, atMost) => {
     const maxEvents = Math.min(plan.limits.maxEvents, atMost);
     const limited = { ...plan, limits: { ...plan.limits, maxEvents } };
-    const result = run(limited, { ...options, stopAt: maxEvents + 1 });
+    const result = run(limited, { ...options, ...checks, stopAt: maxEvents + 1 });
 
     const { events, simulatedMicros, check, subject } = result;
     const kind = {

@@ -87,7 +87,7 @@ export function shrinkPlan(
   // With every check a candidate ends at its first wrong event. Nearly all failures remain.
   let best = startOf(withEveryCheck(plan));
   let first = sameFailure(best, Infinity);
-  if (first === null && plan.checks !== undefined) {
+  if (first === null && plan.checks === 'sampled') {
     best = startOf(plan);
     first = sameFailure(best, Infinity);
   }
@@ -191,7 +191,7 @@ export function shrinkPlan(
     if (short !== null && failsWithSomeSeed('the speed of the disks', short)) cut();
   }
   // Such a plan has many operations, which make every later candidate slow.
-  if (plan.checks !== undefined && all(loadEdits())) cut();
+  if (plan.checks === 'sampled' && all(loadEdits())) cut();
   soonerSeeds();
   for (let again = true; again && !isSpent;) {
     again = all(classEdits(best));

@@ -81,7 +81,8 @@ export function userSubject(
     check: (history, blackBox) =>
       runUserCode(`the model ${model.name}`, () => {
         const options = { blackBox: blackBox && searches, model, maxSteps: SEARCH_STEPS };
-        return isSampled && !options.blackBox && fitsLog(user, history)
+        const triesLog = isSampled || user.inPlaceModel !== undefined;
+        return triesLog && !options.blackBox && fitsLog(user, history)
           ? { outcome: 'linearizable', operations: history.length, steps: 0 }
           : assertHistory(history, options);
       }),

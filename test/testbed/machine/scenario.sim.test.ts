@@ -112,7 +112,7 @@ test('what a scenario gives is kept', () => {
   const scenario = defineScenario({ name: 'own', swarm: 'machine', ...given, faults });
   const plan = scenarioToPlan(scenario, '1', clusterPlanner({}));
   expect([plan.members.length, plan.workload.clients, plan.duration]).toEqual([5, 2, 1_000_000]);
-  expect([plan.checks, plan.faults[0].parameters.target]).toEqual([undefined, 'n4']);
+  expect([plan.checks, plan.faults[0].parameters.target]).toEqual(['all', 'n4']);
 });
 
 test('a run restarts, installs snapshots, repeats commands, and takes few snapshots', () => {

@@ -128,15 +128,13 @@ function replayedSystem(config: DefinitionConfig, common: Common, workload: Work
     ...common,
     ...modelsOf(spec, config),
     ...(settled !== undefined && { settled: (one) => settled(one as MemberMachine) }),
-    forRun({ isUpgraded, sampling, onApplied, onQueried }) {
+    forRun({ isUpgraded, sampling, spacing = () => null, onApplied, onQueried }) {
       const checker = new Checker(REPLAYED);
       const { watch } = checker;
       const before = earlier && watch.of(earlier);
       const outcomes = new Outcomes(earlier !== undefined);
       const reference = new Reference(spec, checker, outcomes);
-      const sampled = sampling
-        ? { sampling, sampler: new Sampler(reference, checker, sampling.isClose) }
-        : null;
+      const sampler = new Sampler(reference, checker, { sampling, spacing });
       const progress = new Progress(spec);
       const dates = new DateProbe(watch);
       const shared: Shared = {
@@ -145,14 +143,16 @@ function replayedSystem(config: DefinitionConfig, common: Common, workload: Work
         reference,
         progress,
         dates,
-        sampled,
+        sampler,
+        sampling,
+        spacing,
         onApplied,
         onQueried,
       };
       return {
         machine: () => new MemberMachine(shared),
         replay: () => new ReplayingMachine(shared),
-        hasSkippedChecks: () => sampled?.sampler.hasSkipped === true,
+        hasSkippedChecks: () => sampler.hasSkipped,
         workload: workload(isUpgraded, progress),
         observed: () => ({ handlers: progress.handlers, warnings: watch.warnings }),
         ...(earlier !== undefined && { before: () => new MemberMachine(shared, before) }),

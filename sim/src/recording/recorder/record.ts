@@ -15,6 +15,7 @@ import { ProtocolWorld } from '../../protocol/world.ts';
 import type { World } from '../../raft/world.ts';
 import { withFound } from '../../run/found.ts';
 import { findingsOf, type RunOptions, run } from '../../run/run.ts';
+import { SPACED } from '../../run/sampled.ts';
 import { subjectOfPlan, whyUnfit } from '../../run/subject.ts';
 import { decodeChoices } from '../../time/choices.ts';
 import { showableJson } from '../../values/show.ts';
@@ -77,7 +78,9 @@ function recorded(given: Plan, { events, ...options }: RecordOptions): Recorded 
   const runsTwice = (kind === 'protocol' && !isKnown) || given.series !== undefined;
   const first = runsTwice ? run(given, { ...plain, record: {} }) : null;
   const plan = first === null ? given : withFound(given, first);
-  const recorder = new RunRecorder(plan, new ProtocolLog(first?.events ?? events ?? 0));
+  const newRecorder = (): RunRecorder =>
+    new RunRecorder(plan, new ProtocolLog(first?.events ?? events ?? 0));
+  let recorder = newRecorder();
   // `run` refuses a plan that does not fit.
   if (kind === 'programs' && 'record' in own! && whyUnfit(subject, plan) === null) {
     const ran = (own as RecordingPrograms).record(plan, { sought: soughtBy(own) });
@@ -88,7 +91,11 @@ function recorded(given: Plan, { events, ...options }: RecordOptions): Recorded 
   const result = run(plan, {
     ...options,
     record: { ...asked, choices: true },
-    earlyObservers: (world) => recorder.watch(world as AnyWorld),
+    earlyObservers(world) {
+      recorder = newRecorder();
+      return recorder.watch(world as AnyWorld);
+    },
+    observersRestart: kind === 'machine' && options.observers === undefined,
   });
   // The code has changed since.
   if (isKnown && result.events !== events) return recorded(given, options);
@@ -112,7 +119,7 @@ function diagnosed(
   { result, recording }: Recorded,
   plan: Plan,
   { observers: _, ...options }: RunOptions,
-  { machines, protocol }: RunRecorder,
+  { machines, protocol, hadFewerChecks }: RunRecorder,
 ): Recorded {
   if (recording.header.violation === null) return { result, recording };
 
@@ -124,7 +131,12 @@ function diagnosed(
     protocol,
     needsSkew: needsSkew(result, options.own as UserSystem, (own) => run(plan, { own })),
     again: (watch) =>
-      run(plan, { ...options, record: {}, earlyObservers: (world) => watch(world as AnyWorld) }),
+      run(plan, {
+        ...options,
+        ...(hadFewerChecks && SPACED),
+        record: {},
+        earlyObservers: (world) => watch(world as AnyWorld),
+      }),
   });
   const header = { ...recording.header, ...keepingOpen((open) => diagnose(gather(open))) };
   return { result, recording: { ...recording, header } };
@@ -173,6 +185,10 @@ class RunRecorder implements Moment {
   }
   get now(): number {
     return this.#world?.now ?? 0;
+  }
+  get hadFewerChecks(): boolean {
+    const world = this.#world;
+    return !(world instanceof ProtocolWorld) && world?.spacedStates?.omitsDigests === true;
   }
 
   watch(world: AnyWorld): readonly Observer[] {

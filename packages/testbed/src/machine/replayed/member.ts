@@ -8,8 +8,7 @@ import {
   NEWER_MACHINE,
   NO_DIGEST,
   type RunSetting,
-  type SampledMachine,
-  type Sampling,
+  type SpacedMachine,
   snapshotOf,
 } from '../../../../../sim/src/index.ts';
 import type { Digest } from '../../../../codec/src/index.ts';
@@ -36,10 +35,10 @@ import { type MachineStep, markNew, type Outcome, type Outcomes, takeStep } from
 import { EMPTY_READ } from '../workload.ts';
 import type { DateProbe } from './date-probe.ts';
 import type { OnAnswer, Reference } from './reference.ts';
-import type { Sampler } from './sampler.ts';
+import type { CheckSetting, Sampler } from './sampler.ts';
 
 /** What the machines of a run share. */
-export interface Shared {
+export interface Shared extends CheckSetting {
   readonly checker: Checker;
   readonly outcomes: Outcomes;
   readonly reference: Reference;
@@ -47,11 +46,10 @@ export interface Shared {
   readonly dates: DateProbe;
   readonly onApplied: RunSetting['onApplied'];
   readonly onQueried: RunSetting['onQueried'];
-  /** This is null if every step is checked. */
-  readonly sampled: { readonly sampler: Sampler; readonly sampling: Sampling } | null;
+  readonly sampler: Sampler;
 }
 
-export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines {
+export class MemberMachine implements StateMachine, SpacedMachine, FarDeadlines {
   readonly #shared: Shared;
   readonly #member: MemberState;
   /** The cluster time of the latest entry. */
@@ -135,7 +133,7 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
     const step: MachineStep = { kind: 'query', request, index, time };
     this.#shared.dates.before(this.#member, request, index);
     markNew(step);
-    const answer = this.#take(step, (given) =>
+    const answer = this.#take(step, true, (given) =>
       this.#shared.onQueried?.({ index, query, answer: given }),
     );
     this.#shared.progress.answered(step, answer);
@@ -160,11 +158,12 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
   }
 
   snapshot(): Iterator<unknown> {
+    this.#shared.spacing()?.beforeSnapshot(this);
     return this.#machine.snapshot();
   }
 
   restore(chunks: Iterable<unknown>): void {
-    this.#shared.sampled?.sampling.beforeRestore(this);
+    (this.#shared.sampling ?? this.#shared.spacing())?.beforeRestore(this);
     try {
       this.#machine.restore(chunks);
     } catch (thrown) {
@@ -175,11 +174,16 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
   }
 
   digest(): Digest {
-    return this.#shared.sampled === null ? this.stateDigest() : NO_DIGEST;
+    if (this.#shared.sampling !== undefined) return NO_DIGEST;
+    return this.#shared.spacing()?.digestOf(this) ?? this.stateDigest();
   }
 
   stateDigest(): Digest {
     return this.#digest ?? this.#updateDigest();
+  }
+
+  get stateBytes(): number {
+    return this.size();
   }
 
   size(): number {
@@ -199,26 +203,26 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
   }
 
   #change(position: number, step: MachineStep): Answer | null {
-    const { progress, dates, sampled, onApplied } = this.#shared;
+    const { progress, dates, sampler, onApplied } = this.#shared;
     const isFirst = progress.begin(position, this.#member, step.time);
     if (isFirst && 'request' in step) dates.before(this.#member, step.request, step.index);
     if (isFirst) markNew(step);
-    const answer = this.#take(step, (given) => {
+    const answer = this.#take(step, isFirst, (given) => {
       if (isFirst && 'request' in step)
         onApplied?.({ index: step.index, time: step.time, command: step.request, answer: given });
     });
     if (!isFirst) return answer;
     progress.answered(step, answer);
-    sampled?.sampler.taken(position, step, answer);
+    if (answer?.[1] !== undefined) sampler.rejections.set(position, answer);
     return answer;
   }
 
-  #take(step: MachineStep, onAnswer: OnAnswer): Answer | null {
-    const { reference, outcomes, sampled } = this.#shared;
+  #take(step: MachineStep, isFirst: boolean, onAnswer: OnAnswer): Answer | null {
+    const { reference, outcomes, sampler } = this.#shared;
     const isEarlier = this.#machine !== this.#current;
-    if (sampled !== null && !sampled.sampler.isDue(step)) {
+    if (!sampler.isDue(step, isFirst, this.stateBytes)) {
       this.#digest = null;
-      const answer = outcomes.answer(sampled.sampler.unchecked(step, this.#machine, isEarlier));
+      const answer = outcomes.answer(sampler.unchecked(step, this.#machine, isEarlier));
       onAnswer(answer);
       return answer;
     }
@@ -254,7 +258,7 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
 }
 
 /**
- * With sampled checks, this machine applies the whole log at the end of the run. It skips the
+ * If checks were left out, this machine applies the whole log at the end of the run. It skips the
  * commands that members rejected, so its state differs if a rejected command changed a member's
  * state.
  */
@@ -264,7 +268,7 @@ export class ReplayingMachine extends MemberMachine {
 
   constructor(shared: Shared) {
     super(shared);
-    this.#rejections = shared.sampled!.sampler.rejections;
+    this.#rejections = shared.sampler.rejections;
   }
 
   override apply(command: unknown, context: ApplyContext): unknown {

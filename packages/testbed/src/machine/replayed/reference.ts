@@ -70,8 +70,6 @@ export class Reference {
   readonly spec: Spec;
   /** If a step has failed on the reference, this is the machine as that step left it. */
   failed: DefinedMachine | null = null;
-  /** The size of the state in the latest step. */
-  stateBytes = 0;
   readonly #given: Spec;
   readonly #checker: Checker;
   readonly #outcomes: Outcomes;
@@ -170,7 +168,6 @@ export class Reference {
   /** Takes a step from the member's state. */
   #referenceStep(step: MachineStep, member: DefinedMachine): CachedStep {
     const snapshot = snapshotOf(member);
-    this.stateBytes = member.size();
     const take = (): Outcome => {
       this.#checker.begin(step);
       return this.#checker.guarded(() => {

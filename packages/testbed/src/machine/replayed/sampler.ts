@@ -1,17 +1,31 @@
 /**
- * Chooses which steps the reference checks in a run with sampled checks: the larger the state, the
- * fewer. Invariants still run after every command, but once in total instead of on each member.
+ * Chooses which steps the reference checks: the larger the state, the fewer. Invariants still run
+ * after every command, but once in total instead of on each member.
  */
 
-import { MachineFailure } from '../../../../../sim/src/index.ts';
+import type { RunSetting } from '../../../../../sim/src/index.ts';
 import { type Answer, DefinedMachine } from '../../../../machine/src/index.ts';
 import type { Checker } from '../checks/checker.ts';
-import { handlerOf, type MachineStep, stepText, takeStep } from '../step.ts';
+import { handlerOf, type MachineStep, takeStep } from '../step.ts';
 import type { Reference } from './reference.ts';
 
+/** How closely a run checks its machines. */
+export interface CheckSetting {
+  readonly sampling: RunSetting['sampling'];
+  readonly spacing: NonNullable<RunSetting['spacing']>;
+}
+
 /** A check copies the state several times, so the interval between checks grows with its size. */
-const USUAL = { fewestSteps: 64, bytesPerStep: 4 };
-const CLOSE = { fewestSteps: 0, bytesPerStep: 2048 };
+interface Interval {
+  readonly fewestSteps: number;
+  readonly bytesPerStep: number;
+  /** So many of the first calls are checked, for each operation and each code that rejects it. */
+  readonly firstCalls: number;
+}
+
+const SAMPLED: Interval = { fewestSteps: 64, bytesPerStep: 4, firstCalls: 0 };
+const CLOSE: Interval = { fewestSteps: 0, bytesPerStep: 2048, firstCalls: 0 };
+const SPACED: Interval = { fewestSteps: 0, bytesPerStep: 512, firstCalls: 4 };
 /** Once an operation has used the time zone or locale, this many of its next steps are checked. */
 const HOST_CHECKS = 100;
 
@@ -22,32 +36,39 @@ export class Sampler {
   hasSkipped = false;
   readonly #reference: Reference;
   readonly #checker: Checker;
-  readonly #interval: typeof USUAL;
+  readonly #interval: Interval;
+  readonly #maySkip: () => boolean;
   /** How many of its `HOST_CHECKS` each operation has left. */
   readonly #hostChecks = new Map<string, number>();
+  /** How many of its `firstCalls` each operation has had, by its name and the code of a rejection. */
+  readonly #firstCalls = new Map<string, number>();
   /**
    * This machine takes every step of the log, and checks the invariants without copying the state.
+   * It catches up only when a step is to be skipped.
    */
   #follower: DefinedMachine | null = null;
+  readonly #unfollowed: MachineStep[] = [];
+  #hasFollowerFailed = false;
   #steps = 0;
 
-  constructor(reference: Reference, checker: Checker, isClose = false) {
-    this.#interval = isClose ? CLOSE : USUAL;
+  constructor(reference: Reference, checker: Checker, { sampling, spacing }: CheckSetting) {
+    this.#interval = sampling === undefined ? SPACED : sampling.isClose ? CLOSE : SAMPLED;
+    this.#maySkip = () => sampling !== undefined || spacing()?.omitsDigests === true;
     this.#reference = reference;
     this.#checker = checker;
   }
 
-  /** Counts a step of a member, and tells whether the reference is to check it. */
-  isDue(step: MachineStep): boolean {
-    this.#steps += 1;
-    const { fewestSteps, bytesPerStep } = this.#interval;
-    if (this.#steps >= fewestSteps + this.#reference.stateBytes / bytesPerStep) {
-      this.#steps = 0;
-      return true;
-    }
-    const left = this.#hostChecks.get(handlerOf(step)) ?? 0;
-    if (left > 0) this.#hostChecks.set(handlerOf(step), left - 1);
-    return left > 0;
+  /**
+   * Tells whether the reference is to check the step that a member is about to take. `isFirst` says
+   * that no member has taken it before.
+   */
+  isDue(step: MachineStep, isFirst: boolean, stateBytes: number): boolean {
+    const hasInvariants = this.#reference.spec.invariants.size > 0;
+    if (hasInvariants && isFirst && step.kind !== 'query') this.#unfollowed.push(step);
+    if (this.#hasFollowerFailed || !this.#maySkip() || this.#hasTurn(step, stateBytes)) return true;
+
+    const answer = this.#follow(step);
+    return this.#hasFollowerFailed || (isFirst && this.#isAmongFirst(step, answer));
   }
 
   /** Lets a member's machine take a step without the reference. */
@@ -62,22 +83,47 @@ export class Sampler {
     return answer;
   }
 
-  /**
-   * Checks the invariants after the first member has taken a step. They get no copy and may mutate
-   * the state, so a failure here only triggers a rerun with full checks (run/sampled.ts).
-   */
-  taken(position: number, step: MachineStep, answer: Answer | null): void {
-    if (answer?.[1] !== undefined) this.rejections.set(position, answer);
-    const { spec } = this.#reference;
-    if (spec.invariants.size === 0) return;
-    this.#checker.begin(step);
-    try {
-      this.#follower ??= new DefinedMachine(this.#checker.withStateChecks(spec, 'in place'));
-      this.#follower.onTime(step.time);
-      takeStep(this.#follower, step);
-    } catch (thrown) {
-      const finding = { problem: String(thrown), operation: stepText(step) };
-      throw new MachineFailure(step.index, 'MACHINE.invariant', finding);
+  #hasTurn(step: MachineStep, stateBytes: number): boolean {
+    this.#steps += 1;
+    const { fewestSteps, bytesPerStep } = this.#interval;
+    if (this.#steps >= fewestSteps + stateBytes / bytesPerStep) {
+      this.#steps = 0;
+      return true;
     }
+    const left = this.#hostChecks.get(handlerOf(step)) ?? 0;
+    if (left > 0) this.#hostChecks.set(handlerOf(step), left - 1);
+    return left > 0;
+  }
+
+  #isAmongFirst(step: MachineStep, answer: Answer | null): boolean {
+    if (this.#interval.firstCalls === 0) return false;
+    const key = `${handlerOf(step)} ${answer?.[1]}`;
+    const calls = (this.#firstCalls.get(key) ?? 0) + 1;
+    this.#firstCalls.set(key, calls);
+    return calls <= this.#interval.firstCalls;
+  }
+
+  /**
+   * Lets the follower catch up, and returns its answer to `wanted`, if it takes that step. Its
+   * invariants may have changed its state, so a failure proves nothing. The reference then checks
+   * this step and all later ones.
+   */
+  #follow(wanted: MachineStep): Answer | null {
+    let answer: Answer | null = null;
+    try {
+      for (const step of this.#unfollowed.splice(0)) {
+        this.#checker.index = step.index;
+        this.#checker.begin(step);
+        this.#follower ??= new DefinedMachine(
+          this.#checker.withStateChecks(this.#reference.spec, 'in place'),
+        );
+        this.#follower.onTime(step.time);
+        const given = takeStep(this.#follower, step);
+        if (step === wanted) answer = given;
+      }
+    } catch {
+      this.#hasFollowerFailed = true;
+    }
+    return answer;
   }
 }
