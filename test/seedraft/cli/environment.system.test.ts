@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -34,6 +34,17 @@ test.skipIf(!existsSync('/sys/kernel'))(
     expect(other.said).toMatch(/^error: .*\/nowhere.* TMPDIR\.\n$/);
   },
 );
+
+test('cluster up leaves no temporary folder after a refused flag', async () => {
+  const own = mkdtempSync(path.join(tmpdir(), 'seedraft-environment-'));
+  for (const flag of ['--members=0', '--port=x']) {
+    const { code } = await seedraft(own, { TMPDIR: own }, 'cluster', 'up', flag);
+    expect(code).toBe(EXIT.usage);
+  }
+  const left = readdirSync(own).filter((name) => name.startsWith('seedraft-'));
+  rmSync(own, { recursive: true });
+  expect(left).toEqual([]);
+});
 
 test('a system error becomes a message; any other error stays an internal error', async () => {
   const server = createServer();

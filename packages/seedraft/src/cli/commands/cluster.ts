@@ -167,23 +167,27 @@ async function up(flags: UpFlags): Promise<number> {
     flags.restore === undefined
       ? null
       : await holdBackup(flags.restore, { ...flags, isForRestore: true });
+  let folder: string | undefined;
   try {
     const backup = held && backupFor(held.backup, machine, flags.previousMachine);
     const paused = held && { ...held, backup: withPaused(backup!, machine, flags.pause) };
-    return await start(flags, directory, machine, paused);
+    folder = dataFolder(flags.data);
+    return await start(flags, directory, folder, machine, paused);
   } finally {
     held?.release();
+    if (folder !== undefined && flags.data === undefined)
+      rmSync(folder, { recursive: true, force: true });
   }
 }
 
 async function start(
   flags: UpFlags,
   directory: string,
+  folder: string,
   machine: LoadedMachine | null,
   held: HeldBackup | null,
 ): Promise<number> {
   const backup = held?.backup ?? null;
-  const folder = dataFolder(flags.data);
   const kept = clusterSettings(flags, folder, backup);
   const apis = (flags.api ?? []).map(apiSetting);
   const isLarge = backup !== null && flags.state === undefined && needsDisk(backup, machine);
@@ -236,7 +240,6 @@ async function start(
     phase = 'stopping';
     await cluster.stop();
     removeClusterFile(directory);
-    if (flags.data === undefined) rmSync(folder, { recursive: true, force: true });
   }
 }
 
