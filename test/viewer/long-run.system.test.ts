@@ -22,11 +22,14 @@ const { scenario } = readScenario({
   name: 'long',
   cluster: { voters: 5 },
   workload: { for: '45s', clients: 24, rate: 60 },
-  faults: Array.from({ length: 14 }, (_, n) => ({
-    at: `${1 + 2 * n}s`,
-    crash: 'leader',
-    restart: '500ms',
-  })),
+  faults: [
+    ...Array.from({ length: 14 }, (_, n) => ({
+      at: `${1 + 2 * n}s`,
+      crash: 'leader',
+      restart: '500ms',
+    })),
+    { at: '30s', partition: 'leader', for: '1s' },
+  ],
 });
 
 describe.skipIf(executablePath === null)('the page of a long run', () => {
@@ -73,8 +76,10 @@ describe.skipIf(executablePath === null)('the page of a long run', () => {
     const lines = await milestones().allTextContents();
     expect(elections.length).toBeGreaterThan(14);
     expect(lines.filter((line) => line.includes('becomes leader'))).toHaveLength(elections.length);
-    for (const { event, sentence } of recording.faults)
-      expect(lines).toContain(`#${event}${sentence}`);
+    for (const { event, name, sentence } of recording.faults) {
+      const line = lines.find((one) => one.startsWith(`#${event}`) && one.endsWith(sentence));
+      expect.soft(line).toContain(name);
+    }
 
     const last = recording.events.length - 1;
     for (const event of [last, 9_999]) {
@@ -136,6 +141,35 @@ describe.skipIf(executablePath === null)('the page of a long run', () => {
     await expectEvent(12_345);
   });
 
+  test('the search finds the texts of the page', async () => {
+    const { sentBy } = recording.messages.findLast(({ facts }) => facts.attempt === 2);
+    const page = await open(`raw/${sentBy}`);
+    const shown = ['.row.now .time', '.moment .sent li', '.trail h2', '.trail .now span'];
+    const texts = await Promise.all(shown.map((one) => page.locator(one).first().textContent()));
+    for (const text of [...texts, 'attempt 2', 'n2 → n3', 'n2 -> n3', 'Partition']) {
+      await page.getByRole('searchbox').fill(text);
+      expect.soft(await page.textContent('.search output'), text).toMatch(/^[1-9]/);
+    }
+    await page.keyboard.press('Enter');
+    await page.getByRole('searchbox').fill('partition n9');
+    expect(await page.textContent('.search output')).toBe('0 matches');
+  });
+
+  test('a click on a client or an event brings the trail of its operation into view', async () => {
+    const { events } = recording.operations.findLast(
+      ({ outcome, invokedAt }) => outcome === 'ok' && invokedAt < 20e6,
+    );
+    const page = await open(`raw/${events[0]}`);
+    await page.setViewportSize({ width: 1400, height: 600 });
+    for (const clicked of ['.asked li > button', '.asked .answer button', '.row.now']) {
+      await page.$eval('.panel', (panel) => panel.scrollTo(0, panel.scrollHeight));
+      await page.locator(clicked).first().click();
+      const [trail, panel] = await boxes('.trail h2 >> nth=0', '.panel');
+      expect.soft(trail.y, clicked).toBeGreaterThanOrEqual(panel.y);
+      expect.soft(trail.y + trail.height, clicked).toBeLessThan(panel.y + panel.height);
+    }
+  });
+
   test('keeps names, texts and log indexes legible', async () => {
     const page = await open(`raw/${recording.header.liveness.event - 300}`);
     const overlaps = (selector) =>
@@ -155,6 +189,8 @@ describe.skipIf(executablePath === null)('the page of a long run', () => {
       await expect.poll(hidden).toBe(0);
       expect(await overlaps('.lane-name b')).toBe(0);
     }
+    // The simulator adds clients of its own, so a count would differ from the scenario's.
+    expect(await page.locator('.lane-name b').last().textContent()).toBe('clients');
   });
 
   test('gives each key to the part of the page that is in use', async () => {

@@ -127,6 +127,17 @@ describe.skipIf(executablePath === null)('the page of a protocol', () => {
     expect(await page.textContent('.sent')).toContain('lost on the way');
   });
 
+  test('the search finds messages and states as the page writes them', async () => {
+    const { deliveredAt } = run.recording.messages.find(({ type }) => type === 'Prepare')!;
+    await open(run, `#shrunk/${deliveredAt}`);
+    const lines = (await page.textContent('.came')).split('\n');
+    expect(lines.join()).toMatch(/tx: \d/);
+    for (const text of [...lines, 'committed Set {"2"}', 'committed: Set {"2"}']) {
+      await page.getByRole('searchbox').fill(text);
+      expect.soft(await page.textContent('.search output'), text).toMatch(/^[1-9]/);
+    }
+  });
+
   test('an operation keeps at least half the width of its row, however long its answer is', async () => {
     await open(run);
     const row = page.locator('.asked li').first();

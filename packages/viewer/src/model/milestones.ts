@@ -42,10 +42,13 @@ function leaderLines({ states }: Recording): Line[] {
 
 function describeAction(action: Action, isStart: boolean): string | null {
   switch (action.type) {
-    case 'fault':
+    case 'fault': {
+      const { fault, line, phase } = action;
       // The member's own action `start` reports the same restart.
-      if (action.fault === 'start') return null;
-      return action.phase === 'heal' ? `over: ${action.line}` : action.line;
+      if (fault === 'start') return null;
+      const named = line.includes(fault) ? line : `${fault}: ${line}`;
+      return phase === 'heal' ? `over: ${named}` : named;
+    }
     case 'down':
       return `${action.member} goes down and loses its memory`;
     case 'wiped':

@@ -12,7 +12,7 @@ import { Headline } from './headline.tsx';
 import { Help } from './help.tsx';
 import { History } from './history.tsx';
 import { type Actions, useKeys } from './keys.ts';
-import { Panel } from './panel.tsx';
+import { type Click, Panel } from './panel.tsx';
 import { Scrubber } from './scrubber.tsx';
 import { Tooltip, type TooltipContent } from './tooltip.tsx';
 
@@ -39,6 +39,15 @@ export function App({ report }: { readonly report: Report }) {
     [model],
   );
   const select = useCallback((to: Position) => go(() => to), [go]);
+  // Unlike the keys and the scrubber, a click may scroll the panel.
+  const [click, setClick] = useState<Click | null>(null);
+  const onClick = useCallback(
+    (to: Position, operation?: number) => {
+      select(to);
+      setClick({ operation });
+    },
+    [select],
+  );
 
   useEffect(() => {
     if (filter === 'all' && model.steps.size > 0) setFilter('all');
@@ -81,16 +90,16 @@ export function App({ report }: { readonly report: Report }) {
       <Scrubber model={model} position={position} actions={actions} onSelect={select} />
       <main class="main">
         <div class="drawings">
-          <History model={model} onSelect={select} />
+          <History model={model} onSelect={onClick} />
           <Diagram
             {...{ model, shown, position, isHighlighted, filter }}
-            onSelect={select}
+            onSelect={onClick}
             onTooltip={setTooltip}
             onFilter={setFilter}
             onHighlight={setHighlighted}
           />
         </div>
-        <Panel model={model} position={position} onSelect={select} />
+        <Panel model={model} position={position} click={click} onSelect={onClick} />
       </main>
       {tooltip !== null && <Tooltip content={tooltip} />}
       {isHelpOpen && <Help header={run.recording.header} onClose={() => setHelpOpen(false)} />}

@@ -5,7 +5,7 @@
 import type { Lane } from '../model/run-model.ts';
 
 export interface Column {
-  /** The name of its lane, or a label such as "20 clients". */
+  /** The name of its lane, or a label such as "clients". */
   readonly name: string;
   readonly kind: Lane['kind'];
   /** The names of the lanes that are drawn in it. */
@@ -64,6 +64,7 @@ function merged(single: readonly Group[]): Group[] {
   return runs.flatMap((run) => {
     if (run.length <= FEW) return run;
     const { kind } = run[0]!;
-    return [{ name: `${run.length} ${kind}s`, kind, lanes: run.map(({ name }) => name) }];
+    // A count would mislead, since the simulator adds clients of its own to the scenario's.
+    return [{ name: `${kind}s`, kind, lanes: run.map(({ name }) => name) }];
   });
 }

@@ -214,7 +214,7 @@ function LaneNames(props: {
         const label = state === undefined ? '' : statusLabel(state, geometry.isNarrow, header);
         return (
           <span
-            key={name}
+            key={x}
             class="lane-name"
             title={`${name} ${label}`}
             style={{ left: px(x), '--lane': px(width) }}

@@ -1,11 +1,11 @@
 /** The selected event: its input, actions, sent messages and causes. */
 
 import type { JSX } from 'preact';
-import { type EventNumber, linkWaitText, type RecordedMessage } from '../../../../sim/src/index.ts';
+import type { EventNumber, RecordedMessage } from '../../../../sim/src/index.ts';
 import { livenessAt } from '../model/liveness.ts';
 import { outline } from '../model/outline.ts';
 import { EventLink } from './event-link.tsx';
-import { fateText, messageTitle, timeText } from './format.ts';
+import { fateText, sentText, timeText } from './format.ts';
 import type { PanelProps } from './panel.tsx';
 import { Prose } from './prose.tsx';
 
@@ -73,8 +73,7 @@ function Sent({ sent, link }: SentProps) {
     <ul class="sent">
       {sent.map((message) => (
         <li key={message.id} class={message.lost === null ? '' : 'lost'}>
-          sends {messageTitle(message)} {message.detail}
-          {linkWaitText(message.facts)}{' '}
+          {sentText(message)}{' '}
           {message.deliveredAt === null ? (
             <b>{fateText(message)}</b>
           ) : (

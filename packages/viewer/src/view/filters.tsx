@@ -1,8 +1,8 @@
 /** The bar above the diagram: the filters, the search, and the highlighting of the causal past. */
 import { useMemo, useState } from 'preact/hooks';
 import type { Position, RunModel } from '../model/run-model.ts';
-import { search } from '../model/search.ts';
 import { type Filter, filtersOf } from '../model/shown-events.ts';
+import { search } from './search.ts';
 
 interface Props {
   readonly model: RunModel;

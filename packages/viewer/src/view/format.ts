@@ -1,10 +1,13 @@
-/** Formats times, messages and members. */
-import type {
-  MemberState,
-  RecordedEvent,
-  RecordedMessage,
-  RecordingHeader,
+/** Formats times, messages, operations and members. */
+import {
+  linkWaitText,
+  type MemberState,
+  type RecordedEvent,
+  type RecordedMessage,
+  type RecordedOperation,
+  type RecordingHeader,
 } from '../../../../sim/src/index.ts';
+import type { Position, RunModel } from '../model/run-model.ts';
 
 /** Formats a CSS length, since styles do not accept plain numbers. */
 export const px = (pixels: number): string => `${pixels}px`;
@@ -55,6 +58,31 @@ export function fateText({ lost, deliveredAt }: RecordedMessage): string {
 
 export function messageTitle({ from, to, type, ordinal, isCopy }: RecordedMessage): string {
   return `${from} → ${to} ${type}#${ordinal}${isCopy ? ' (a copy)' : ''}`;
+}
+
+export const sentText = (message: RecordedMessage): string =>
+  `sends ${messageTitle(message)} ${message.detail}${linkWaitText(message.facts)}`;
+
+export const trailTitle = ({ id, client }: RecordedOperation): string =>
+  `Operation ${id} of ${client}`;
+
+/** Says what happens to one operation in an event. */
+export function trailText({ events, sent, run }: RunModel, position: Position, id: number): string {
+  const { time, where, kind, what, did } = events[position]!;
+  const ends = did.filter((action) => action.type === 'complete' && action.operation === id);
+  const messages = (sent.get(position) ?? []).filter(({ facts }) => facts.operation === id);
+  const parts = [...ends.map(({ line }) => line), ...messages.map(messageText)];
+  const received = { ClientRequest: 'request', ClientReply: 'reply' }[kind as string];
+  const input = received === undefined ? what : `${where} receives the ${received}`;
+  return `${timeText(time, run.recording.header)}: ${parts.join('; ') || input}`;
+}
+
+function messageText(message: RecordedMessage): string {
+  const { type, from, to, facts, detail, deliveredAt } = message;
+  const fate = deliveredAt === null ? ` (${fateText(message)})` : '';
+  if (type === 'ClientRequest') return `${from} sends attempt ${facts.attempt} to ${to}${fate}`;
+  // The detail of a reply repeats the operation before the result.
+  return `${from} replies: ${detail.split(`(operation ${facts.operation}): `).at(-1)}${fate}`;
 }
 
 export function eventLabel(event: RecordedEvent, header: RecordingHeader): string {

@@ -19,7 +19,7 @@ interface Props {
   readonly last: number;
   readonly now: number;
   readonly setTooltip: SetTooltip;
-  readonly onSelect: (position: Position) => void;
+  readonly onSelect: (position: Position, operation?: number) => void;
 }
 
 export function Lanes(props: Props) {
@@ -193,7 +193,7 @@ function Operations(props: Props) {
           // biome-ignore lint/a11y/noStaticElementInteractions: the panel has equivalent buttons.
           <g
             key={operation.id}
-            onClick={() => onSelect(from)}
+            onClick={() => onSelect(from, operation.id)}
             {...tooltipHandlers(setTooltip, `operation ${operation.id}`, lines)}
           >
             <rect

@@ -1,5 +1,5 @@
 /** The panel: the selected event, members, logs, clients, and the milestones of the run. */
-import { useMemo } from 'preact/hooks';
+import { useLayoutEffect, useMemo } from 'preact/hooks';
 import type { Position, RunModel } from '../model/run-model.ts';
 import { EventDetails } from './event-details.tsx';
 import { EventList } from './event-list.tsx';
@@ -13,11 +13,28 @@ import { UserMembers } from './user-members.tsx';
 export interface PanelProps {
   readonly model: RunModel;
   readonly position: Position;
-  readonly onSelect: (position: Position) => void;
+  /** An event may belong to several operations. `operation` is the id of the one that is meant. */
+  readonly onSelect: (position: Position, operation?: number) => void;
 }
 
-export function Panel(props: PanelProps) {
+/** Each click that selects an event makes a new such object. */
+export interface Click {
+  readonly operation: number | undefined;
+}
+
+/** Scrolls the panel to the trail of the clicked operation, or else to the event's first trail. */
+function revealTrail({ operation }: Click): void {
+  const wanted = operation === undefined ? '.trail' : `.trail[data-operation="${operation}"]`;
+  const trail = document.querySelector(wanted);
+  // If the trail is taller than the panel, its heading matters most.
+  for (const part of [trail, trail?.firstElementChild]) part?.scrollIntoView({ block: 'nearest' });
+}
+
+export function Panel({ click, ...props }: PanelProps & { readonly click: Click | null }) {
   const { model, position } = props;
+  useLayoutEffect(() => {
+    if (click !== null) revealTrail(click);
+  }, [click]);
   const states = model.timeline.at(position);
   const before = model.timeline.at(position - 1);
   return (
@@ -27,6 +44,7 @@ export function Panel(props: PanelProps) {
         <States comparisons={model.run.recording.header.diagnosis?.states ?? []} />
       )}
       <EventDetails {...props} />
+      <OperationTrails {...props} />
       {hasTerms(model.run.recording.header) && (
         <>
           <Members model={model} states={states} before={before} />
@@ -36,7 +54,6 @@ export function Panel(props: PanelProps) {
       {model.run.recording.header.protocol !== undefined && (
         <UserMembers model={model} states={states} before={before} />
       )}
-      <OperationTrails {...props} />
       <ClientOperations {...props} />
       <Steps {...props} />
       <Milestones {...props} />
