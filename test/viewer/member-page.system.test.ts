@@ -150,6 +150,7 @@ test.skipIf(executablePath === null)(
     await port.close();
     await page.waitForSelector('.lost');
     expect(await page.textContent('h1')).toBe('n1 does not answer');
+    expect(await page.textContent('.members .role')).toBe('no answer');
     await expect.poll(() => page.title()).toBe('n1 does not answer');
   },
 );

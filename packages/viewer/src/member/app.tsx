@@ -4,7 +4,7 @@
  */
 import { useEffect, useState } from 'preact/hooks';
 import { Charts } from './charts.tsx';
-import type { ClusterReport } from './cluster-report.ts';
+import type { ClusterReport, ReportedMember } from './cluster-report.ts';
 import { Events } from './events.tsx';
 import { duration } from './format.ts';
 import { Members } from './members.tsx';
@@ -88,7 +88,7 @@ export function App() {
         )}
       </header>
       {advice.length > 0 && <Advice lines={advice} isWell={isWell} />}
-      {members.length > 0 && <Members members={members} />}
+      {members.length > 0 && <Members members={isLost ? members.map(outdated) : members} />}
       {report.rows !== undefined && <Rows {...report.rows} />}
       {history.length > 1 && <Charts history={history} of={self?.name ?? ''} />}
       {events.length > 0 && <Events events={events} of={self?.name ?? 'this member'} />}
@@ -105,6 +105,12 @@ export function App() {
       </footer>
     </main>
   );
+}
+
+/** A member's line from the last report, after this page's own member has stopped answering. */
+function outdated(member: ReportedMember): ReportedMember {
+  if (member.isSelf) return { ...member, role: 'no answer', appliedIndex: null };
+  return { ...member, role: 'unknown' };
 }
 
 function Advice(props: { readonly lines: readonly string[]; readonly isWell: boolean }) {
