@@ -37,3 +37,10 @@ export function silentPages(executablePath: string, home = () => 'file:'): () =>
   });
   return () => page;
 }
+
+/** The second click of a double click, after the page has reacted to the first. */
+export async function clickAgain(page: Page, selector: string): Promise<void> {
+  await page.locator(selector).first().hover();
+  await page.mouse.down({ clickCount: 2 });
+  await page.mouse.up({ clickCount: 2 });
+}

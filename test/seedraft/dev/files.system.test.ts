@@ -1,5 +1,5 @@
 /** Proves that `dev` notices every file that its code depends on, and opens restored rows. */
-import { readFileSync, renameSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { connect } from 'seedraft/browser';
 import { expect, onTestFinished, test } from 'vitest';
 import { DevProject } from './dev-project.ts';
@@ -42,6 +42,28 @@ test('variables, data files and the settings of the build are reloaded', async (
     await dev.printed(/loaded machine/);
     expect(await client().queries.greeting()).toBe(greeting);
   }
+});
+
+test('what the code writes is no save, whichever process writes it', async () => {
+  const { dev, client } = project();
+  mkdirSync(`${dev.path}/uploads`);
+  dev.write(
+    'words.ts',
+    `import { execSync } from 'node:child_process'; import * as fs from 'node:fs';
+      execSync('echo $$ > built.txt');
+      fs.readFileSync('built.txt');
+      export const GREETING = fs.readdirSync('uploads').filter((name) => name.endsWith('.txt')).join();
+      setInterval(() => fs.writeFileSync('uploads/' + Math.random(), ''), 200);`,
+  );
+  dev.write(
+    'seedraft.config.ts',
+    "import machine from './machine.ts'; export default { machine };",
+  );
+  await dev.start('dev --port 0');
+  await dev.printed(/built.txt has changed during each of the last[\s\S]*fuzz: Nothing broke/);
+  dev.write('uploads/new.txt', '');
+  await dev.printed(/loaded machine/);
+  expect(await client().queries.greeting()).toBe('new.txt');
 });
 
 test('a restored backup runs, and the remedies for names work', async () => {

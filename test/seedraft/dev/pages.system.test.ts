@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { findChromium, launch } from '../../viewer/browser.ts';
+import { clickAgain, findChromium, launch } from '../../viewer/browser.ts';
 import { DevProject } from './dev-project.ts';
 
 const APPLICATION = `
@@ -78,6 +78,8 @@ describe.skipIf(chromium === null)('in a browser', () => {
   test('the page calls as any caller, and shows rows, effects, the log and problems as text', async () => {
     const page = await (await newProfile()).newPage();
     await page.goto(dev.page);
+    const sent = [];
+    page.on('request', (one) => sent.push(...(one.url().match(/call$|effect$/) ?? [])));
     const markup = '<img src=x>';
     const cells = () => expect.poll(() => page.locator('.data td:last-child').allTextContents());
     for (const [id, text] of [
@@ -100,14 +102,23 @@ describe.skipIf(chromium === null)('in a browser', () => {
     await dev.save("emit.mail('ada')", `emit.mail('ada', console.log('${markup}'))`);
     await page.selectOption('.call select', 'send');
     await page.click('[type=submit]');
+    await textOf(page, 'output').toBeTruthy();
+    await clickAgain(page, '[type=submit]');
+    await page.click('[type=submit]');
+    await expect.poll(() => page.locator('article').count()).toBeGreaterThan(1);
     await textOf(page, '.log').toContain(markup);
     await textOf(page, 'article').toContain('no mail server');
     await page.setViewportSize({ width: 400, height: 800 });
     expect(await page.evaluate(() => [document.images.length, document.body.scrollWidth])).toEqual([
       0, 400,
     ]);
-    await page.getByRole('button', { name: 'Drop' }).click();
+    // The next effect's button moves under the pointer.
+    await page.click('text=Drop');
+    await expect.poll(() => page.locator('article').count()).toBe(1);
+    await clickAgain(page, 'text=Drop');
+    await page.click('text=Drop');
     await textOf(page, '[aria-label=Effects]').toContain('No effect');
+    expect(sent.join(' ')).toBe('call call call call call effect effect');
 
     dev.edit("name: 'notes'", "name: 'other'");
     page.on('dialog', (dialog) => dialog.accept());
@@ -118,13 +129,15 @@ describe.skipIf(chromium === null)('in a browser', () => {
   test('the filters find rows by tuples and by strings of digits, or say why they cannot', async () => {
     await dev.save(
       'last: 0,',
-      "last: 0, codes: table(), pairs: table().index('code', (_, [, code]) => code),",
+      "last: 0, versions: table(), numbers: table(), codes: table(), pairs: table().index('code', (_, [, code]) => code),",
     );
     await dev.save(
       'commands: {',
-      `commands: { fill({ codes, pairs }) {
+      `commands: { fill({ codes, pairs, versions, numbers }) {
         for (const code of ['007', '10', '7', '9']) codes.set(code, code);
         for (const key of [[1, '7'], [2, '10'], [2, '7'], [10, '9']]) pairs.set(key, key.join());
+        versions.set(['007', '1.0'], 'first');
+        for (let n = 0; n < 120; n += 1) numbers.set(n, n);
       },`,
     );
     const page = await (await newProfile()).newPage();
@@ -143,6 +156,8 @@ describe.skipIf(chromium === null)('in a browser', () => {
     await expectRows({ key: '7' }, '7');
     await expectRows({ from: '10', to: '7' }, '10 7');
     await expectRows({ key: '007' }, '007');
+    await expectRows({ key: ' 9 ' }, '9');
+    await expectRows({ prefix: '00 ', to: ' ' }, '007');
     await expectRows({ key: '7', from: '8' }, '');
     await expectRows(
       { to: '[7]' },
@@ -161,6 +176,25 @@ describe.skipIf(chromium === null)('in a browser', () => {
     await expectRows({ prefix: '10' }, '10,9');
     await page.selectOption('.range select', 'code');
     await expectRows({ key: '7' }, '1,7 2,7');
+    await page.selectOption('.range select', '');
+    await expectRows(
+      { prefix: 'ada' },
+      'The filter "prefix" cannot be ada, because part 1 of the keys is a number.',
+    );
+    await page.getByRole('button', { name: 'versions' }).click();
+    await expectRows({ key: '["007",1.0]' }, 'first');
+    await page.getByRole('button', { name: 'numbers' }).click();
+    await expectRows(
+      { prefix: '7' },
+      'The filter "prefix" cannot be 7, because the keys are numbers. Use "from" and "to".',
+    );
+
+    await page.fill('[name=prefix]', '');
+    await page.dblclick('text=Next');
+    await textOf(page, '[aria-label=Tables]').toContain('page 3');
+    page.on('dialog', (dialog) => dialog.accept());
+    await page.getByRole('button', { name: 'Begin with empty tables' }).click();
+    await textOf(page, '[aria-label=Tables]').toMatch(/No rows were found.$/);
   });
 
   test('a warning comes with the call that breaks an invariant, and ends with the call that repairs it', async () => {
@@ -202,16 +236,29 @@ describe.skipIf(chromium === null)('in a browser', () => {
     expect(await page.textContent('output')).toBe("'accepted'");
   });
 
-  test('a save that does not compile ends the green result of fuzzing', async () => {
+  test('the lights follow the fuzzing of the last save, and only a save begins another', async () => {
     const fuzzed = new DevProject();
     onTestFinished(() => fuzzed.stop().then(() => fuzzed.remove()));
+    fuzzed.write(
+      'seedraft.config.ts',
+      "import machine from './machine.ts'; export default { machine };",
+    );
     await fuzzed.start('dev --port 0');
     const page = await (await newProfile()).newPage();
     await page.goto(fuzzed.page);
     await page.waitForSelector('[aria-label=Fuzzing] .light.well');
+    await fuzzed.save('notes.set(state.last,', 'notes.set(1,', /fuzz: FAIL/);
+    await page.waitForSelector('[aria-label=Fuzzing] .light.ill');
+    expect.soft(await page.getAttribute('h1 .light', 'class')).toBe('light ill');
+
+    // The watcher looks at its files several times between two reports of the page.
+    fuzzed.write('notes.txt', '');
+    for (let reports = 0; reports < 4; reports += 1) await page.waitForResponse(/report$/);
+    expect(fuzzed.output).toBe('');
+
     fuzzed.edit('export default', 'export default (');
     await page.waitForSelector('.advice');
-    expect(await page.locator('[aria-label=Fuzzing] .light.well').count()).toBe(0);
+    expect(await page.getAttribute('[aria-label=Fuzzing] .light', 'class')).toBe('light ');
     expect(await page.textContent('[aria-label=Fuzzing]')).toContain('has not been fuzzed');
   });
 

@@ -2,7 +2,8 @@
 
 import { once } from 'node:events';
 import { maskedValue, preload, SIMULATOR_FLAGS, setV8Flags } from '../../../support/src/index.ts';
-import type { SavedCode, SearchRequest } from './fuzzer.ts';
+import { recordWrites } from './file-access.ts';
+import type { FileAccess, SavedCode, SearchRequest } from './fuzzer.ts';
 
 process.on('disconnect', () => process.exit());
 for (const module of ['../index.js', './search.js']) preload(new URL(module, import.meta.url));
@@ -18,12 +19,23 @@ for (const method of ['log', 'info', 'debug', 'dir', 'table', 'warn', 'error'] a
 const send = process.send!.bind(process);
 delete process.send;
 
+const tell = (access: FileAccess): boolean => send(access);
+// A handler may write the same file in each of a million calls.
+const outputs = new Set<string>();
+recordWrites((written) => {
+  if (!outputs.has(written)) tell({ written });
+  outputs.add(written);
+});
+
 send('started');
 const [code] = (await once(process, 'message')) as [SavedCode];
 Object.assign(process.env, code.variables);
-const search = await loadForSearch(code);
+const loadConfig = await loadForSearch(code, (read, stamp) => tell({ read, stamp }));
 process.removeAllListeners('message');
 send('loaded');
 const [request] = (await once(process, 'message')) as [SearchRequest];
-const { report, reads } = await search(request);
-send({ report: maskedValue(report), reads });
+const search = await loadConfig(request);
+process.removeAllListeners('message');
+send('configured');
+await once(process, 'message');
+send(maskedValue(await search()));

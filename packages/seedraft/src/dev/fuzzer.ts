@@ -8,7 +8,7 @@ import type { Bundle } from '../../../support/src/index.ts';
 import { UsageError } from '../../../support/src/index.ts';
 import type { FuzzReport } from '../../../viewer/src/index.ts';
 import type { Variables } from './env-files.ts';
-import type { FileReads } from './file-reads.ts';
+import type { Watcher } from './watcher.ts';
 
 export type SavedConfig = Pick<Bundle, 'file' | 'module'>;
 
@@ -21,15 +21,13 @@ export interface SearchRequest {
   readonly config: SavedConfig | null;
 }
 
-export interface SearchAnswer {
-  readonly report: FuzzReport;
-  /** The files that the config has read. */
-  readonly reads: FileReads;
-}
+/** The child reports these at any time, between its answers. */
+export type FileAccess =
+  { readonly read: string; readonly stamp: string } | { readonly written: string };
 
-interface ConfigSource {
+interface Project {
+  readonly watcher: Watcher;
   buildConfig(): Promise<SavedConfig | null>;
-  watchReads(reads: FileReads): void;
 }
 
 /** These timeouts, in ms, are generous: they serve only to end code that hangs. */
@@ -41,13 +39,14 @@ const WAITING: FuzzReport = {
   text: 'The last save has not been fuzzed. Fuzzing starts once the saved code has loaded.',
 };
 
-/** The child sends one message when it has started, one after loading, and one after the search. */
+/** The child answers when it has started, loaded the code, loaded the config, and searched. */
 class FuzzerProcess {
   readonly #child: ChildProcess;
   readonly #ended: Promise<Error>;
   readonly #started: Promise<unknown>;
+  #onAnswer: (answer: unknown) => void = () => {};
 
-  constructor(given: NodeJS.ProcessEnv) {
+  constructor(given: NodeJS.ProcessEnv, watcher: Watcher) {
     // The search must not stop at the user's breakpoints, even if an editor attaches automatically.
     const { VSCODE_INSPECTOR_OPTIONS: _, NODE_OPTIONS = '', ...env } = given;
     this.#child = fork(new URL('./fuzzer-process.js', import.meta.url), {
@@ -66,11 +65,16 @@ class FuzzerProcess {
         resolve(new Error(/^FAIL (.*)/m.exec(lastOutput)?.[1] ?? ending));
       });
     });
+    this.#child.on('message', (message: FileAccess | FuzzReport | string) => {
+      if (typeof message === 'string' || 'status' in message) this.#onAnswer(message);
+      else if ('read' in message) watcher.add(message.read, message.stamp);
+      else watcher.addOutput(message.written);
+    });
     this.#started = this.#next();
   }
 
   /** Resolves with the answer, or with an Error if there is none. */
-  async ask(message: SavedCode | SearchRequest, timeout: number): Promise<unknown> {
+  async ask(message: SavedCode | SearchRequest | 'search', timeout: number): Promise<unknown> {
     await this.#started;
     this.#child.send(message, () => {});
     return new Promise((resolve) => {
@@ -92,13 +96,16 @@ class FuzzerProcess {
   #next(): Promise<unknown> {
     return Promise.race([
       this.#ended,
-      new Promise((resolve) => this.#child.once('message', resolve)),
+      new Promise((resolve) => {
+        this.#onAnswer = resolve;
+      }),
     ]);
   }
 }
 
 export class Fuzzer {
   report: FuzzReport;
+  readonly #project: Project;
   readonly #logger: Logger;
   /** This lacks the variables from `.env` files, which may change before a spare is used. */
   readonly #env = { ...process.env };
@@ -106,7 +113,8 @@ export class Fuzzer {
   #spare: FuzzerProcess | null = null;
   #current: FuzzerProcess | null = null;
 
-  constructor(isEnabled: boolean, logger: Logger) {
+  constructor(isEnabled: boolean, project: Project, logger: Logger) {
+    this.#project = project;
     this.#isEnabled = isEnabled;
     this.#logger = logger;
     this.report = isEnabled
@@ -116,7 +124,7 @@ export class Fuzzer {
 
   /** Starts the process for the next save. */
   prepare(): void {
-    if (this.#isEnabled) this.#spare ??= new FuzzerProcess(this.#env);
+    if (this.#isEnabled) this.#spare ??= new FuzzerProcess(this.#env, this.#project.watcher);
   }
 
   /**
@@ -137,15 +145,16 @@ export class Fuzzer {
       throw new UsageError(`${code.file}: while the file was loading, ${answer.message}.`);
   }
 
-  /** Starts fuzzing the code that was loaded last. */
-  async search(project: ConfigSource): Promise<void> {
+  /** Starts fuzzing the code that was loaded last. Resolves once the config has loaded. */
+  async search(): Promise<void> {
     const child = this.#current;
     if (child === null) return;
     this.report = { status: 'running', text: 'Searching for calls that break the saved code ...' };
     this.#logger.info('fuzzing the saved code');
-    const config = await project.buildConfig().catch((error: Error) => error);
+    const config = await this.#project.buildConfig().catch((error: Error) => error);
+    const loaded = config instanceof Error ? config : await child.ask({ config }, LOAD_TIMEOUT);
     const searched =
-      config instanceof Error ? Promise.resolve(config) : child.ask({ config }, SEARCH_TIMEOUT);
+      loaded instanceof Error ? Promise.resolve(loaded) : child.ask('search', SEARCH_TIMEOUT);
     void searched.then((answer) => {
       child.kill();
       if (child !== this.#current) return;
@@ -155,11 +164,7 @@ export class Fuzzer {
             ? `The search cannot run: ${answer.message}`
             : `The search has stopped: ${answer.message}.`;
         this.report = { status: 'failed', text };
-      } else {
-        const { report, reads } = answer as SearchAnswer;
-        this.report = report;
-        project.watchReads(reads);
-      }
+      } else this.report = answer as FuzzReport;
       const { status, text } = this.report;
       this.#logger[status === 'passed' ? 'info' : status === 'found' ? 'error' : 'warn'](
         `fuzz: ${text}`,

@@ -12,20 +12,32 @@ export type HasKeys = (range: Range) => boolean;
 type KeyPart = string | number;
 type Type = 'number' | 'string';
 
-export class FilterError extends Error {}
+export class FilterError extends Error {
+  constructor(filter: string, text: string, reason: string) {
+    super(`The filter "${filter}" cannot be ${text}, because ${reason}.`);
+  }
+}
 
 /** Throws FilterError if no stored key has the type of a filter. */
 export function rangeOf(bounds: RowsRequest['bounds'], hasKeys: HasKeys): Range {
   const keysOf = (...names: (keyof typeof bounds)[]): Key[] =>
-    names.flatMap((name) => (bounds[name] === '' ? [] : [keyOf(name, bounds[name], hasKeys)]));
+    names.flatMap((name) => {
+      const text = trimmed(bounds[name], hasKeys);
+      return text === '' ? [] : [keyOf(name, text, hasKeys)];
+    });
   const lower = keysOf('key', 'from').toSorted((one, other) =>
     encodeKey(one) < encodeKey(other) ? -1 : 1,
   );
   // As an upper bound, the start of a tuple includes the longer tuples, and so sorts after them.
   const upper = keysOf('key', 'to').toSorted((one, other) => (endOf(one) < endOf(other) ? -1 : 1));
-  const prefixes = prefixesOf(bounds.prefix, hasKeys);
-  const prefix = prefixes.find((one) => hasKeys({ prefix: one } as Range)) ?? prefixes[0];
+  const prefix = prefixOf(trimmed(bounds.prefix, hasKeys), hasKeys);
   return { from: lower.at(-1), to: upper[0], prefix } as Range;
+}
+
+/** Spaces around a filter count only if a stored key has them. */
+function trimmed(text: string, hasKeys: HasKeys): string {
+  const isStored = (): boolean => [text, [text]].some((prefix) => hasKeys({ prefix } as Range));
+  return text === text.trim() || isStored() ? text : text.trim();
 }
 
 const endOf = (key: Key): string =>
@@ -36,7 +48,7 @@ function keyOf(filter: string, text: string, hasKeys: HasKeys): Key {
   if (!hasKeys({})) return typed;
   const hasTuples = hasKeys({ prefix: [] } as Range);
   const refuse = (reason: string): never => {
-    throw new FilterError(`The filter "${filter}" cannot be ${text}, because ${reason}.`);
+    throw new FilterError(filter, text, reason);
   };
 
   if (typeof typed !== 'object') {
@@ -47,14 +59,20 @@ function keyOf(filter: string, text: string, hasKeys: HasKeys): Key {
   } else if (!hasTuples) return refuse('the keys are not tuples');
 
   const tuple: KeyPart[] = [];
+  const texts = typeof typed === 'object' ? partsAsTyped(text) : [text];
   for (const part of typeof typed === 'object' ? typed : [typed]) {
     const types = storedTypes(tuple, hasKeys);
-    const asText = typeof typed === 'object' ? String(part) : text;
-    const stored = types.length === 0 ? part : asStored(part, asText, types);
+    const stored = types.length === 0 ? part : asStored(part, texts[tuple.length]!, types);
     tuple.push(stored ?? refuse(`part ${tuple.length + 1} of the keys is a number`));
   }
   return tuple;
 }
+
+/** The parts of a JSON list as strings, in which `1.0` stays "1.0". */
+const partsAsTyped = (list: string): string[] =>
+  JSON.parse(list, (_, value, context?: { readonly source?: string }) =>
+    typeof value === 'number' ? context!.source : value,
+  );
 
 /** Digits stand for a string where no key is a number. Returns undefined if no type fits. */
 function asStored(part: KeyPart, text: string, types: readonly Type[]): KeyPart | undefined {
@@ -73,11 +91,18 @@ function storedTypes(start: readonly KeyPart[] | null, hasKeys: HasKeys): Type[]
 }
 
 /** A word may begin a string, or be the first part of a tuple. */
-function prefixesOf(text: string, hasKeys: HasKeys): Key[] {
-  if (text === '') return [];
+function prefixOf(text: string, hasKeys: HasKeys): Key | undefined {
+  if (text === '') return undefined;
   const key = parseKey(text);
-  if (typeof key === 'object') return [keyOf('prefix', text, hasKeys)];
-  return typeof key === 'string' ? [key, [key]] : [text, [key], [text]];
+  if (typeof key === 'object') return keyOf('prefix', text, hasKeys);
+  const prefixes: Key[] = typeof key === 'string' ? [key, [key]] : [text, [key], [text]];
+  const found = prefixes.find((prefix) => hasKeys({ prefix } as Range));
+  if (found !== undefined) return found;
+
+  if (!hasKeys({}) || hasKeys({ prefix: '' } as Range)) return prefixes[0];
+  if (!hasKeys({ prefix: [] } as Range))
+    throw new FilterError('prefix', text, 'the keys are numbers. Use "from" and "to"');
+  return [keyOf('prefix', text, hasKeys)].flat();
 }
 
 /** Text that is no key in JSON is a string. */

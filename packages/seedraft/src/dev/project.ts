@@ -1,37 +1,32 @@
 /** The user's files: the definition, the config that tests it, and whatever those two read. */
 import path from 'node:path';
 import type { Logger } from '../../../server/src/index.ts';
+import { shownPath } from '../../../support/src/index.ts';
 import { EnvFiles } from './env-files.ts';
-import type { FileReads } from './file-reads.ts';
 import type { SavedCode, SavedConfig } from './fuzzer.ts';
 import { Source } from './source.ts';
-import { Watcher } from './watcher.ts';
-
-interface Folders {
-  readonly modules: string;
-  readonly data: string;
-}
+import { MAX_CHANGING_LOADS, Watcher } from './watcher.ts';
 
 export class Project {
   readonly watcher = new Watcher();
   readonly source: Source;
   readonly #file: string;
-  readonly #folders: Folders;
+  readonly #modules: string;
+  readonly #logger: Logger;
   readonly #env: EnvFiles;
-  /** Whether a file has changed during this load, and during the previous one. */
-  #hasChanged = { now: false, before: false };
 
-  constructor(file: string, folders: Folders, logger: Logger) {
-    this.source = new Source(file, folders.modules, this.watcher);
+  /** The bundles go into the folder `modules`. */
+  constructor(file: string, modules: string, logger: Logger) {
+    this.source = new Source(file, modules, this.watcher);
     this.#file = file;
-    this.#folders = folders;
+    this.#modules = modules;
+    this.#logger = logger;
     this.#env = new EnvFiles(file, logger);
   }
 
   /** Begins a new list of watched files. Throws UsageError. */
   async buildDefinition(): Promise<SavedCode> {
-    this.watcher.clear();
-    this.#hasChanged = { now: false, before: this.#hasChanged.now };
+    this.watcher.beginLoad();
     for (const file of this.#env.files) this.watcher.add(file);
     return { file: this.#file, variables: this.#env.load(), module: await this.source.build() };
   }
@@ -45,24 +40,17 @@ export class Project {
     for (const one of defaultConfigPaths()) this.watcher.add(one);
     const file = findDefaultConfig(false);
     if (file === undefined || path.resolve(file) === path.resolve(this.#file)) return null;
-    const source = new Source(file, path.join(this.#folders.modules, 'config'), this.watcher);
+    const source = new Source(file, path.join(this.#modules, 'config'), this.watcher);
     const module = await source.build();
     return source.includes(this.#file) ? { file, module } : null;
   }
 
-  readonly watchReads = (reads: FileReads): void => {
-    // The member reads its own files while the saved code loads.
-    const data = path.resolve(this.#folders.data, 'current') + path.sep;
-    for (const [file, stamp] of reads) {
-      if ((file + path.sep).startsWith(data)) continue;
-      if (stamp !== null) {
-        this.watcher.add(file, stamp);
-        continue;
-      }
-      this.#hasChanged.now = true;
-      this.watcher.delete(file);
-      // The second time, the code itself must have written the file, and reloads would never end.
-      if (!this.#hasChanged.before) this.watcher.add(file, 'outdated');
+  /** Call this once the definition and the config have loaded, or failed to. */
+  endLoad(): void {
+    for (const file of this.watcher.endLoad()) {
+      this.#logger.warn(
+        `${shownPath(file)} has changed during each of the last ${MAX_CHANGING_LOADS} loads, so this change causes no reload. If you have edited it, save it again.`,
+      );
     }
-  };
+  }
 }

@@ -22,6 +22,7 @@ import {
 } from '../../../server/src/index.ts';
 import { UsageError } from '../../../support/src/index.ts';
 import { DataFolder } from './data-folder.ts';
+import { recordWrites } from './file-access.ts';
 import { Fuzzer } from './fuzzer.ts';
 import { DevLog } from './log.ts';
 import { pageRoutes } from './page-routes.ts';
@@ -67,11 +68,11 @@ export async function runDev({ file, port, ...given }: DevOptions): Promise<void
 
   const log = new DevLog();
   const { logger } = log;
-  const fuzzer = new Fuzzer(given.isFuzzing, logger);
+  const project = new Project(file, path.join(path.dirname(CLUSTER_FILE), 'dev-code'), logger);
+  recordWrites((written) => project.watcher.addOutput(written));
+  const fuzzer = new Fuzzer(given.isFuzzing, project, logger);
   fuzzer.prepare();
   signal.addEventListener('abort', fuzzer.stop);
-  const modules = path.join(path.dirname(CLUSTER_FILE), 'dev-code');
-  const project = new Project(file, { modules, data: given.data }, logger);
   process.on('exit', () => {
     fuzzer.stop();
     project.source.removeModules();

@@ -23,8 +23,8 @@ import {
   withWatchdog,
 } from '../../../testbed/src/index.ts';
 import type { FuzzReport } from '../../../viewer/src/index.ts';
-import { type FileReads, recordReads } from './file-reads.ts';
-import type { SavedCode, SearchAnswer, SearchRequest } from './fuzzer.ts';
+import { type OnRead, recordReads } from './file-access.ts';
+import type { SavedCode, SavedConfig, SearchRequest } from './fuzzer.ts';
 import { SearchClock } from './search-clock.ts';
 
 /** No further seed begins after this time, in ms. */
@@ -36,33 +36,28 @@ interface Subject {
   readonly config: Config;
 }
 
-/** Loads the code, and returns a function that runs the search. Neither promise rejects. */
-export async function loadForSearch(
-  code: SavedCode,
-): Promise<(request: SearchRequest) => Promise<SearchAnswer>> {
+/**
+ * Loads the code, and returns the next step, which loads the config. That returns the last step,
+ * which searches. No step rejects: the search reports the errors of all three.
+ */
+export async function loadForSearch(code: SavedCode, onRead: OnRead) {
   const loaded = runBundle(code);
   await loaded.catch(() => {});
-  return async ({ config: saved }) => {
-    const reads: FileReads[number][] = [];
-    try {
-      const config =
-        saved &&
-        (await recordReads(
-          () => runBundle(saved),
-          (all) => reads.push(...all),
-        ));
-      const subject =
-        config && 'machine' in config
-          ? { file: saved.file, config }
-          : { file: code.file, config: await loaded };
-      return {
-        report: await withWatchdog(() => search(subject, Object.keys(code.variables))),
-        reads,
-      };
-    } catch (error) {
-      const text = `The search cannot run: ${(error as Error).message}`;
-      return { report: { status: 'failed', text }, reads };
-    }
+
+  async function loadSubject(saved: SavedConfig | null): Promise<Subject> {
+    const config = saved && (await recordReads(saved.module, () => runBundle(saved), onRead));
+    return config && 'machine' in config
+      ? { file: saved.file, config }
+      : { file: code.file, config: await loaded };
+  }
+
+  return async ({ config }: SearchRequest) => {
+    const subject = loadSubject(config);
+    await subject.catch(() => {});
+    return (): Promise<FuzzReport> =>
+      subject
+        .then((one) => withWatchdog(() => search(one, Object.keys(code.variables))))
+        .catch((error) => ({ status: 'failed', text: `The search cannot run: ${error.message}` }));
   };
 }
 

@@ -9,7 +9,7 @@ import type { Logger } from '../../../server/src/index.ts';
 import { importMachine, type Origins, TOP_LEVEL } from '../../../server/src/index.ts';
 import { commandLine, UsageError } from '../../../support/src/index.ts';
 import type { Choice, FuzzReport } from '../../../viewer/src/index.ts';
-import { recordReads } from './file-reads.ts';
+import { recordReads } from './file-access.ts';
 import type { Fuzzer } from './fuzzer.ts';
 import { loadProblem, type Problem } from './problems.ts';
 import type { Project } from './project.ts';
@@ -73,7 +73,12 @@ export class Session {
    * the code cannot fix.
    */
   async loadSaved(): Promise<void> {
-    const { project, fuzzer, signal } = this.#parts;
+    await this.#load();
+    this.#parts.project.endLoad();
+  }
+
+  async #load(): Promise<void> {
+    const { fuzzer, signal } = this.#parts;
     const began = performance.now();
     fuzzer.cancel();
     try {
@@ -86,7 +91,7 @@ export class Session {
       return;
     }
     await this.#reload(began);
-    await fuzzer.search(project);
+    await fuzzer.search();
   }
 
   /** Checks the invariants after the rows have changed, whichever port or timer changed them. */
@@ -142,8 +147,9 @@ export class Session {
     const bundle = readFileSync(code.module, 'utf8');
     await fuzzer.load(code);
     const { create, reload, form } = await recordReads(
+      code.module,
       () => origins.around(TOP_LEVEL, () => importMachine(code)),
-      project.watchReads,
+      (read, stamp) => project.watcher.add(read, stamp),
     );
     if (form === 'tables') {
       const traced = reloadsAfterStop ? () => origins.around(TOP_LEVEL, reload) : undefined;

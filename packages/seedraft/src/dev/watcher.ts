@@ -1,4 +1,7 @@
-/** Waits for a change of the files that a load has read. */
+/**
+ * Waits for a change of the files that a load has read. The user's code may change such files
+ * itself. That is no save, since each reload would then cause the next.
+ */
 import fs, { statSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,6 +15,8 @@ const POLL_INTERVAL = 50;
 const RETRY_INTERVAL = 2000;
 /** Most settings files do not exist, and are looked at in only one of this many polls. */
 const POLLS_OF_MISSING = 10;
+/** If this many loads in a row see a file change, a program that they start must be writing it. */
+export const MAX_CHANGING_LOADS = 5;
 const MISSING = 'missing';
 
 export const isInstalled = (file: string): boolean =>
@@ -20,10 +25,15 @@ export const isInstalled = (file: string): boolean =>
 export class Watcher {
   /** For each file, its stamp from just before it was read. */
   readonly #stamps = new Map<string, string>();
+  /** What the code has written since the load began, and the folders above that. */
+  readonly #outputs = new Set<string>();
+  /** The files that changed during the last load, each with the number of such loads in a row. */
+  #changingLoads = new Map<string, number>();
   #isRepaired: (() => Promise<boolean>) | null = null;
 
-  clear(): void {
+  beginLoad(): void {
     this.#stamps.clear();
+    this.#outputs.clear();
     this.#isRepaired = null;
   }
 
@@ -35,8 +45,27 @@ export class Watcher {
     return true;
   }
 
-  delete(file: string): void {
-    this.#stamps.delete(file);
+  /** Changes of this file do not count until the next load. */
+  addOutput(file: string): void {
+    for (let one = file; !this.#outputs.has(one); one = path.dirname(one)) this.#outputs.add(one);
+  }
+
+  /** A change during a load causes another. Returns the files for which that has now stopped. */
+  endLoad(): string[] {
+    const [before, stopped] = [this.#changingLoads, [] as string[]];
+    this.#changingLoads = new Map();
+    for (const [file, stamp] of this.#stamps) {
+      const now = readStamp(file);
+      // Code may create a missing file for the user to edit, and the next load only reads it.
+      if (stamp === MISSING) this.#outputs.delete(file);
+      if (!this.#isSaved(file, stamp, now)) continue;
+      const loads = (before.get(file) ?? 0) + 1;
+      this.#changingLoads.set(file, loads);
+      if (loads < MAX_CHANGING_LOADS) continue;
+      this.#stamps.set(file, now);
+      stopped.push(file);
+    }
+    return stopped;
   }
 
   /** It counts as a change once this function returns true. */
@@ -62,14 +91,26 @@ export class Watcher {
     let changes = '';
     for (const [file, before] of this.#stamps) {
       const now = withMissing || before !== MISSING ? readStamp(file) : before;
-      if (now !== before) changes += `${file} ${now}\n`;
+      if (this.#isSaved(file, before, now)) changes += `${file} ${now}\n`;
     }
     return changes;
+  }
+
+  #isSaved(file: string, before: string, now: string): boolean {
+    if (now === before) return false;
+    if (!isListing(before) || !isListing(now)) return !this.#outputs.has(file);
+    const names = new Set<string>(JSON.parse(before)).symmetricDifference(
+      new Set<string>(JSON.parse(now)),
+    );
+    return names.values().some((name) => !this.#outputs.has(path.join(file, name)));
   }
 }
 
 /** This is bound early, since `recordReads` replaces it by a function that reads stamps. */
 const { readdirSync } = fs;
+
+/** The stamp of a folder is the list of its names, as JSON. */
+const isListing = (stamp: string): boolean => stamp.startsWith('[');
 
 export function readStamp(file: string): string {
   try {

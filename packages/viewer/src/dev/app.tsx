@@ -35,17 +35,17 @@ function useReport(): readonly [DevReport | undefined, string | undefined] {
   return [report, error];
 }
 
+/** The header's light shows the worst news on the page. */
+function lightOf({ running, problem, warning, fuzz }: DevReport): string {
+  if (running === null || fuzz.status === 'found') return 'ill';
+  return problem || warning || fuzz.status === 'failed' ? 'warning' : 'well';
+}
+
 export function App() {
   const [report, error] = useReport();
   if (report === undefined) return <p class="lost">{error ?? 'Loading ...'}</p>;
   const { file, apiUrl, problem, warning, fuzz, log, running } = report;
-  const light = error
-    ? 'unknown'
-    : running === null
-      ? 'ill'
-      : problem || warning
-        ? 'warning'
-        : 'well';
+  const light = error ? 'unknown' : lightOf(report);
   return (
     <main class={error ? 'old' : ''}>
       <header>

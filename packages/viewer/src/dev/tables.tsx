@@ -58,7 +58,12 @@ function LiveRows(props: {
   const [reply, setReply] = useState<Reply<RowsPage>>();
   useEffect(() => {
     let isCurrent = true;
-    void request('rows', { table, ...selection }).then((answer) => isCurrent && setReply(answer));
+    void request('rows', { table, ...selection }).then((answer) => {
+      if (!isCurrent) return;
+      const isPastEnd = selection.page > 0 && answer.result?.rows.length === 0;
+      if (isPastEnd) setSelection({ ...selection, page: selection.page - 1 });
+      else setReply(answer);
+    });
     return () => {
       isCurrent = false;
     };
@@ -117,7 +122,7 @@ function LiveRows(props: {
         </div>
       )}
       {(page > 0 || found?.hasMore) && (
-        <div class="buttons">
+        <div class="buttons paging">
           <button type="button" disabled={page === 0} onClick={() => select({ page: page - 1 })}>
             Previous
           </button>
