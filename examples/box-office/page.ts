@@ -16,7 +16,9 @@ document.querySelector('#guest')!.textContent = guest;
 
 const buttons = Array.from({ length: 24 }, (_, at) => {
   const button = document.querySelector('main')!.appendChild(document.createElement('button'));
-  button.onclick = async () => {
+  button.onclick = async ({ detail: clicks }) => {
+    // A double click would hold the seat and pay for it at once.
+    if (clicks > 1) return;
     message.textContent = '';
     try {
       await (button.className === 'held' ? client.commands.pay : client.commands.hold)(at + 1);

@@ -7,7 +7,8 @@ type Links = Awaited<ReturnType<typeof client.queries.tagged>>['links'];
 interface Props {
   tag: string;
   before?: number;
-  vote: ((id: number) => unknown) | null;
+  /** Gives a vote, or takes it back. It is null for a visitor. */
+  vote: ((id: number, isFor: boolean) => unknown) | null;
 }
 
 /** One page of links. "More" fixes its lower bound, which is the upper bound of the next page. */
@@ -16,13 +17,19 @@ export function LinkList({ tag, before, vote }: Props) {
   const [clicked, setClicked] = useState<Links>([]);
   const from = clicked.at(-1)?.id;
   const { data, error } = useLive(client.live.tagged, { tag, before, from });
+  const { data: voted = [] } = useLive(vote && client.live.voted, { tag, before, from });
   if (error) return <p role="alert">{explain(error)}</p>;
 
   return (
     <>
       {(data?.links ?? clicked).map(({ id, url, votes }) => (
         <p key={id}>
-          <button type="button" disabled={!vote} onClick={() => vote?.(id)}>
+          <button
+            type="button"
+            disabled={!vote}
+            aria-pressed={voted.includes(id)}
+            onClick={() => vote?.(id, !voted.includes(id))}
+          >
             ▲ {votes}
           </button>
           <a href={url}>{url}</a>

@@ -1,4 +1,4 @@
-import { type SyntheticEvent, useEffect, useState } from 'react';
+import { type MouseEvent, type SyntheticEvent, useEffect, useState } from 'react';
 import { useConnection, useLive } from 'seedraft/react';
 import {
   client,
@@ -10,6 +10,13 @@ import {
   token,
 } from './client.ts';
 import { LinkList } from './LinkList.tsx';
+
+/** The second click of a double click would repeat a command, or hit what has just moved there. */
+function ignoreSecondClick(event: MouseEvent) {
+  if (event.detail < 2 || !(event.target as Element).closest('button, a')) return;
+  event.preventDefault();
+  event.stopPropagation();
+}
 
 export function Page({ tag }: { tag: string }) {
   const { data: me, error } = useLive(client.live.me);
@@ -34,17 +41,20 @@ export function Page({ tag }: { tag: string }) {
     void report(shared);
   }
 
+  const vote = (id: number, isFor: boolean) =>
+    report(isFor ? client.commands.vote(id) : client.commands.unvote(id));
+
   function onLogIn(event: SyntheticEvent<HTMLFormElement>) {
     event.preventDefault();
     setUrl('');
     const form = new FormData(event.currentTarget);
     setLoggingIn(true);
-    const login = logIn(`${form.get('id')}`, `${form.get('password')}`, form.has('new'));
+    const login = logIn(`${form.get('id')}`.trim(), `${form.get('password')}`, form.has('new'));
     void report(login).then(() => setLoggingIn(false));
   }
 
   return (
-    <main>
+    <main onClickCapture={ignoreSecondClick}>
       {isLoggedIn ? (
         <form key="share" onSubmit={onShare}>
           <input
@@ -53,7 +63,6 @@ export function Page({ tag }: { tag: string }) {
             value={url}
             onChange={({ target }) => setUrl(target.value)}
           />
-          {/* The first click of a double click empties the field, and so disables the button. */}
           <button type="submit" disabled={url === ''}>
             Share
           </button>
@@ -85,11 +94,7 @@ export function Page({ tag }: { tag: string }) {
       <h1>
         {count} links about {tag}
       </h1>
-      <LinkList
-        key={`${me ?? ''} ${tag}`}
-        tag={tag}
-        vote={me ? (id) => report(client.commands.vote(id)) : null}
-      />
+      <LinkList key={`${me ?? ''} ${tag}`} tag={tag} vote={me ? vote : null} />
     </main>
   );
 }

@@ -1,15 +1,17 @@
 /** Links and their votes. */
 import { reject } from 'seedraft/server';
 import { z } from 'zod';
-import { app, loggedIn } from './app.ts';
+import { app, loggedIn, type State } from './app.ts';
 
 const tag = z.string().min(1).max(30);
+const bounds = z.object({ tag, before: z.int().optional(), from: z.int().optional() });
 
 export const commands = {
   share: loggedIn.command({
     input: z.object({
       url: z
         .string()
+        .trim()
         .max(500, 'A link has at most 500 characters.')
         .regex(/^https:\/\/\S+$/, 'A link begins with https:// and has no spaces.'),
       tags: z.array(tag).max(10),
@@ -24,6 +26,10 @@ export const commands = {
     run: ({ links, votes }, id, { user }) =>
       links.has(id) ? void votes.set([id, user], true) : reject('NO_LINK'),
   }),
+  unvote: loggedIn.command({
+    input: z.int(),
+    run: ({ votes }, id, { user }) => void votes.delete([id, user]),
+  }),
   remove: loggedIn.command({
     input: z.int(),
     run({ links, removed }, id, { user, time }) {
@@ -34,6 +40,19 @@ export const commands = {
   }),
 };
 
+function pageOf({ links }: State, { tag, before = Infinity, from }: z.infer<typeof bounds>) {
+  // A page with both bounds grows and shrinks, so that no link moves to another page.
+  const limit = from === undefined ? 20 : 1000;
+  return [
+    ...links.by.tag.entries({
+      from: [tag, from ?? 0],
+      before: [tag, before],
+      reverse: true,
+      limit,
+    }),
+  ];
+}
+
 export const queries = {
   count: app.query({
     access: 'public',
@@ -42,18 +61,11 @@ export const queries = {
   }),
   tagged: app.query({
     access: 'public',
-    input: z.object({ tag, before: z.int().optional(), from: z.int().optional() }),
-    run({ links, votes }, { tag, before = Infinity, from }) {
-      // A page with both bounds grows and shrinks, so that no link moves to another page.
-      const limit = from === undefined ? 20 : 1000;
-      const page = [
-        ...links.by.tag.entries({
-          from: [tag, from ?? 0],
-          before: [tag, before],
-          reverse: true,
-          limit,
-        }),
-      ];
+    input: bounds,
+    run(state, input) {
+      const { links, votes } = state;
+      const { tag } = input;
+      const page = pageOf(state, input);
       const last = page.at(-1)?.[0] ?? 0;
       return {
         links: page.map(([id, { url }]) => ({
@@ -64,6 +76,12 @@ export const queries = {
         hasMore: links.by.tag.count({ prefix: [tag], before: [tag, last], limit: 1 }) > 0,
       };
     },
+  }),
+  // This is a query of its own, so that all users can share one run of `tagged`.
+  voted: loggedIn.query({
+    input: bounds,
+    run: (state, input, { user }) =>
+      pageOf(state, input).flatMap(([id]) => (state.votes.has([id, user]) ? [id] : [])),
   }),
 };
 

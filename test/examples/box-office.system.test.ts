@@ -10,7 +10,7 @@ import { connect } from 'seedraft/client';
 import { expect, onTestFinished, test } from 'vitest';
 import machine from '../../examples/box-office/machine.ts';
 import { freePorts } from '../node/free-ports.ts';
-import { findChromium, launch } from '../viewer/browser.ts';
+import { clickAgain, findChromium, launch } from '../viewer/browser.ts';
 
 const START = fileURLToPath(new URL('../../examples/box-office/start.js', import.meta.url));
 const eventually = (read) => expect.poll(read, { timeout: 60_000, interval: 20 });
@@ -55,7 +55,7 @@ test.skipIf(chromium === null)(
         client.transfer(id).catch(() => client.status().then(({ leader }) => leader)),
       ).toBe(id);
       // Both guests want the same seat.
-      await Promise.all(windows.map(({ seat }) => seat(id).evaluate((button) => button.onclick())));
+      await Promise.all(windows.map(({ seat }) => seat(id).evaluate((button) => button.click())));
       await eventually(async () =>
         (await Promise.all(windows.map(({ statusOf }) => statusOf(id)))).sort(),
       ).toEqual(['held', 'taken']);
@@ -79,6 +79,8 @@ test.skipIf(chromium === null)(
     await ada.seat(13).click();
     await bob.seat(20).click();
     await eventually(() => ada.statusOf(20)).toBe('taken');
+    await eventually(() => bob.statusOf(20)).toBe('held');
+    await clickAgain(bob.page, 'button >> nth=19');
     for (const { page, guest } of windows) {
       expect(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth)).toBe(
         true,

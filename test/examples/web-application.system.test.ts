@@ -4,7 +4,7 @@
  */
 import { execFile, execSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { createSecureServer } from 'node:http2';
 import path from 'node:path';
@@ -17,60 +17,10 @@ import { freePorts } from '../node/free-ports.ts';
 import { issue } from '../tools/certificates.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, MemberProcess, serve, temporaryFolder } from '../tools/members.ts';
-import { findChromium, launch } from '../viewer/browser.ts';
+import { clickAgain, findChromium, launch } from '../viewer/browser.ts';
+import { cheapenHashes, edit, init, start } from './web-template.ts';
 
 const chromium = findChromium();
-
-async function init(manifest, cwd = temporaryFolder()) {
-  mkdirSync(`${cwd}/node_modules`);
-  for (const name of [
-    'seedraft',
-    'jose',
-    'rate-limiter-flexible',
-    'react',
-    'react-dom',
-    'vite',
-    'zod',
-  ])
-    symlinkSync(path.join(TOP, 'node_modules', name), `${cwd}/node_modules/${name}`);
-  writeFileSync(`${cwd}/package.json`, manifest);
-  return { cwd, ...(await runInProcess({ cwd }, ...'init --template web'.split(' '))) };
-}
-
-async function start(cwd) {
-  const args = ['dev.mjs', '--port=0', '--no-fuzz', `--page-port=${await freePorts(1)}`];
-  const dev = new MemberProcess({ file: process.execPath, args, cwd }).start();
-  onTestFinished(async () => expect(await dev.end('SIGINT')).toBe(0));
-  const greeting = await dev.said(/^[\s\S]*?Open \S+/);
-  const [site, devPage] = [/(?<=Open )\S+/, /http\S+#\S+/].map((one) => one.exec(greeting)?.[0]);
-  const [{ apis }] = JSON.parse(readFileSync(`${cwd}/.seedraft/cluster.json`, 'utf8')).members;
-  /** Resolves to the result, or to the status and the code of the error. */
-  async function call(token, route, input?) {
-    const headers = { authorization: `Bearer ${token}` };
-    const body = JSON.stringify(input) ?? null;
-    const response = await fetch(`http://${apis.http}/${route}`, { method: 'POST', headers, body });
-    const { result, error } = JSON.parse(await response.text());
-    return error ? `${response.status} ${error.code}` : result;
-  }
-  /** The body is a stream, so it is sent in chunks and without a length. */
-  async function post(form, headers = {}) {
-    const body = new Blob([JSON.stringify(form)]).stream();
-    const response = await fetch(`${site}/login`, {
-      method: 'POST',
-      headers,
-      body,
-      duplex: 'half',
-    });
-    return `${response.ok ? '' : `${response.status} `}${await response.text()}`;
-  }
-  return { dev, site, devPage, call, post };
-}
-
-const edit = (file, old, text) =>
-  writeFileSync(file, readFileSync(file, 'utf8').replace(old, text));
-
-/** Each login takes up to a CPU second. The tests in a browser keep the template's cost. */
-const cheapenHashes = (cwd) => edit(`${cwd}/login.ts`, 'N: 2 ** 17', 'N: 2 ** 13');
 
 test('init writes the whole example, and only adds to package.json', async () => {
   const own = { name: 'mine', scripts: { dev: 'mine' }, devDependencies: { react: '19.0.0' } };
@@ -170,13 +120,13 @@ test.skipIf(chromium === null)(
     await user.fill('[name=password]', 'analytical');
     await user.click('text=Log in');
     await user.waitForSelector('text=small letters');
-    await user.fill('[name=id]', 'ada');
+    await user.fill('[name=id]', 'ada ');
     await user.click('text=Log in');
     await user.fill('[name=url]', 'example.com');
     await user.click('text=Share');
     await user.waitForSelector('text=A link begins with https://');
     expect(await user.inputValue('[name=url]')).toBe('example.com');
-    await user.fill('[name=url]', 'https://example.com/new');
+    await user.fill('[name=url]', ' https://example.com/new ');
     await user.click('text=Share');
     await textOf('a').toBe('https://example.com/new');
 
@@ -192,6 +142,17 @@ test.skipIf(chromium === null)(
         `import('/client.ts').then(({ client }) => client.commands.share({ url: 'https://example.com/${'x'.repeat(n * 20)}', tags: ['raft'] }))`,
       );
     for (let n = 4; n < 23; n += 1) await share(n);
+    const votes = [];
+    user.on('request', (one) => votes.push(...(one.url().match(/\w*vote$/) ?? [])));
+    await user.click('text=More');
+    await expect.poll(() => user.locator('a').count()).toBe(22);
+    for (const below of ['p button >> nth=20', 'a >> nth=20']) await clickAgain(user, below);
+    await user.click('p button');
+    await textOf('p button').toBe('▲ 1');
+    await user.click('p:has(a) >> nth=0 >> [aria-pressed=true]');
+    await textOf('p button').toBe('▲ 0');
+    expect(votes).toEqual(['vote', 'unvote']);
+
     await visitor.click('text=More');
     await share(23);
     await expect.poll(() => visitor.locator('a').count()).toBe(23);
@@ -379,6 +340,8 @@ test.skipIf(chromium === null)(
       'commands/finish': crypto.randomUUID(),
       'commands/share': { url: 'https://example.org', tags: [] },
       'commands/vote': link,
+      'commands/unvote': link,
+      'queries/voted': { tag: 'raft' },
       'commands/remove': link,
       'commands/logOut': undefined,
     };
