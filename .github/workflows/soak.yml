@@ -40,6 +40,8 @@ jobs:
       - run: .ci/setup
       - if: matrix.campaign == 'platforms'
         run: apt-get install -y --no-install-recommends wine wine64 binutils qemu-user mmdebstrap
+      - if: matrix.campaign == 'smoke'
+        run: apt-get install -y --no-install-recommends firefox-esr
       - if: matrix.campaign == 'faulty-store'
         run: |
           micromamba create --yes --prefix /opt/seaweedfs --override-channels --channel conda-forge seaweedfs
