@@ -104,6 +104,20 @@ test('shards by time run different seeds, and the merge misses none of them', as
   expect(random).toMatchObject({ code: 64, stderr: expect.stringContaining('one new root') });
 });
 
+test('a scenario that is named twice has twice the seeds, in shards too', async () => {
+  const flags = '--no-config unmet.yaml short.yaml unmet.yaml --seeds 2';
+  const whole = await fuzz(flags);
+  const [one, two] = [await fuzz(`${flags} --shard 1/2`), await fuzz(`${flags} --shard 2/2`)];
+  for (const report of [whole.report, merged([...one.records, ...two.records])]) {
+    expect(report).toMatchObject({
+      hash: whole.report.hash,
+      seeds: '1..2',
+      scenarios: { short: { runs: 2 }, unmet: { runs: 4 } },
+      failures: ['1', '2', '3', '4'].map((seed) => ({ scenario: 'unmet', seed })),
+    });
+  }
+});
+
 test('the results of two versions of a service are not merged', async () => {
   const flags = '--config service.mjs calm.yaml --seeds 2 --shard';
   const { file } = await fuzz(`${flags} 1/2`);

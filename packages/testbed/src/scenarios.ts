@@ -268,8 +268,8 @@ export function judgedScenarios(
   return sources.map((source) => {
     const scenario = loadScenario(source);
     const { name, waive } = scenario;
-    const isOneOfShipped =
-      sources.length > 1 && source.origin === undefined && isShipped(source.file);
+    const hasOthers = sources.some(({ file }) => file !== source.file);
+    const isOneOfShipped = hasOthers && source.origin === undefined && isShipped(source.file);
     return {
       name,
       ...(waive && { waive }),

@@ -5,10 +5,15 @@
 import { seedText } from './seeds.ts';
 import type { CampaignWork, ScenarioSource } from './task.ts';
 
-/** Splits a unit number into its seed number and its scenario index. */
+/**
+ * Splits a unit number into its seed number and its scenario index. A scenario that is listed three
+ * times has the seeds 1 to 3 while the others have seed 1, then 4 to 6, and so on.
+ */
 export function splitUnit(work: CampaignWork, unit: number): { seed: number; scenario: number } {
-  const count = work.scenarios.length;
-  return { seed: Math.floor(unit / count), scenario: unit % count };
+  const { scenarios } = work;
+  const [round, scenario] = [Math.floor(unit / scenarios.length), unit % scenarios.length];
+  const turns = scenarios.flatMap(({ file }, at) => (file === scenarios[scenario]!.file ? at : []));
+  return { seed: (round - 1) * turns.length + turns.indexOf(scenario) + 1, scenario };
 }
 
 /**

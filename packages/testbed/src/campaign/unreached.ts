@@ -23,7 +23,8 @@ export class Unreached {
   take({ unit, tried, faults, testsClients }: UnitResult): void {
     this.#testsClients ||= testsClients === true;
     if (tried === undefined) return;
-    const scenario = unit % this.#swarms.length;
+    // A scenario that is listed several times counts under its first index.
+    const scenario = this.#swarms.indexOf(this.#swarms[unit % this.#swarms.length]!);
     if (OF_MESSAGES.some((name) => faults[name])) this.#disturbed.add(scenario);
     if (!this.#hasStruck.get(scenario))
       this.#hasStruck.set(scenario, Object.keys(tried.faults).length > 0);

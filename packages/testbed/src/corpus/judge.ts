@@ -83,6 +83,7 @@ export function judge(records: readonly CorpusLine[], question: Question): Campa
 
   const fileOf = (unit: number): string => scenarios[unit % scenarios.length]!.file;
   const details = new Map(question.details?.map((one) => [runKey(one.unit), one]));
+  const files = new Set(scenarios.map(({ file }) => file));
   const wanted = question.seeds ?? (isOpenEnded ? undefined : span);
   return {
     result,
@@ -92,7 +93,8 @@ export function judge(records: readonly CorpusLine[], question: Question): Campa
     ...(campaign.config !== null && { known: campaign.known ?? [] }),
     vacuity,
     verdict,
-    scenarios: scenarios.length,
+    scenarios: files.size,
+    hasRepeats: files.size < scenarios.length,
     root: campaign.root,
     seeds: listSeeds(covered),
     missing: listSeeds(wanted ? missingFrom(wanted, covered) : []),

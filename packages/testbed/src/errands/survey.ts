@@ -49,7 +49,10 @@ export async function survey({
   const active = await activate(bundled, isMainThread);
   const { config, bundle, words } = active;
   bundle?.attachments?.prepareServers();
-  const scenarios = findScenarios(names, active);
+  const distinct = findScenarios(names, active);
+  // A name that is repeated gives its scenarios a further run in each round of the campaign.
+  const repeated = names.filter((name, at) => names.indexOf(name) < at);
+  const scenarios = [...distinct, ...repeated.flatMap((name) => findScenarios([name], active))];
   const parsed = scenarios.map(loadScenario);
   const subject = subjectOfConfig(config);
   return {
@@ -66,7 +69,7 @@ export async function survey({
       isShipped(file) ? [] : calmTailNote(file, parsed[index]!, subject),
     ),
     swarms: scenarios.map(({ file }, index) =>
-      drawsFaults(parsed[index]!) && (scenarios.length === 1 || !isShipped(file)) ? file : null,
+      drawsFaults(parsed[index]!) && (distinct.length === 1 || !isShipped(file)) ? file : null,
     ),
     hints: config && 'protocol' in config ? logRulesHint(config.protocol) : [],
     hasOnlyBareCores: parsed.every(({ bare }) => bare),

@@ -22,6 +22,8 @@ export interface CampaignReport {
   readonly vacuity: Vacuity;
   readonly verdict: CampaignVerdict;
   readonly scenarios: number;
+  /** Some scenarios were named several times, and so have run with more seeds than others. */
+  readonly hasRepeats?: boolean;
   readonly root: string;
   /** The file of learned seeds, as given to --learn or --steer. */
   readonly learn?: string;

@@ -86,11 +86,9 @@ function briefCounts(report: CampaignReport): string {
   const early = earlyEndText(report);
   if (early !== null) return early;
   const undecided = inconclusive === 0 ? '' : ` (${inconclusive} inconclusive)`;
-  const { isOpenEnded, scenarios } = report;
-  const each =
-    isOpenEnded && scenarios > 1
-      ? `: ${plural(units / scenarios, 'seed')} of each of ${scenarios} scenarios`
-      : '';
+  const { isOpenEnded, scenarios, hasRepeats } = report;
+  const share = hasRepeats ? '' : `: ${plural(units / scenarios, 'seed')} of each`;
+  const each = isOpenEnded && scenarios > 1 ? `${share} of ${scenarios} scenarios` : '';
   return `${plural(units, 'run')}${undecided}${each}, ${seedsText(report)}`;
 }
 

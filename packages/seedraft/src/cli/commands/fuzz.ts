@@ -28,7 +28,7 @@ export function addFuzz(program: CliCommand): void {
     )
     .argument(
       '[scenario...]',
-      "files, folders or names of shipped scenarios (default: those of your config, else all shipped ones); `members` tests seedraft's own server in the simulator",
+      "files, folders or names of shipped scenarios (default: those of your config, else all shipped ones); a name that is given n times runs with n times as many seeds; `members` tests seedraft's own server in the simulator",
     )
     .option(
       '--seeds <N|A..B>',

@@ -18,7 +18,8 @@ export function firstLine(request: Request): string {
   const first = time && length > 1 ? `, but at least the first seed (${length} runs)` : '';
   const least = minSeeds === undefined ? first : `, but at least ${minSeeds} seeds`;
   const subject = request.hasOnlyBareCores ? 'bare cores' : testedName(request);
-  return `testing ${subject}: ${plural(length, 'scenario')}, ${count}${time}${least}`;
+  const files = new Set(scenarios.map(({ file }) => file));
+  return `testing ${subject}: ${plural(files.size, 'scenario')}, ${count}${time}${least}`;
 }
 
 export const machineHint = ({ words }: Request): string =>

@@ -34,11 +34,12 @@ function guideOf(
   if (learn !== undefined) return new Learning(learn, work, subject);
   if (steer === undefined) return null;
   const steering = new Steering(steer, work, subject);
-  const unknown = work.scenarios.filter((_, index) => steering.learned[index]!.length === 0);
+  const files = work.scenarios.map(({ file }) => file);
+  const unknown = [...new Set(files.filter((_, index) => steering.learned[index]!.length === 0))];
   if (unknown.length > 0) {
     const more = unknown.length > 1 ? ` and ${unknown.length - 1} more` : '';
     warn(
-      `--steer ${steer} has no seeds for ${unknown[0]!.file}${more}. To add them, use --learn in place of --steer.`,
+      `--steer ${steer} has no seeds for ${unknown[0]}${more}. To add them, use --learn in place of --steer.`,
     );
   }
   return steering;
