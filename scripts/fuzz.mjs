@@ -1,37 +1,57 @@
 #!/usr/bin/env node
-// `npm run fuzz`: `seedraft fuzz` with the given arguments, or without any two campaigns that take
-// about a minute together. All shipped scenarios need longer than that for their first seed alone.
-import { spawnSync } from 'node:child_process';
+// `npm run fuzz`: `seedraft fuzz` with the given arguments. Without any, it tests clusters and then
+// the client's locks, for about a minute together, and prints one summary.
+//
+// All shipped scenarios need longer than that for their first seed alone. So fuzz-shares.json has
+// those that find the most planted bugs, each with its number of runs in a round.
+// `npm run bench -- steps --only shares` measures them.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
+import SHARES from './fuzz-shares.json' with { type: 'json' };
 
 const COMMAND = new URL('../packages/seedraft/bin/seedraft.js', import.meta.url);
-const LOCKS = ['--config', 'test/locks/seedraft.config.ts', '--seeds', '3'];
-const SCENARIOS = [
-  'bare',
-  'swarm',
-  'steady',
-  'steps',
-  'doubts',
-  'commands',
-  'membership/mistyped-removal',
+const CLUSTERS = Object.entries(SHARES).flatMap(([name, runs]) => Array(runs).fill(name));
+
+// Locks need whole programs, which cannot share a campaign with the other scenarios. They cost the
+// most for each bug that they find, so they come last. Their seeds are the same on any host, and
+// too few to repay the start of a second worker.
+const LOCK_SEEDS = 3;
+const LOCKS = [
+  ...['--config', 'test/locks/seedraft.config.ts'],
+  ...['--seeds', `${LOCK_SEEDS}`, '--workers', '1', '--fail-on-untested'],
 ];
-const CLUSTERS = [...SCENARIOS, '--for', '55s'];
 
-if (process.argv.length === 2) {
-  console.error(
-    `npx seedraft fuzz ${LOCKS.join(' ')}\n` +
-      "Each seed tests the client's locks, with holders and waiters that crash.\n",
-  );
-  const { status } = spawnSync(process.execPath, [fileURLToPath(COMMAND), 'fuzz', ...LOCKS], {
-    stdio: 'inherit',
+/** Runs a campaign, and returns its summary. Unless it passes, that is printed and all ends. */
+async function campaign(purpose, words) {
+  console.error(`${purpose}\nnpx seedraft fuzz ${words.join(' ')}\n`);
+  const { isTTY, columns } = process.stdout;
+  const terminal = isTTY && {
+    COLUMNS: `${columns}`,
+    FORCE_COLOR: process.stdout.hasColors() ? '1' : '0',
+  };
+  const child = spawn(process.execPath, [fileURLToPath(COMMAND), 'fuzz', ...words], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+    env: { ...terminal, ...process.env },
   });
-  if (status !== 0) process.exit(status ?? 1);
-
-  console.error(
-    `\nnpx seedraft fuzz ${CLUSTERS.join(' ')}\n` +
-      'Each seed tests bare Raft cores, and whole members under random faults, under lasting ones, step by step, with writes in doubt, with every command of the store, and with removals that would end the majority. For all scenarios: npx seedraft fuzz\n',
-  );
-  process.argv.push(...CLUSTERS);
+  process.once('SIGTERM', () => child.kill());
+  const [summary, [status]] = await Promise.all([text(child.stdout), once(child, 'exit')]);
+  if (status === 0) return summary;
+  await new Promise((resolve) => process.stdout.write(summary, resolve));
+  process.exit(status ?? 1);
 }
-process.argv.splice(2, 0, 'fuzz');
-await import(COMMAND.href);
+
+if (process.argv.length > 2) {
+  process.argv.splice(2, 0, 'fuzz');
+  await import(COMMAND.href);
+} else {
+  // Ctrl-C reaches the campaign too, which then has a summary to print.
+  process.once('SIGINT', () => {});
+  const summary = await campaign(
+    'First Raft: bare cores, and whole members under faults.',
+    CLUSTERS,
+  );
+  await campaign("\nThen the client's locks, with holders and waiters that crash.", LOCKS);
+  process.stdout.write(`\nLocks:       ${LOCK_SEEDS} further runs, which passed\n${summary}`);
+}

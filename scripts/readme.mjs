@@ -92,7 +92,10 @@ function follow(readme) {
   const [first, ...blocks] = beforeCluster.matchAll(/^```(\w+) ?(.*)\n([\s\S]*?)^```$/gm);
 
   const [fuzz, test] = first[3].split('\n');
-  const [replay] = /\bnpx seedraft (run|replay) .*/.exec(run(fuzz)) ?? [];
+  const summary = run(fuzz);
+  assert.equal(summary.match(/^PASS /gm)?.length, 1, `${fuzz} must print one verdict`);
+  assert.doesNotMatch(summary, /not tested/);
+  const [replay] = /\bnpx seedraft (run|replay) .*/.exec(summary) ?? [];
   assert.ok(replay, `${fuzz} prints no line that replays a seed`);
   run(replay);
   // Both README commands begin with `npm ci`. It has already run, so skip it here.

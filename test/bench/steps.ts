@@ -13,18 +13,19 @@ import { type HuntProcess, seedRange, targetOf } from '../mutants/hunt-process.t
 import { type Mutant, patchesOf } from '../mutants/mutant.ts';
 import { MUTANTS } from '../mutants/mutants.ts';
 import { ROOT } from '../mutants/root.ts';
+import { measureShares } from './shares.ts';
 
 const ROOTS = ['a', 'b', 'c'];
 const LIMIT_SECONDS = 10;
 const SPEED_SEEDS = { warmUp: 6, measured: 16 };
 
-/** The scenarios of a campaign take turns. `fuzz` is the part of `npm run fuzz` that aims at the core. */
+/** The scenarios of a campaign take turns. */
 const CAMPAIGNS: Readonly<Record<string, readonly string[]>> = {
   bare: ['bare'],
   steps: ['steps'],
   swarm: ['swarm'],
   'swarm+steps': ['swarm', 'steps'],
-  fuzz: ['bare', 'swarm', 'steps'],
+  'all three': ['bare', 'swarm', 'steps'],
 };
 
 /**
@@ -54,8 +55,9 @@ const importFrom = <T>(build: string, file: string): Promise<T> =>
   import(pathToFileURL(path.join(build, file)).href);
 
 export async function benchSteps(flags: Flags, say: Say): Promise<Record<string, unknown>> {
-  const parts = ['speed', ...Object.keys(SETS)];
-  const only = flags.only?.split(',') ?? parts;
+  const usual = ['speed', ...Object.keys(SETS)];
+  const parts = [...usual, 'shares'];
+  const only = flags.only?.split(',') ?? usual;
   const named = MUTANTS.filter(({ id }) => only.includes(id));
   if (only.some((word) => !parts.includes(word) && !named.some(({ id }) => id === word)))
     throw new Error(`--only takes ${parts.join(', ')} and ids of planted bugs, such as M5`);
@@ -72,6 +74,7 @@ export async function benchSteps(flags: Flags, say: Say): Promise<Record<string,
   const report: Record<string, unknown> = {};
   if (only.includes('speed')) report.speed = await measureSpeed(campaigns, say);
   const limit = LIMIT_SECONDS * Number(flags.scale ?? 1);
+  if (only.includes('shares')) report.shares = await measureShares(limit, say);
   for (const [set, bugs] of Object.entries({ ...SETS, named })) {
     if (bugs === named ? named.length === 0 : !only.includes(set)) continue;
     say(`\n${set}: CPU seconds to the first failure under each root, warm, at most ${limit}`);
