@@ -189,7 +189,7 @@ test('the milestones are faults, leaders, and members that started and stopped',
   expect(lines).toMatch(/becomes leader in term 1/);
   expect(lines).toMatch(/goes down and loses its memory/);
   expect(lines).toMatch(/starts from its disk in term/);
-  expect(lines).toMatch(/over: messages between n1 and n2 and n3 are lost/);
+  expect(lines).toMatch(/over: partition: messages between n1 and n2 and n3 are lost/);
 });
 
 test('the liveness phase ends the faults of the healed majority, and the drill ends its cuts', () => {
