@@ -134,7 +134,7 @@ describe.skipIf(chromium === null)('in a browser', () => {
     await dev.save(
       'commands: {',
       `commands: { fill({ codes, pairs, versions, numbers }) {
-        for (const code of ['007', '10', '7', '9']) codes.set(code, code);
+        for (const code of ['007', '10', '7', '9', '9 b']) codes.set(code, code);
         for (const key of [[1, '7'], [2, '10'], [2, '7'], [10, '9']]) pairs.set(key, key.join());
         versions.set(['007', '1.0'], 'first');
         for (let n = 0; n < 120; n += 1) numbers.set(n, n);
@@ -157,6 +157,8 @@ describe.skipIf(chromium === null)('in a browser', () => {
     await expectRows({ from: '10', to: '7' }, '10 7');
     await expectRows({ key: '007' }, '007');
     await expectRows({ key: ' 9 ' }, '9');
+    await expectRows({ key: '9 ' }, '9');
+    await expectRows({ prefix: '9 ' }, '9 b');
     await expectRows({ prefix: '00 ', to: ' ' }, '007');
     await expectRows({ key: '7', from: '8' }, '');
     await expectRows(

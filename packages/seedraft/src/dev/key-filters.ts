@@ -22,7 +22,8 @@ export class FilterError extends Error {
 export function rangeOf(bounds: RowsRequest['bounds'], hasKeys: HasKeys): Range {
   const keysOf = (...names: (keyof typeof bounds)[]): Key[] =>
     names.flatMap((name) => {
-      const text = trimmed(bounds[name], hasKeys);
+      const given = bounds[name];
+      const text = trimmed(given, { from: given, to: given } as Range, hasKeys);
       return text === '' ? [] : [keyOf(name, text, hasKeys)];
     });
   const lower = keysOf('key', 'from').toSorted((one, other) =>
@@ -30,13 +31,13 @@ export function rangeOf(bounds: RowsRequest['bounds'], hasKeys: HasKeys): Range 
   );
   // As an upper bound, the start of a tuple includes the longer tuples, and so sorts after them.
   const upper = keysOf('key', 'to').toSorted((one, other) => (endOf(one) < endOf(other) ? -1 : 1));
-  const prefix = prefixOf(trimmed(bounds.prefix, hasKeys), hasKeys);
-  return { from: lower.at(-1), to: upper[0], prefix } as Range;
+  const start = trimmed(bounds.prefix, { prefix: bounds.prefix } as Range, hasKeys);
+  return { from: lower.at(-1), to: upper[0], prefix: prefixOf(start, hasKeys) } as Range;
 }
 
-/** Spaces around a filter count only if a stored key has them. */
-function trimmed(text: string, hasKeys: HasKeys): string {
-  const isStored = (): boolean => [text, [text]].some((prefix) => hasKeys({ prefix } as Range));
+/** Spaces around a filter count only if it finds one of `strings` with them, or a tuple. */
+function trimmed(text: string, strings: Range, hasKeys: HasKeys): string {
+  const isStored = (): boolean => hasKeys(strings) || hasKeys({ prefix: [text] } as Range);
   return text === text.trim() || isStored() ? text : text.trim();
 }
 
