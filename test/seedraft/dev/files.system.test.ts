@@ -66,6 +66,24 @@ test('what the code writes is no save, whichever process writes it', async () =>
   expect(await client().queries.greeting()).toBe('new.txt');
 });
 
+test('an edit of a file that the code has created is a save', async () => {
+  const { dev, client } = project();
+  dev.write(
+    'words.ts',
+    `import * as fs from 'node:fs';
+      if (!fs.existsSync('one.txt')) fs.writeFileSync('one.txt', '1');
+      try { fs.writeFileSync('two.txt', '2', { flag: 'wx' }); } catch {}
+      export const GREETING = fs.readFileSync('one.txt') + ' ' + fs.readFileSync('two.txt');`,
+  );
+  // The process that fuzzes loads the code first, and so creates the files.
+  await dev.start('dev --port 0');
+  for (const file of ['one.txt', 'two.txt']) {
+    dev.write(file, 'edited');
+    await dev.printed(/loaded machine/);
+  }
+  expect(await client().queries.greeting()).toBe('edited edited');
+});
+
 test('a restored backup runs, and the remedies for names work', async () => {
   const { dev, client, run } = project();
   await dev.start('dev --port 0 --no-fuzz');

@@ -50,14 +50,24 @@ const WRITERS = {
 const isForReading = (flags: unknown): boolean =>
   typeof flags === 'function' || !flags || flags === 'r';
 
+/** With a flag such as `wx`, the call fails if the file exists. */
+const isExclusive = (name: string, given: readonly unknown[]): boolean =>
+  /x/.test(String(name === 'open' ? given[1] : Object(given[2]).flag));
+
+/** This is bound early, since `recordReads` would take its calls for reads. */
+const { existsSync } = fs;
+
 /** From now on, calls `onWrite` with the absolute path of each file, before this process writes it. */
-export function recordWrites(onWrite: (file: string) => void): void {
+export function recordWrites(onWrite: (file: string, isNew: boolean) => void): void {
   for (const [name, positions] of Object.entries(WRITERS)) {
     const apply = (original: () => unknown, self: unknown, given: unknown[]): unknown => {
       const written = name === 'open' && isForReading(given[1]) ? [] : positions;
       for (const named of written.map((at) => given[at])) {
-        if (typeof named === 'string') onWrite(path.resolve(named));
-        else if (named instanceof URL && named.protocol === 'file:') onWrite(fileURLToPath(named));
+        const isUrl = named instanceof URL && named.protocol === 'file:';
+        const file = isUrl ? fileURLToPath(named) : named;
+        if (typeof file !== 'string') continue;
+        const isNew = !existsSync(file);
+        if (isNew || !isExclusive(name, given)) onWrite(path.resolve(file), isNew);
       }
       return Reflect.apply(original, self, given);
     };

@@ -21,10 +21,10 @@ delete process.send;
 
 const tell = (access: FileAccess): boolean => send(access);
 // A handler may write the same file in each of a million calls.
-const outputs = new Set<string>();
-recordWrites((written) => {
-  if (!outputs.has(written)) tell({ written });
-  outputs.add(written);
+const overwritten = new Set<string>();
+recordWrites((written, isNew) => {
+  if (!overwritten.has(written)) tell({ written, isNew });
+  if (!isNew) overwritten.add(written);
 });
 
 send('started');

@@ -23,7 +23,8 @@ export interface SearchRequest {
 
 /** The child reports these at any time, between its answers. */
 export type FileAccess =
-  { readonly read: string; readonly stamp: string } | { readonly written: string };
+  | { readonly read: string; readonly stamp: string }
+  | { readonly written: string; readonly isNew: boolean };
 
 interface Project {
   readonly watcher: Watcher;
@@ -68,7 +69,7 @@ class FuzzerProcess {
     this.#child.on('message', (message: FileAccess | FuzzReport | string) => {
       if (typeof message === 'string' || 'status' in message) this.#onAnswer(message);
       else if ('read' in message) watcher.add(message.read, message.stamp);
-      else watcher.addOutput(message.written);
+      else watcher.addOutput(message.written, message.isNew);
     });
     this.#started = this.#next();
   }

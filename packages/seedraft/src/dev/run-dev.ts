@@ -69,7 +69,7 @@ export async function runDev({ file, port, ...given }: DevOptions): Promise<void
   const log = new DevLog();
   const { logger } = log;
   const project = new Project(file, path.join(path.dirname(CLUSTER_FILE), 'dev-code'), logger);
-  recordWrites((written) => project.watcher.addOutput(written));
+  recordWrites((written, isNew) => project.watcher.addOutput(written, isNew));
   const fuzzer = new Fuzzer(given.isFuzzing, project, logger);
   fuzzer.prepare();
   signal.addEventListener('abort', fuzzer.stop);

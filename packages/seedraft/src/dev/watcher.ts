@@ -27,6 +27,8 @@ export class Watcher {
   readonly #stamps = new Map<string, string>();
   /** What the code has written since the load began, and the folders above that. */
   readonly #outputs = new Set<string>();
+  /** The outputs whose content the code replaces. Other outputs are there for the user to edit. */
+  readonly #overwritten = new Set<string>();
   /** The files that changed during the last load, each with the number of such loads in a row. */
   #changingLoads = new Map<string, number>();
   #isRepaired: (() => Promise<boolean>) | null = null;
@@ -34,6 +36,7 @@ export class Watcher {
   beginLoad(): void {
     this.#stamps.clear();
     this.#outputs.clear();
+    this.#overwritten.clear();
     this.#isRepaired = null;
   }
 
@@ -45,8 +48,10 @@ export class Watcher {
     return true;
   }
 
-  /** Changes of this file do not count until the next load. */
-  addOutput(file: string): void {
+  /** The code is about to write this file. If it exists, no change counts until the next load. */
+  addOutput(file: string, isNew: boolean): void {
+    // A new file that was read earlier may have been deleted with its folder.
+    if (!isNew || this.#stamps.has(file)) this.#overwritten.add(file);
     for (let one = file; !this.#outputs.has(one); one = path.dirname(one)) this.#outputs.add(one);
   }
 
@@ -98,7 +103,8 @@ export class Watcher {
 
   #isSaved(file: string, before: string, now: string): boolean {
     if (now === before) return false;
-    if (!isListing(before) || !isListing(now)) return !this.#outputs.has(file);
+    if (before === MISSING) return !this.#outputs.has(file);
+    if (!isListing(before) || !isListing(now)) return !this.#overwritten.has(file);
     const names = new Set<string>(JSON.parse(before)).symmetricDifference(
       new Set<string>(JSON.parse(now)),
     );
