@@ -29,7 +29,8 @@ export function withEveryCheck(given: Plan): Plan {
 
 /**
  * Whether spaced checks find this failure at the same event as all checks do. Invariants run after
- * every command, and a history is judged at the end, once all states have been found equal.
+ * every command, and a history is judged at the end. Either is reported only once the state has been
+ * compared with another member's or with a replay.
  */
 export const isExact = (failure: { rule: string | null; check?: string | null }): boolean =>
   failure.rule === 'LIN' || failure.check === 'MACHINE.invariant';

@@ -74,6 +74,29 @@ describe('a replayed definition', () => {
       expect(counted(counter({ at, slip, invariants })).result.check).toBe('MACHINE.rejection');
   });
 
+  test.each([{}, { checks: 'sampled' }])(
+    'has a rejected command blamed, and not the next, which breaks an invariant: %j',
+    (scenario) => {
+      const machine = defineMachine({
+        state: () => ({ ballast: 'x'.repeat(20_000), count: 0, isSound: true }),
+        commands: {
+          add: (state) => ++state.count,
+          refuse(state) {
+            if (state.count >= 60) state.isSound = false;
+            return reject('NO');
+          },
+        },
+        invariants: { sound: ({ isSound }) => isSound },
+      });
+      const workload = () => {
+        let calls = 0;
+        return { next: () => ({ f: ++calls % 3 === 0 ? 'refuse' : 'add' }) };
+      };
+      const { result } = counted(defineConfig({ machine, workload }), scenario);
+      expect(result.check).toBe('MACHINE.rejection');
+    },
+  );
+
   const breaking = (ballast) =>
     counter({
       ballast,

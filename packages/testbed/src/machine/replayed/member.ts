@@ -5,6 +5,7 @@
 
 import {
   type FarDeadlines,
+  MachineFailure,
   NEWER_MACHINE,
   NO_DIGEST,
   type RunSetting,
@@ -31,7 +32,15 @@ import {
 import type { Checker } from '../checks/checker.ts';
 import { farDeadline } from '../look-ahead.ts';
 import { type MemberState, Positions, type Progress } from '../progress.ts';
-import { type MachineStep, markNew, type Outcome, type Outcomes, takeStep } from '../step.ts';
+import {
+  isSameDigest,
+  type MachineStep,
+  markNew,
+  type Outcome,
+  type Outcomes,
+  stepText,
+  takeStep,
+} from '../step.ts';
 import { EMPTY_READ } from '../workload.ts';
 import type { DateProbe } from './date-probe.ts';
 import type { OnAnswer, Reference } from './reference.ts';
@@ -213,7 +222,7 @@ export class MemberMachine implements StateMachine, SpacedMachine, FarDeadlines 
     });
     if (!isFirst) return answer;
     progress.answered(step, answer);
-    if (answer?.[1] !== undefined) sampler.rejections.set(position, answer);
+    sampler.taken(position, step, answer);
     return answer;
   }
 
@@ -233,9 +242,31 @@ export class MemberMachine implements StateMachine, SpacedMachine, FarDeadlines 
       this.#convert();
       return outcomes.of(this.#current, answer);
     };
-    const outcome = reference.check(step, before, take, onAnswer);
-    this.#digest = outcome.digest;
-    return outcome.answer;
+    try {
+      const outcome = reference.check(step, before, take, onAnswer);
+      this.#digest = outcome.digest;
+      return outcome.answer;
+    } catch (thrown) {
+      if (thrown instanceof MachineFailure && thrown.check === 'MACHINE.invariant')
+        this.#assertSoundBefore(step, before.digest);
+      throw thrown;
+    }
+  }
+
+  /**
+   * A step is to blame for a broken invariant only if no unchecked query or rejected command has
+   * changed the state before it. Otherwise this throws a failure that has the run repeated with all
+   * checks. A run with sampled checks is repeated in any case.
+   */
+  #assertSoundBefore(step: MachineStep, digest: Digest): void {
+    const { sampler, sampling, outcomes } = this.#shared;
+    if (sampling !== undefined || !sampler.hasSkipped) return;
+    if (isSameDigest(outcomes.of(sampler.replayAccepted(), null).digest, digest)) return;
+    const problem = 'The state of a member differs from that of a replay of the accepted commands.';
+    throw new MachineFailure(step.index, 'MACHINE.module-state', {
+      problem,
+      operation: stepText(step),
+    });
   }
 
   #updateDigest(): Digest {

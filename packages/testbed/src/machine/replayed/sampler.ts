@@ -34,6 +34,8 @@ export class Sampler {
   readonly rejections = new Map<number, Answer>();
   /** Whether any step was taken without the reference. */
   hasSkipped = false;
+  /** The steps that members have taken, without queries and rejected commands. */
+  readonly #accepted: MachineStep[] = [];
   readonly #reference: Reference;
   readonly #checker: Checker;
   readonly #interval: Interval;
@@ -81,6 +83,22 @@ export class Sampler {
     if (this.#checker.watch.local > local && !this.#hostChecks.has(handlerOf(step)))
       this.#hostChecks.set(handlerOf(step), HOST_CHECKS);
     return answer;
+  }
+
+  /** Notes the answer of the first member that has taken a command or run timers. */
+  taken(position: number, step: MachineStep, answer: Answer | null): void {
+    if (answer?.[1] === undefined) this.#accepted.push(step);
+    else this.rejections.set(position, answer);
+  }
+
+  /** Returns a new machine that has taken the accepted steps so far, and nothing else. */
+  replayAccepted(): DefinedMachine {
+    const machine = new DefinedMachine(this.#reference.spec);
+    for (const step of this.#accepted) {
+      this.#checker.begin(step);
+      this.#checker.guarded(() => takeStep(machine, step));
+    }
+    return machine;
   }
 
   #hasTurn(step: MachineStep, stateBytes: number): boolean {
