@@ -40,7 +40,7 @@ export class FinalReplay {
 
   /** Throws a violation of S20 at the first state that the replay does not have. */
   check(bootstrap: Configuration): void {
-    const replay = new Replay(this.#createMachine(), bootstrap);
+    const replay = new Replay(blaming(REPLAY, this.#createMachine), bootstrap);
     for (const { member, index, digest } of this.#samples.sort((a, b) => a.index - b.index)) {
       const expected = blaming(REPLAY, () => {
         while (replay.index < index) replay.apply(this.#log[replay.index]!);

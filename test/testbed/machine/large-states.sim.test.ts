@@ -97,6 +97,29 @@ describe('a replayed definition', () => {
     },
   );
 
+  test.each([{}, { checks: 'sampled' }])(
+    'breaks an invariant that sorts its argument, and so would hide the failure: %j',
+    (scenario) => {
+      const config = (first) =>
+        defineConfig({
+          machine: defineMachine({
+            state: () => ({ ballast: 'x'.repeat(20_000), count: 0, queue: [], head: 0 }),
+            commands: {
+              add(state) {
+                if (++state.count === 50) state.queue.push(first, 1);
+                state.head = state.count === 61 ? state.queue[0] : 0;
+                return null;
+              },
+            },
+            invariants: { head: ({ queue, head }) => queue.sort().length >= 0 && head !== 2 },
+          }),
+          workload: () => ({ next: () => ({ f: 'add' }) }),
+        });
+      expect(counted(config(2), scenario).result.check).toBe('MACHINE.invariant');
+      expect(counted(config(3), scenario).result.verdict).toBe('pass');
+    },
+  );
+
   const breaking = (ballast) =>
     counter({
       ballast,

@@ -151,7 +151,10 @@ function replayedSystem(config: DefinitionConfig, common: Common, workload: Work
       };
       return {
         machine: () => new MemberMachine(shared),
-        replay: () => new ReplayingMachine(shared),
+        replay() {
+          sampler.finish(outcomes);
+          return new ReplayingMachine(shared);
+        },
         hasSkippedChecks: () => sampler.hasSkipped,
         workload: workload(isUpgraded, progress),
         observed: () => ({ handlers: progress.handlers, warnings: watch.warnings }),

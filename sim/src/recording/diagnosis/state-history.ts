@@ -2,7 +2,6 @@
  * How the state of one member's machine came about. Copying it after every entry is too slow for
  * every recording, so the plan is run again for each question. A large state is copied only after
  * some entries. Further runs then look closer at the stretches in which a part of interest changed.
- * A change that is undone within one stretch is missed.
  * So the history misses a change that is undone before the next copy.
  */
 import type { Index } from '../../../../packages/core/src/index.ts';

@@ -222,7 +222,7 @@ export class MemberMachine implements StateMachine, SpacedMachine, FarDeadlines 
     });
     if (!isFirst) return answer;
     progress.answered(step, answer);
-    sampler.taken(position, step, answer);
+    sampler.taken(this, position, step, answer);
     return answer;
   }
 

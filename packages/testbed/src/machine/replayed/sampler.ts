@@ -3,10 +3,21 @@
  * after every command, but once in total instead of on each member.
  */
 
-import type { RunSetting } from '../../../../../sim/src/index.ts';
+import {
+  MachineFailure,
+  type RunSetting,
+  type SampledMachine,
+} from '../../../../../sim/src/index.ts';
 import { type Answer, DefinedMachine } from '../../../../machine/src/index.ts';
 import type { Checker } from '../checks/checker.ts';
-import { handlerOf, type MachineStep, takeStep } from '../step.ts';
+import {
+  handlerOf,
+  isSameDigest,
+  type MachineStep,
+  type Outcomes,
+  stepText,
+  takeStep,
+} from '../step.ts';
 import type { Reference } from './reference.ts';
 
 /** How closely a run checks its machines. */
@@ -51,6 +62,8 @@ export class Sampler {
   #follower: DefinedMachine | null = null;
   readonly #unfollowed: MachineStep[] = [];
   #hasFollowerFailed = false;
+  /** The member that has taken the latest step first. */
+  #foremost: SampledMachine | null = null;
   #steps = 0;
 
   constructor(reference: Reference, checker: Checker, { sampling, spacing }: CheckSetting) {
@@ -86,7 +99,8 @@ export class Sampler {
   }
 
   /** Notes the answer of the first member that has taken a command or run timers. */
-  taken(position: number, step: MachineStep, answer: Answer | null): void {
+  taken(member: SampledMachine, position: number, step: MachineStep, answer: Answer | null): void {
+    this.#foremost = member;
     if (answer?.[1] === undefined) this.#accepted.push(step);
     else this.rejections.set(position, answer);
   }
@@ -99,6 +113,36 @@ export class Sampler {
       this.#checker.guarded(() => takeStep(machine, step));
     }
     return machine;
+  }
+
+  /**
+   * Called at the end of a run. An invariant that changes its argument, as by sorting a list, has
+   * shown the follower other states than the members had. The invariants then run again, on copies.
+   * If one fails, this throws a failure that has the run repeated with all checks.
+   */
+  finish(outcomes: Outcomes): void {
+    if (this.#follower === null) return;
+    this.#follow(null);
+    if (this.#hasFollowerFailed) return;
+    if (isSameDigest(outcomes.of(this.#follower, null).digest, this.#foremost!.stateDigest()))
+      return;
+
+    const machine = new DefinedMachine(this.#checker.withStateChecks(this.#reference.spec, 'copy'));
+    for (const step of this.#accepted) {
+      try {
+        this.#take(machine, step);
+      } catch (thrown) {
+        const finding = { problem: String(thrown), operation: stepText(step) };
+        throw new MachineFailure(step.index, 'MACHINE.module-state', finding);
+      }
+    }
+  }
+
+  #take(machine: DefinedMachine, step: MachineStep): Answer | null {
+    this.#checker.index = step.index;
+    this.#checker.begin(step);
+    machine.onTime(step.time);
+    return takeStep(machine, step);
   }
 
   #hasTurn(step: MachineStep, stateBytes: number): boolean {
@@ -126,17 +170,14 @@ export class Sampler {
    * invariants may have changed its state, so a failure proves nothing. The reference then checks
    * this step and all later ones.
    */
-  #follow(wanted: MachineStep): Answer | null {
+  #follow(wanted: MachineStep | null): Answer | null {
     let answer: Answer | null = null;
     try {
       for (const step of this.#unfollowed.splice(0)) {
-        this.#checker.index = step.index;
-        this.#checker.begin(step);
         this.#follower ??= new DefinedMachine(
           this.#checker.withStateChecks(this.#reference.spec, 'in place'),
         );
-        this.#follower.onTime(step.time);
-        const given = takeStep(this.#follower, step);
+        const given = this.#take(this.#follower, step);
         if (step === wanted) answer = given;
       }
     } catch {
