@@ -120,6 +120,31 @@ describe('a replayed definition', () => {
     },
   );
 
+  test('has a rare rejection found by sampled checks, although its change is overwritten', () => {
+    const machine = defineMachine({
+      state: () => ({ ballast: 'x'.repeat(20_000), count: 0, renewals: 0 }),
+      commands: {
+        add(state) {
+          state.renewals = 0;
+          return ++state.count;
+        },
+        renew(state) {
+          if (state.count !== 20) return null;
+          state.renewals += 1;
+          return reject('NO_RENEWAL');
+        },
+      },
+      invariants: { counted: ({ count }) => count >= 0 },
+    });
+    const workload = () => {
+      let calls = 0;
+      return { next: () => ({ f: ++calls % 4 === 0 ? 'add' : 'renew' }) };
+    };
+    const busy = { checks: 'sampled', workload: { clients: 1, rate: 400, for: '2s' } };
+    const { result } = counted(defineConfig({ machine, workload }), busy);
+    expect(result.check).toBe('MACHINE.rejection');
+  });
+
   const breaking = (ballast) =>
     counter({
       ballast,

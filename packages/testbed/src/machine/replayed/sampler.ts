@@ -30,13 +30,15 @@ export interface CheckSetting {
 interface Interval {
   readonly fewestSteps: number;
   readonly bytesPerStep: number;
-  /** So many of the first calls are checked, for each operation and each code that rejects it. */
+  /** So many of the first accepted calls of each operation are checked. */
   readonly firstCalls: number;
+  /** And so many of its first rejections with each code, since a rare one may change the state. */
+  readonly firstRejections: number;
 }
 
-const SAMPLED: Interval = { fewestSteps: 64, bytesPerStep: 4, firstCalls: 0 };
-const CLOSE: Interval = { fewestSteps: 0, bytesPerStep: 2048, firstCalls: 0 };
-const SPACED: Interval = { fewestSteps: 0, bytesPerStep: 512, firstCalls: 4 };
+const SAMPLED: Interval = { fewestSteps: 64, bytesPerStep: 4, firstCalls: 0, firstRejections: 1 };
+const CLOSE: Interval = { fewestSteps: 0, bytesPerStep: 2048, firstCalls: 0, firstRejections: 0 };
+const SPACED: Interval = { fewestSteps: 0, bytesPerStep: 512, firstCalls: 4, firstRejections: 4 };
 /** Once an operation has used the time zone or locale, this many of its next steps are checked. */
 const HOST_CHECKS = 100;
 
@@ -53,7 +55,7 @@ export class Sampler {
   readonly #maySkip: () => boolean;
   /** How many of its `HOST_CHECKS` each operation has left. */
   readonly #hostChecks = new Map<string, number>();
-  /** How many of its `firstCalls` each operation has had, by its name and the code of a rejection. */
+  /** How many calls each operation has had, by its name and the code of a rejection. */
   readonly #firstCalls = new Map<string, number>();
   /**
    * This machine takes every step of the log, and checks the invariants without copying the state.
@@ -158,11 +160,13 @@ export class Sampler {
   }
 
   #isAmongFirst(step: MachineStep, answer: Answer | null): boolean {
-    if (this.#interval.firstCalls === 0) return false;
+    const { firstCalls, firstRejections } = this.#interval;
+    const limit = answer?.[1] === undefined ? firstCalls : firstRejections;
+    if (limit === 0) return false;
     const key = `${handlerOf(step)} ${answer?.[1]}`;
     const calls = (this.#firstCalls.get(key) ?? 0) + 1;
     this.#firstCalls.set(key, calls);
-    return calls <= this.#interval.firstCalls;
+    return calls <= limit;
   }
 
   /**
