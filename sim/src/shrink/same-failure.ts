@@ -61,11 +61,19 @@ export function sameFailureAs(
   failure: Failure,
   options: Pick<RunOptions, 'own' | 'machine'> = {},
 ): SameFailure {
-  const checks = isExact(failure) && SPACED;
+  let isSpaced = isExact(failure);
   return (plan, atMost) => {
     const maxEvents = Math.min(plan.limits.maxEvents, atMost);
     const limited = { ...plan, limits: { ...plan.limits, maxEvents } };
-    const result = run(limited, { ...options, ...checks, stopAt: maxEvents + 1 });
+    const play = (): RunResult =>
+      run(limited, { ...options, ...(isSpaced && SPACED), stopAt: maxEvents + 1 });
+    let result = play();
+    // This is how spaced checks report a failure that they have missed, as of an invariant that
+    // changes its argument. They would miss it in the smaller plans too.
+    if (isSpaced && result.check === 'MACHINE.module-state') {
+      isSpaced = false;
+      result = play();
+    }
 
     const { events, simulatedMicros, check, subject } = result;
     const kind = {

@@ -115,10 +115,23 @@ describe('a replayed definition', () => {
           }),
           workload: () => ({ next: () => ({ f: 'add' }) }),
         });
-      expect(counted(config(2), scenario).result.check).toBe('MACHINE.invariant');
+      const { result } = counted(config(2), scenario);
+      expect(result.check).toBe('MACHINE.invariant');
       expect(counted(config(3), scenario).result.verdict).toBe('pass');
+
+      const whileShrunk = (plan, options) =>
+        sameFailureAs(failureOf(result), options)(plan, Infinity);
+      expect(counted(config(2), {}, whileShrunk).result?.events).toBe(result.events);
     },
   );
+
+  test('passes with an invariant that leaves in its argument what cannot be stored', () => {
+    const linked = (state) => {
+      state.marks.parent = state;
+      return true;
+    };
+    expect(counted(counter({ invariants: { linked } })).result.verdict).toBe('pass');
+  });
 
   test('has a rare rejection found by sampled checks, although its change is overwritten', () => {
     const machine = defineMachine({

@@ -125,9 +125,7 @@ export class Sampler {
   finish(outcomes: Outcomes): void {
     if (this.#follower === null) return;
     this.#follow(null);
-    if (this.#hasFollowerFailed) return;
-    if (isSameDigest(outcomes.of(this.#follower, null).digest, this.#foremost!.stateDigest()))
-      return;
+    if (this.#hasFollowerFailed || this.#hasStateOfMembers(this.#follower, outcomes)) return;
 
     const machine = new DefinedMachine(this.#checker.withStateChecks(this.#reference.spec, 'copy'));
     for (const step of this.#accepted) {
@@ -137,6 +135,16 @@ export class Sampler {
         const finding = { problem: String(thrown), operation: stepText(step) };
         throw new MachineFailure(step.index, 'MACHINE.module-state', finding);
       }
+    }
+  }
+
+  #hasStateOfMembers(machine: DefinedMachine, outcomes: Outcomes): boolean {
+    const digest = this.#foremost!.stateDigest();
+    try {
+      return isSameDigest(outcomes.of(machine, null).digest, digest);
+    } catch {
+      // An invariant has left something in the state that cannot be stored.
+      return false;
     }
   }
 
