@@ -78,6 +78,13 @@ test('login and sample data still work after a failed start, a lost secret and a
   expect(await user()).toBe('ada');
 });
 
+test('an unknown template is refused, and nothing is written', async () => {
+  const cwd = temporaryFolder();
+  const { code, stderr } = await runInProcess({ cwd }, 'init', '--template', 'shop');
+  expect({ code, files: readdirSync(cwd) }).toEqual({ code: 64, files: [] });
+  expect(stderr).toContain('machine, web');
+});
+
 test("the project's own .gitignore gets the lines that it lacks", async () => {
   const cwd = temporaryFolder();
   writeFileSync(`${cwd}/.gitignore`, 'dist/\r\n!.env.test');
